@@ -15,8 +15,6 @@ import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../codec/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
-import type { CidKey } from '../pintracker/cid-key.ts'
-import { keyOfCid } from '../pintracker/cid-key.ts'
 import { settledDetail } from '../pintracker/explain.ts'
 import type { ListPinsOptions } from '../pintracker/interface.ts'
 import type { StatusEntry } from '../pintracker/listing/status-entry.ts'
@@ -34,6 +32,7 @@ import type { Member } from '../members/member.ts'
 import { clipAddresses } from '../members/member-claims.ts'
 import { mergeListings } from './merge-listings.ts'
 import type { UntrustedListings } from './merge-listings.ts'
+import { mergeUnsorted } from './merge-unsorted.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import { pingOf } from '../members/metrics.ts'
 
@@ -308,37 +307,40 @@ export class Statuses {
     return (await Promise.all(infos)).flat()
   }
 
-  /** Merges what was recovered on several members in memory, since it is few and not sorted. */
+  /** Merges what was recovered on several members. */
   async *#recoverOn(
     members: readonly PeerId[],
     query: StreamQuery,
     options: AbortOptions
   ): AsyncIterable<GlobalPinInfo> {
-    const found = new Map<CidKey, GlobalPinInfo>()
-    const failed = new Map<PeerId, unknown>()
+    const components = this.#components
+    const failures = new Map<PeerId, PinInfo>()
+    const onFailure = (peer: PeerId, err: unknown): void => {
+      options.signal?.throwIfAborted()
+      if (!isRefusal(err)) failures.set(peer, this.#failure(emptyPin(UNDEFINED_CID), peer, err))
+    }
+    const isTrusted = (peer: PeerId): boolean => this.#isTrusted(peer)
     let claims = 0
-    const collectOne = async (peer: PeerId): Promise<void> => {
+    async function* recoveredOn(peer: PeerId): AsyncGenerator<PinInfo, void, undefined> {
       try {
-        for await (const info of query(this.#components.member(peer))) {
-          if (this.#isTrusted(peer)) addTo(found, info)
+        for await (const info of query(components.member(peer))) {
+          if (isTrusted(peer)) yield info
           else if (claims < MAX_UNTRUSTED_RECOVERED) {
-            const pin = await this.#components.state.get(info.cid, options)
-            if (pin !== undefined && claims++ < MAX_UNTRUSTED_RECOVERED) addTo(found, withPin(info, pin))
+            const pin = await components.state.get(info.cid, options)
+            if (pin !== undefined && claims++ < MAX_UNTRUSTED_RECOVERED) yield withPin(info, pin)
           }
         }
       } catch (err) {
-        options.signal?.throwIfAborted()
-        if (!isRefusal(err)) failed.set(peer, err)
+        onFailure(peer, err)
       }
     }
-    await Promise.all(members.map(collectOne))
-    for (const [peer, err] of failed) {
-      const failure = this.#failure(emptyPin(UNDEFINED_CID), peer, err)
-      for (const global of found.values()) {
-        if (this.#isTrusted(peer) || claims++ < MAX_UNTRUSTED_RECOVERED) addPinInfo(global, failure)
+    for await (const batch of mergeUnsorted(members.map(recoveredOn))) {
+      for (const [peer, failure] of failures) {
+        for (const global of batch)
+          if (isTrusted(peer) || claims++ < MAX_UNTRUSTED_RECOVERED) addPinInfo(global, failure)
       }
+      yield* batch
     }
-    yield* found.values()
   }
 
   /** The pins that are allocated to a peer whose listing failed, with that error. */
@@ -400,13 +402,6 @@ const UNPIN_STATUSES: readonly TrackerStatus[] = ['unpin_queued', 'unpinning', '
 /** The claim of an untrusted member, with the fields of the pin as this peer has it. */
 function withPin(info: PinInfo, { name, allocations, origins, timestamp, metadata }: Pin): PinInfo {
   return { ...info, name, allocations, origins, created: timestamp, metadata }
-}
-
-function addTo(found: Map<CidKey, GlobalPinInfo>, info: PinInfo): void {
-  const key = keyOfCid(info.cid)
-  const global = found.get(key)
-  if (global === undefined) found.set(key, globalPinInfoOf(info))
-  else addPinInfo(global, info)
 }
 
 async function* nothing(): AsyncGenerator<never, void, undefined> {}

@@ -109,9 +109,11 @@ export class RequestService implements PinningService {
     const { cids, name, metadata, before, after, statuses } = query
     const isFiltered = cids !== undefined || name !== '' || metadata.size > 0 || [before, after].some(Number.isFinite)
     if (isFiltered || predicate?.matchesSettled === false || predicate?.hasUnavailable === true) return undefined
+    const unsettled = predicate === undefined ? [] : predicate.unsettled.all
+    if (unsettled === undefined) return undefined
     const { pins, failed } = await this.#requests.usage()
     let count = statuses?.has('failed') === false ? pins - failed : pins
-    for (const [key, isMatching] of predicate?.unsettled ?? []) {
+    for (const [key, isMatching] of unsettled) {
       if (!isMatching)
         count -= (await this.#requests.find(pinKeyToCid(key))).filter(({ verdict }) => verdict === undefined).length
     }

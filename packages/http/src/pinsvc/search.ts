@@ -29,10 +29,11 @@ export interface Found {
 /** Finds the newest matching pins and counts all. Memory use does not depend on the size of the pinset. */
 export function search(state: PinState, options: SearchOptions): Promise<Found> {
   const { filter, status } = options
-  if (filter.name !== '' || filter.metadata.size > 0 || status?.hasUnavailable === true)
+  const unsettled = status === undefined ? new Map<string, boolean>() : status.unsettled.all
+  if (unsettled === undefined || filter.name !== '' || filter.metadata.size > 0 || status?.hasUnavailable === true)
     return searchAll(state, options)
-  if (status?.matchesSettled === false) return searchUnsettled(state, status, options)
-  return searchRecent(state, options)
+  if (status?.matchesSettled === false) return searchUnsettled(state, unsettled, options)
+  return searchRecent(state, unsettled, options)
 }
 
 /** Scans the whole pinset. */
@@ -53,7 +54,7 @@ async function searchAll(state: PinState, { filter, status, size, behind, signal
 /** Reads only unsettled pins, which are few. */
 async function searchUnsettled(
   state: PinState,
-  { unsettled }: StatusPredicate,
+  unsettled: ReadonlyMap<string, boolean>,
   { filter, size, behind, signal }: SearchOptions
 ): Promise<Found> {
   const newest = new TopK(size, compareNewest)
@@ -69,7 +70,11 @@ async function searchUnsettled(
  * Reads the newest pins from the creation index. Their number is that of all pins, less the unsettled ones with other
  * statuses.
  */
-async function searchRecent(state: PinState, { filter, status, size, behind, signal }: SearchOptions): Promise<Found> {
+async function searchRecent(
+  state: PinState,
+  unsettled: ReadonlyMap<string, boolean>,
+  { filter, status, size, behind, signal }: SearchOptions
+): Promise<Found> {
   const { before, after } = filter
   const range = { before, after, ...(signal && { signal }) }
   const newest: CreationPlace[] = []
@@ -82,8 +87,7 @@ async function searchRecent(state: PinState, { filter, status, size, behind, sig
     if (newest.length >= size) break
   }
   let count = await state.countByCreation(range)
-  if (status === undefined) return { count, newest }
-  for await (const _ of placesOf(status.unsettled, false, state, { filter, signal })) count--
+  for await (const _ of placesOf(unsettled, false, state, { filter, signal })) count--
   return { count, newest }
 }
 

@@ -5,11 +5,11 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { LivePeers } from './live-peers.ts'
 import { pinsvcStatusOf, UNSETTLED } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
+import { UnsettledPins } from './unsettled-pins.ts'
 
 /** Selects pins by status without a status request for each: pins that are not listed as unsettled are `pinned`. */
 export class StatusPredicate {
-  /** Pins with another status than `pinned`, by key; true if they match. */
-  readonly unsettled: ReadonlyMap<string, boolean>
+  readonly unsettled: UnsettledPins
   /** True if `pinned` pins match. */
   readonly matchesSettled: boolean
   /**
@@ -22,7 +22,7 @@ export class StatusPredicate {
   private constructor(
     peers: LivePeers,
     statuses: ReadonlySet<PinsvcStatus>,
-    unsettled: ReadonlyMap<string, boolean>,
+    unsettled: UnsettledPins,
     hasUnavailable: boolean
   ) {
     this.#peers = peers
@@ -39,11 +39,11 @@ export class StatusPredicate {
     statuses: ReadonlySet<PinsvcStatus>,
     options: AbortOptions
   ): Promise<StatusPredicate> {
-    const unsettled = new Map<string, boolean>()
+    const unsettled = new UnsettledPins()
     for await (const items of cluster.listStatuses(UNSETTLED, { ...options, brief: true })) {
       for (const item of items) {
         const status = pinsvcStatusOf(decodeStatusEntry(item), (peer) => peers.isDown(peer))
-        if (status !== undefined) unsettled.set(item.key, statuses.has(status))
+        if (status !== undefined) unsettled.add(item.key, statuses.has(status))
       }
     }
     const holders = await cluster.state.pinsPerPeer(options)
@@ -53,7 +53,7 @@ export class StatusPredicate {
 
   /** @param allocations - of the pin; needed only with {@link hasUnavailable} */
   matches(key: string, allocations: readonly PeerId[] = []): boolean {
-    const known = this.unsettled.get(key)
+    const known = this.unsettled.matches(key)
     if (known !== undefined) return known
     const isUnavailable = allocations.length > 0 && allocations.every((peer) => this.#peers.isDown(peer))
     return isUnavailable ? this.#matchesUnavailable : this.matchesSettled
