@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AbortOptions, Histogram } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
-import { findDamage } from './damage.ts'
 import {
   DEFAULT_CACHE_SIZE,
+  DEFAULT_MIN_DEFERRED_SIZE,
   DEFAULT_REOPEN_DELAY,
   DEFAULT_WRITE_BUFFER_SIZE,
   MAX_OPEN_FILES,
@@ -20,6 +20,7 @@ import type { LevelBatch } from './level-reader.ts'
 import { NativeGarbage } from './native-garbage.ts'
 import { OWN_PREFIX } from './prefixes.ts'
 import { toLevelRange } from './range.ts'
+import { Verification } from './verification.ts'
 
 /** Sorts after every textual key. */
 const AFTER_ALL_KEYS = '\u{10ffff}'
@@ -27,6 +28,7 @@ const AFTER_ALL_KEYS = '\u{10ffff}'
 /** A LevelDB directory, as used by classic-level and by the Go release. */
 export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8Array>> implements FileDatastore {
   readonly highWaterMark: HighWaterMark & { close(): void }
+  readonly #verification: Verification
   readonly #reopenDelay: number
   /** Bytes above which tables are compacted when the store is opened; undefined: never. */
   readonly #maxTableSize: number | undefined
@@ -51,14 +53,23 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
       new NativeGarbage(init.maxNativeGarbage)
     )
     this.highWaterMark = new FileMark(join(init.location, MARK_FILE))
+    this.#verification = new Verification(init.location, init.minDeferredSize ?? DEFAULT_MIN_DEFERRED_SIZE)
     this.#maxTableSize =
       init.compactsLargeTables === true ? (init.writeBufferSize ?? DEFAULT_WRITE_BUFFER_SIZE) : undefined
     this.#reopenDelay = init.reopenDelay ?? DEFAULT_REOPEN_DELAY
     this.#commitDurations = init.metrics?.registerHistogram('ipfscluster_datastore_commit_duration_seconds')
   }
 
-  override async open(options: AbortOptions = {}): Promise<void> {
-    await this.#requireIntact(options)
+  get hasUnverifiedTables(): boolean {
+    return this.#verification.isPending
+  }
+
+  verify(options: AbortOptions & { share?: number } = {}): Promise<string | undefined> {
+    return this.#verification.verifyAll(options)
+  }
+
+  override async open(options: AbortOptions & { defersOldTables?: boolean } = {}): Promise<void> {
+    await this.#requireIntact(options, options.defersOldTables)
     // Accessible to its owner only, as in the Go release; LevelDB would make it world-readable.
     await this.read(options, () => mkdir(this.location, { recursive: true, mode: 0o700 }))
     await super.open(options)
@@ -125,8 +136,10 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
    * LevelDB reads damaged bytes as data, drops damaged log records silently, or aborts the process. Without CURRENT it
    * creates a new database and deletes the files of the old one.
    */
-  async #requireIntact(options: AbortOptions = {}): Promise<void> {
-    const damage = await this.read(options, () => findDamage(this.location, options))
+  async #requireIntact(options: AbortOptions = {}, defersOldTables = false): Promise<void> {
+    const damage = await this.read(options, () =>
+      defersOldTables ? this.#verification.verifyNew(options) : this.verify(options)
+    )
     if (damage === undefined) return
     const error = new ClusterError('ERR_DATASTORE_CORRUPT', `the datastore ${this.location} is damaged: ${damage}`)
     this.onDamage?.(error)

@@ -6,9 +6,15 @@ import { isVolume } from './volume.ts'
 /** Files with data, or with references to it. A directory without any of them is no database. */
 const DATA_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
 
+/** Lists the tables that passed the last verification. */
+export const VERIFIED_FILE = 'VERIFIED-TABLES'
+
+/** Prefix of the hard link to a table whose verification was deferred. */
+export const UNVERIFIED_PREFIX = 'UNVERIFIED-'
+
 /** True for the name of a file that holds the content of a database. */
 export function isDatabaseFile(name: string): boolean {
-  return DATA_FILE.test(name) || name === MARK_FILE
+  return DATA_FILE.test(name) || name === MARK_FILE || name === VERIFIED_FILE || name.startsWith(UNVERIFIED_PREFIX)
 }
 
 /** Path for the files of a repair: next to the database, or inside its directory if that is a volume. */
@@ -35,7 +41,8 @@ async function namesOf(location: string): Promise<string[]> {
   return (await Promise.all([location, rebuiltLocation(location)].map(namesIn))).flat()
 }
 
-async function namesIn(directory: string): Promise<string[]> {
+/** Names in a directory; none if it does not exist. */
+export async function namesIn(directory: string): Promise<string[]> {
   try {
     return await readdir(directory)
   } catch (err) {

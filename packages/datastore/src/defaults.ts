@@ -40,3 +40,6 @@ export const MAX_NATIVE_GARBAGE = 16 * 1024 * 1024
 /** Memory of a classic-level iterator in bytes, and for each entry that it reads at once. */
 export const ITERATOR_BYTES = 512
 export const ENTRY_BYTES = 64
+
+/** Bytes of tables from which a store can be opened before all of them are verified. */
+export const DEFAULT_MIN_DEFERRED_SIZE: number = 1024 ** 3

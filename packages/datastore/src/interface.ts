@@ -118,6 +118,23 @@ export interface Datastore extends DatastoreReader, Startable {
 /** A store whose files can be replaced while it is in use. */
 export interface FileDatastore extends Datastore {
   readonly highWaterMark: HighWaterMark
+  /** True if `open` has left tables for {@link verify}. */
+  readonly hasUnverifiedTables: boolean
+  /**
+   * Verifies the files and opens the store.
+   *
+   * @param options - with `defersOldTables`, a large store skips the tables that passed the last verification. The caller
+   * must then call {@link verify}, and be able to recover from damage while the store is in use.
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT`
+   */
+  open(options?: AbortOptions & { defersOldTables?: boolean }): Promise<void>
+  /**
+   * Verifies the checksums of all files.
+   *
+   * @param options - `share` is the part of the elapsed time to spend on it, from 0 to the default of 1
+   * @returns description of the first damaged file; undefined if all are intact
+   */
+  verify(options?: AbortOptions & { share?: number }): Promise<string | undefined>
   /** Closes the files while `work` replaces them. Reads and writes wait; active iterations and snapshots fail. */
   replaceFiles(work: () => Promise<void>): Promise<void>
 }
@@ -153,6 +170,12 @@ export interface LevelDatastoreInit {
    * @default false
    */
   compactsLargeTables?: boolean
+  /**
+   * Bytes of tables from which the option `defersOldTables` of {@link FileDatastore.open} takes effect.
+   *
+   * @default 1_073_741_824
+   */
+  minDeferredSize?: number
   /**
    * Milliseconds between a failed write and the next attempt.
    *

@@ -18,6 +18,14 @@ export interface CheckedFile {
   readonly damage?: string
 }
 
+/** Changes which tables {@link checkDirectory} verifies. */
+export interface CheckOptions {
+  /** Names of tables to leave out. @default none */
+  readonly skippedTables?: ReadonlySet<string>
+  /** Names of tables in the directory to verify although the manifest does not name them. @default none */
+  readonly extraTables?: readonly string[]
+}
+
 /** Without any of these files there is no database. */
 const DATA_FILE = /^(\d+\.(ldb|sst|log)|MANIFEST-\d+)$/
 
@@ -31,7 +39,7 @@ const DATA_FILE = /^(\d+\.(ldb|sst|log)|MANIFEST-\d+)$/
  *
  * @throws Error of the file system, except for a missing or unreadable file
  */
-export async function* checkDirectory(location: string): AsyncGenerator<CheckedFile> {
+export async function* checkDirectory(location: string, options: CheckOptions = {}): AsyncGenerator<CheckedFile> {
   const found = await listDirectory(location)
   if (!found.some((name) => DATA_FILE.test(name))) return
   const version = await readVersion(location)
@@ -39,10 +47,10 @@ export async function* checkDirectory(location: string): AsyncGenerator<CheckedF
     yield version
     return
   }
-  for await (const file of readFiles(location, filesOf(version, found))) {
+  for await (const file of readFiles(location, filesOf(version, found, options))) {
     const damage = file.damage ?? damageIn(file, version)
     // A compaction may have deleted it since.
-    if (damage !== undefined && !(await isNamed(location, file.name))) continue
+    if (damage !== undefined && !(await isInUse(location, file.name, options))) continue
     yield { name: file.name, size: file.bytes.length, ...(damage !== undefined && { damage }) }
   }
 }
@@ -88,12 +96,18 @@ async function readVersion(location: string): Promise<Version | (CheckedFile & {
   }
 }
 
-async function* filesOf({ tables, log }: Version, found: readonly string[]): AsyncGenerator<string> {
+async function* filesOf(
+  { tables, log }: Version,
+  found: readonly string[],
+  { skippedTables, extraTables = [] }: CheckOptions
+): AsyncGenerator<string> {
   const names = new Set(found)
   for (const number of tables.keys()) {
     const former = fileName(number, 'sst')
-    yield names.has(former) ? former : fileName(number, 'ldb')
+    const name = names.has(former) ? former : fileName(number, 'ldb')
+    if (skippedTables?.has(name) !== true) yield name
   }
+  yield* extraTables
   // A truncated manifest names a deleted log. A new or repaired database has no log yet.
   if (log > 0) yield fileName(log, 'log')
   yield* found.filter((name) => isLogFile(name) && Number.parseInt(name) > log)
@@ -105,7 +119,7 @@ function fileName(number: number, ending: string): string {
 
 function damageIn({ name, bytes }: ReadFile, { tables }: Version): string | undefined {
   try {
-    return isLogFile(name) ? checkLog(bytes) : checkTable(bytes, tables.get(Number.parseInt(name)))
+    return isLogFile(name) ? checkLog(bytes) : checkTable(bytes, tables.get(Number.parseInt(name)) ?? bytes.length)
   } catch (err) {
     return damageOf(err)
   }
@@ -116,7 +130,8 @@ function checkLog(bytes: Uint8Array): string | undefined {
   return damaged === 0 ? undefined : `${damaged} bytes do not match their checksums`
 }
 
-async function isNamed(location: string, name: string): Promise<boolean> {
+async function isInUse(location: string, name: string, { extraTables = [] }: CheckOptions): Promise<boolean> {
+  if (extraTables.includes(name)) return (await listDirectory(location)).includes(name)
   const version = await readVersion(location)
   if ('damage' in version) return true
   const number = Number.parseInt(name)

@@ -11,6 +11,6 @@
  * }
  */
 export { checkDirectory } from './check.ts'
-export type { CheckedFile } from './check.ts'
+export type { CheckedFile, CheckOptions } from './check.ts'
 export { copyIntact } from './copy.ts'
 export type { CopyOptions } from './copy.ts'

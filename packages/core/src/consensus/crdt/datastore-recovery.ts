@@ -1,8 +1,8 @@
 import { access, link, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DEFAULT_REPAIR_INTERVAL } from '@ipfs-cluster/merkle-crdt'
 import { messageOf, RepeatingTask, syncDirectory } from '@ipfs-cluster/runtime'
 import {
-  findDamage,
   isDamage,
   isDatabaseFile,
   isVolume,
@@ -14,7 +14,7 @@ import {
 import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CrdtConsensus } from './index.ts'
-import { CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
+import { CHECK_SHARE, DEFERRED_CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
 
 /** What a {@link DatastoreRecovery} needs. */
 export interface DatastoreRecoveryInit {
@@ -44,16 +44,15 @@ export class DatastoreRecovery {
   #rebuiltAt = -Infinity
 
   constructor(init: DatastoreRecoveryInit) {
-    const { location, checkInterval: interval, log } = init
+    const { location, checkInterval, log } = init
+    // Deferred tables are verified even if periodic checks are off.
+    const interval = checkInterval > 0 ? checkInterval : DEFAULT_REPAIR_INTERVAL
     this.#init = init
     this.#request = workLocation(location, 'damaged')
     this.#check = new RepeatingTask({
       interval,
       delay: interval,
-      run: async (signal) => {
-        const damage = await findDamage(location, { signal, share: CHECK_SHARE })
-        if (damage !== undefined) this.onDamage(damage)
-      },
+      run: (signal) => this.#verify(signal),
       onError: (err) => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
     })
   }
@@ -66,7 +65,7 @@ export class DatastoreRecovery {
       const found = await readFile(this.#request, 'utf8').catch(() => undefined)
       if (found !== undefined && (await isThere(this.#init.location))) await this.#rebuild(found, options)
       try {
-        await datastore.open(options)
+        await datastore.open({ ...options, defersOldTables: true })
       } catch (err) {
         if (!isDamage(err)) throw err
         await this.#rebuild(messageOf(err), options)
@@ -75,7 +74,8 @@ export class DatastoreRecovery {
     },
     afterStart: () => {
       this.#isRunning = true
-      if (this.#init.checkInterval > 0) this.#check.start()
+      this.#check.start()
+      if (this.#init.datastore.hasUnverifiedTables) this.#check.runNow()
     },
     beforeStop: async () => {
       this.#isRunning = false
@@ -105,6 +105,16 @@ export class DatastoreRecovery {
   /** Requests a rebuild at the next start if the error reports a damaged datastore. */
   async requestRebuild(error: unknown): Promise<void> {
     if (isDamage(error)) await writeFile(this.#request, messageOf(error)).catch(() => {})
+  }
+
+  async #verify(signal: AbortSignal): Promise<void> {
+    const { datastore, checkInterval, log } = this.#init
+    const isDeferred = datastore.hasUnverifiedTables
+    if (isDeferred) log.info('verifying the older tables of the datastore in the background')
+    else if (checkInterval <= 0) return
+    const damage = await datastore.verify({ signal, share: isDeferred ? DEFERRED_CHECK_SHARE : CHECK_SHARE })
+    if (damage !== undefined) this.onDamage(damage)
+    else if (isDeferred) log.info('verified all tables of the datastore')
   }
 
   /** Copies most entries while the damaged datastore is in use, and later writes while it is closed. */

@@ -33,3 +33,6 @@ export const CHECK_SHARE = 0.1
  * failing disk would fill itself with them.
  */
 export const MIN_REBUILD_INTERVAL = 60 * 60_000
+
+/** Share of the time that is spent on tables that the start has not verified. They are already in use. */
+export const DEFERRED_CHECK_SHARE = 0.5
