@@ -33,6 +33,7 @@ import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
 import { repairs } from './scenarios/repairs.ts'
 import { requests } from './scenarios/requests.ts'
+import { largePinset } from './scenarios/scale.ts'
 import { scrape } from './scenarios/scrape.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
@@ -51,6 +52,7 @@ const SCENARIOS: readonly Scenario[] = [
   raft,
   status,
   state,
+  largePinset,
   scrape,
   requests,
   tokens,

@@ -187,12 +187,16 @@ export const clusterSection = section({
     state_sync_interval: option(duration, {
       default: 300_000,
       ...above0('cluster.state_sync_interval is invalid'),
-      doc: 'How often the peer reconciles its pin tracker with the pinset and removes expired pins.'
+      doc:
+        'How often the peer reconciles its pin tracker with the pinset and removes expired pins. ' +
+        'After a slow scan, the peer pauses for four times its duration, up to 12 intervals.'
     }),
     pin_recover_interval: option(duration, {
       default: 720_000,
       ...above0('cluster.pin_recover_interval is invalid'),
-      doc: 'How often the peer retries failed pins.'
+      doc:
+        'How often the peer retries failed pins. ' +
+        'After a slow comparison with the IPFS node, the peer pauses for four times its duration, up to 12 intervals.'
     }),
     replication_factor_min: option(int, {
       default: -1,
