@@ -86,6 +86,8 @@ needs('kubo', 'go-release').describe('every form of a CID or path gives the same
     for (const text of [cid, ...texts]) {
       expect((await rpc(peer.rest, `pins/${cid}`)).status).toBe(200)
       results.set(text, await run(text))
+      // One of the routes denies the CID.
+      await (await fetch(`${peer.rest}/denylist/${cid}`, { method: 'DELETE' })).text()
     }
     const expected = results.get(cid)!
     expect(results).toEqual(new Map([cid, ...texts].map((text) => [text, expected])))
