@@ -219,6 +219,8 @@ export function createPeer(init: PeerInit): Peer {
     isTrusted,
     ...(connections && !followerMode && { topic: connections.schedulingTopic })
   })
+  // A Raft peer trusts no other peer until it has joined.
+  if (init.raft !== undefined) events.on('ready', () => void schedulingStates.requestAll())
   const peerWatchInterval = init.cluster.peerWatchInterval ?? DEFAULT_PEER_WATCH_INTERVAL
   const known = new KnownMembers(
     { log: logger.forComponent('cluster'), metrics, schedulingStates, datastore, isTrusted, peerset },

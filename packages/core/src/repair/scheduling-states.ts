@@ -24,6 +24,9 @@ import {
 
 const KEY_PREFIX = `${OWN_PREFIX}/scheduling/`
 
+/** Message that asks the other peers to send their scheduling states. */
+const REQUEST = 'request'
+
 /** Pubsub topic for the scheduling states of a cluster. Go peers do not subscribe to it. */
 export function schedulingTopic(clusterName: string): string {
   return `ipfs-cluster-ts/scheduling/1/${clusterName}`
@@ -144,16 +147,26 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
       await this.#publish(states.slice(i, i + STATES_PER_MESSAGE))
   }
 
-  async #publish(states: readonly SchedulingState[]): Promise<void> {
+  /** Asks all peers for their scheduling states. Those that they sent before this peer trusted them were rejected. */
+  async requestAll(): Promise<void> {
+    await this.#send(REQUEST)
+  }
+
+  #publish(states: readonly SchedulingState[]): Promise<void> {
+    return this.#send(states.map(encodeSchedulingState).join('\n'))
+  }
+
+  async #send(text: string): Promise<void> {
     await this.#components.topic
-      ?.publish(new TextEncoder().encode(states.map(encodeSchedulingState).join('\n')))
+      ?.publish(new TextEncoder().encode(text))
       .catch((err: unknown) => this.#log.debug(`could not publish scheduling states: ${messageOf(err)}`))
   }
 
   #receive({ from, data }: PubsubMessage): void {
     for (const line of new TextDecoder().decode(data).split('\n', STATES_PER_MESSAGE)) {
       try {
-        this.#merge(this.#decode(line))
+        if (line === REQUEST) this.#schedulePublish()
+        else this.#merge(this.#decode(line))
       } catch (err) {
         this.#warnings.warn(`ignored a scheduling state sent by ${from}: ${messageOf(err)}`)
       }

@@ -83,6 +83,17 @@ describe('SchedulingStates', () => {
     expect(third.subscribers()).toEqual(['second'])
   })
 
+  it('requests the scheduling states that it rejected before it trusted their sender', async () => {
+    const pubsub = new TestTopic()
+    const trusted: string[] = []
+    const joining = await start(pubsub, 'joining', { trusted })
+    await (await start(pubsub, 'member')).set(MAINTENANCE)
+    trusted.push('member')
+    expect(joining.kindOf(PEER)).toBe('none')
+    await joining.requestAll()
+    await until('it receives the state', () => joining.kindOf(PEER) === 'maintenance')
+  })
+
   it('stores scheduling states on every peer, and replaces outdated ones', async () => {
     const pubsub = new TestTopic()
     const datastore = memoryDatastore()
