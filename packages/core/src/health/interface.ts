@@ -32,6 +32,8 @@ export interface PeerState {
   readonly ipfsNetwork?: IpfsNetworkProblems | undefined
   /** True if the IPFS node cannot connect to that of a trusted peer that is online. */
   readonly hasUnconnectedMembers?: boolean | undefined
+  /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
+  readonly isIsolated?: boolean | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
   /** Number of failed pins and unpins. */

@@ -173,6 +173,14 @@ export const PEER_CHECKS = {
       'list the queued pins with "ipfs-cluster-ctl status --filter queued", ' +
       'then run "ipfs-cluster-ctl status --why CID"'
   },
+  discovery: {
+    severity: 'warning',
+    after: MINUTE,
+    ok: 'no peer is isolated by failing peer discovery',
+    isFailing: ({ isIsolated = false }) => isIsolated,
+    text: (names) => `${names} cannot reach any peer at cluster.peer_addresses`,
+    advice: (names) => `check DNS and the firewall, and search the log of ${names} for "peer discovery"`
+  },
   webhooks: {
     severity: 'warning',
     ok: 'no webhook is failing',

@@ -205,6 +205,7 @@ export class LocalMember implements Member, LocalPeer {
       isFull: this.isFull(),
       ipfsNetwork,
       hasUnconnectedMembers: this.#components.hasUnconnectedMembers?.(),
+      isIsolated: this.#components.network.isIsolated?.(),
       diskFree: disk?.free,
       failed: totals.failed,
       damaged: (await this.#components.replicas.damaged()).length,

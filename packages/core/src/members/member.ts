@@ -82,6 +82,8 @@ export interface ClusterNetwork {
   /** Known addresses of other peers, each ending in `/p2p/<id>`. */
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
   bandwidthByProtocol(): Record<string, Bandwidth>
+  /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
+  isIsolated?(): boolean
 }
 
 /** The network of a peer without connections. */

@@ -27,6 +27,8 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
   /** Peers with an open connection, sorted by ID. */
   connectedPeers(): PeerId[]
+  /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
+  isIsolated?(): boolean
   /** Remote addresses of the direct connections to a peer. */
   connectedAddresses(peer: PeerId): Multiaddr[]
   /** Protocols that a peer supports according to identify; empty if unknown. */

@@ -64,6 +64,7 @@ export class Libp2pNetwork implements HostNetwork {
   readonly #versions: VersionCheck
   readonly #peerstore: Peerstore | undefined
   #running: Running | undefined
+  #discovery: AddressDiscovery | undefined
 
   constructor(components: NetworkComponents, init: NetworkInit) {
     this.#components = components
@@ -137,6 +138,10 @@ export class Libp2pNetwork implements HostNetwork {
     return peers
       .filter((peer) => peer !== this.peerId)
       .flatMap((peer) => this.#book.addressesOf(peer).map((address) => `${address}/p2p/${peer}`))
+  }
+
+  isIsolated(): boolean {
+    return this.#discovery?.isFailing === true && this.connectedPeers().length === 0
   }
 
   connectedPeers(): PeerId[] {
@@ -337,7 +342,8 @@ export class Libp2pNetwork implements HostNetwork {
     const dial = async (address: Multiaddr, options: AbortOptions): Promise<PeerId> =>
       (await dialer.dialAddress(address, options)).remotePeer.toString()
     const onReached = (peer: PeerId): void => this.#events.emit('peer:reached', { peer })
-    return [new AddressDiscovery({ addresses, log: this.#log, isReached, dial, onReached })]
+    this.#discovery = new AddressDiscovery({ addresses, log: this.#log, isReached, dial, onReached })
+    return [this.#discovery]
   }
 
   /** Keeps a reservation on the configured relay, which forwards connections only to peers that have one. */

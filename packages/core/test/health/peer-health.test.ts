@@ -17,6 +17,7 @@ describe('the checks of a peer', () => {
     [['capacity'], { isFull: true }],
     [['capacity'], { repoSize: 100n, storageMax: 100n, isFull: true }],
     [['disk', 'pins', 'api'], { diskFree: 1e9, failed: 1, openApis: ['restapi'] }],
+    [['discovery'], { isIsolated: true }],
     [['blocks'], { damaged: 1 }],
     [['wildcard', 'records', 'tokens'], { hasOpenRecords: true, hasStalledRecords: true, hasLostRecords: true }],
     [['queue'], { queuedSince: new Time(START / 1000 - 7 * 3600) }],

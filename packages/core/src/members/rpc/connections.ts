@@ -85,6 +85,7 @@ export function openConnections(
           : new RemoteMember(limited.rpc, peer, limited.extensions, suspects),
       addresses: () => net.addresses(),
       addressesOf: (peers) => net.addressesOf(peers),
+      isIsolated: () => net.isIsolated?.() === true,
       bandwidthByProtocol: () => net.bandwidthByProtocol()
     }
   }

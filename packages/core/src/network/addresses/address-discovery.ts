@@ -44,6 +44,11 @@ export class AddressDiscovery implements Startable {
     })
   }
 
+  /** True if the last attempt failed for some address. */
+  get isFailing(): boolean {
+    return this.#failures.size > 0
+  }
+
   start(): void {
     this.#task.start()
   }

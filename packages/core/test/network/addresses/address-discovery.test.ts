@@ -17,6 +17,15 @@ describe('addresses without a peer ID', () => {
     expect(b.net.libp2p.getConnections()).toHaveLength(1)
   })
 
+  it('isolate a peer while they fail and no other peer is connected', async () => {
+    const a = await networks.start({ peerAddresses: ['/ip4/127.0.0.1/tcp/0'] })
+    await until('it is isolated', () => a.net.isIsolated?.() === true)
+    const b = await networks.start()
+    expect(b.net.isIsolated?.()).toBe(false)
+    await b.net.connect(a.address)
+    await until('it is connected', () => a.net.isIsolated?.() === false)
+  })
+
   it('are retried until a peer is there, with one warning', async () => {
     const { logger, lines } = memoryLogger()
     const reached: string[] = []
