@@ -30,7 +30,7 @@ const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
   default: [],
   embedded: ['ipfs.embedded=true'],
   gateway: GATEWAY,
-  metrics: ['metrics.enabled=true'],
+  'metrics and backups': ['metrics.enabled=true', 'metrics.dashboard.enabled=true', 'backup.enabled=true'],
   raft: ['consensus=raft', 'raft.firstPod=1'],
   'a single peer': ['replicas=1', 'topologySpreadConstraints=null'],
   'existing secrets': ['existingSecret=mine', 'api.existingSecret=users', 'pinningService=true', ...PROXY],
@@ -120,6 +120,9 @@ needs('helm').describe('the Helm chart', () => {
     'gateway.enabled=true',
     'gateway.ingress.enabled=true',
     'env[0].value=2',
+    'consensus=raft,raft.firstPod=3',
+    'metrics.dashboard.enabled=true',
+    'backup.keep=0',
     'repair.after=soon',
     'limits.storagePercent=101',
     'limits.storage=lots'
@@ -168,6 +171,24 @@ needs('helm').describe('the Helm chart', () => {
       { kind: 'Ingress', spec: { rules: [{ host: '*.ipfs.cids.test' }, { host: 'cids.test' }, { host: 'www.test' }] } }
     ])
     expect(all.find(({ kind }) => kind === 'NetworkPolicy')?.spec.ingress).toContainEqual({ ports: [{ port: 8080 }] })
+  })
+
+  it('installs the Grafana dashboard unchanged', () => {
+    const all = manifests(['metrics.enabled=true', 'metrics.dashboard.enabled=true'])
+    expect(all.find(({ kind }) => kind === 'ConfigMap')).toMatchObject({
+      metadata: { labels: { grafana_dashboard: '1' } },
+      data: { 'ipfs-cluster.json': readFileSync(join(CHART, 'monitoring/dashboard.json'), 'utf8') }
+    })
+  })
+
+  it('lets its jobs reach an API that is restricted to other clients', () => {
+    const all = manifests(['networkPolicy.apiFrom[0].ipBlock.cidr=10.0.0.0/8'])
+    const labels = { 'app.kubernetes.io/name': 'ipfs-cluster-job', 'app.kubernetes.io/instance': 'films' }
+    expect(all.find(({ kind }) => kind === 'Job')).toMatchObject({ spec: { template: { metadata: { labels } } } })
+    expect(all.find(({ kind }) => kind === 'NetworkPolicy')?.spec.ingress).toContainEqual({
+      ports: [{ port: 9094 }],
+      from: [{ ipBlock: { cidr: '10.0.0.0/8' } }, { podSelector: { matchLabels: labels } }]
+    })
   })
 
   it('generates a unique cluster secret for each installation', () => {

@@ -11,6 +11,34 @@ raft:
   # -- Ordinal of the pod that bootstraps the Raft cluster. If that pod loses its volume, set a different ordinal.
   firstPod: 0
 
+drain:
+  # -- Drain the leaving peers before an upgrade or rollback lowers `replicas`. If the drain fails, no pod is removed.
+  enabled: true
+  # -- Time limit of the drain. If you raise it, pass a longer `--timeout` to Helm, whose default is 5 minutes.
+  timeoutSeconds: 240
+  # -- Allow pins to drop to their minimum number of replicas if too few peers remain.
+  toMinimum: false
+
+backup:
+  # -- Export the pinset and the records to a volume with a CronJob. The backups do not include the content.
+  enabled: false
+  schedule: '15 3 * * *'
+  # -- Number of backups to keep.
+  keep: 7
+  timeoutSeconds: 3600
+  # -- Name of a PersistentVolumeClaim for the backups. If empty, the chart creates one, and keeps it on uninstall.
+  existingClaim: ''
+  persistence:
+    size: 10Gi
+    storageClass: ''
+
+jobs:
+  # -- Resources of the pods that run the drain, the backup and `helm test`.
+  resources:
+    requests:
+      cpu: 10m
+      memory: 128Mi
+
 repair:
   # -- Replace the replicas of a peer that is down, or whose IPFS node is down. Lost erasure-coded shards are rebuilt either way.
   enabled: true
@@ -102,6 +130,12 @@ metrics:
   operator: false
   # -- Extra labels for the ServiceMonitor and the PrometheusRule, such as `{ release: prometheus }`.
   labels: {}
+  dashboard:
+    # -- Create a ConfigMap with the Grafana dashboard. Requires `metrics.enabled`.
+    enabled: false
+    # -- Labels that the dashboard sidecar of Grafana selects.
+    labels:
+      grafana_dashboard: '1'
 
 # -- Extra environment variables for the peers. Use them to override settings in service.json, for example
 # `{ name: CLUSTER_REPLICATIONFACTORMAX, value: '2' }`.

@@ -31,7 +31,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{ .Values.api.existingSecret | default (printf "%s-api" (include "ipfs-cluster.fullname" .)) }}
 {{- end -}}
 
-{{/* Fails for values that would expose an API without authentication. */}}
+{{/* Fails for values that contradict each other, or would expose an API without authentication. */}}
 {{- define "ipfs-cluster.validate" -}}
 {{- $type := .Values.service.type -}}
 {{- if not .Values.api.auth -}}
@@ -47,6 +47,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- fail "gateway.enabled requires ipfs.embedded=true, because the chart cannot restrict Kubo's gateway to the pinset" -}}
 {{- else if and .Values.gateway.ingress.enabled (not .Values.gateway.enabled) -}}
 {{- fail "gateway.ingress.enabled requires gateway.enabled=true" -}}
+{{- end -}}
+{{- if and (eq .Values.consensus "raft") (ge (int .Values.raft.firstPod) (int .Values.replicas)) -}}
+{{- fail "raft.firstPod must be less than replicas, because the other pods join through that pod" -}}
+{{- end -}}
+{{- if and .Values.metrics.dashboard.enabled (not .Values.metrics.enabled) -}}
+{{- fail "metrics.dashboard.enabled requires metrics.enabled=true" -}}
 {{- end -}}
 {{- if .Values.ipfsProxy -}}
 {{- if ne $type "ClusterIP" -}}
@@ -125,6 +131,20 @@ resources:
 - name: {{ $name }}
   value: {{ $value | quote }}
 {{- end }}
+{{- end -}}
+
+{{- define "ipfs-cluster.image" -}}
+{{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default (printf "v%s" .Chart.AppVersion)) | quote }}
+{{- end -}}
+
+{{- define "ipfs-cluster.podSecurityContext" -}}
+runAsNonRoot: true
+runAsUser: 1000
+runAsGroup: 100
+fsGroup: 100
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile:
+  type: RuntimeDefault
 {{- end -}}
 
 {{/* Security context for all containers. */}}

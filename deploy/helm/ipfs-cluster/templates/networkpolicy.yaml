@@ -34,6 +34,11 @@ spec:
       {{- if or .apiFrom (not $.Values.api.auth) }}
       from:
         {{- .apiFrom | default (list (dict "podSelector" dict)) | toYaml | nindent 8 }}
+        {{- if .apiFrom }}
+        - podSelector:
+            matchLabels:
+              {{- include "ipfs-cluster.jobSelector" $ | nindent 14 }}
+        {{- end }}
       {{- end }}
     {{- if $.Values.ipfsProxy }}
     - ports:

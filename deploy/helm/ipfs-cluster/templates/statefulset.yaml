@@ -33,16 +33,10 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 100
-        fsGroup: 100
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+        {{- include "ipfs-cluster.podSecurityContext" . | nindent 8 }}
       containers:
         - name: cluster
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default (printf "v%s" .Chart.AppVersion)) | quote }}
+          image: {{ include "ipfs-cluster.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - daemon
