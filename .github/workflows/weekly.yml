@@ -17,6 +17,22 @@ jobs:
       - run: chmod o+x "$HOME"
       - run: sudo env "PATH=$PATH" npm run install-tools -- long
       - run: sudo env "PATH=$PATH" npm run test:long
+  # Unlike the node of the long test, kind runs the real image, CoreDNS and a volume provisioner.
+  kind:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.2.0
+      - uses: helm/kind-action@v1
+        with:
+          cluster_name: kind
+      - run: docker build --tag localhost/ipfs-cluster:test .
+      - run: kind load docker-image localhost/ipfs-cluster:test
+      - run: sudo env "PATH=$PATH" "IPFS_CLUSTER_KUBECONFIG=$HOME/.kube/config" npm run test:long -- kubernetes
   bench:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -72,6 +72,8 @@ const PREREQUISITES = {
   faketime: { ...debian('faketime'), isPossible: isLinux },
   helm: programs(['helm'], condaForge('helm', 'kubernetes-helm=4.2.0')),
   jq: debian('jq'),
+  /** The programs of a Kubernetes node, or the cluster in `IPFS_CLUSTER_KUBECONFIG`. */
+  kubernetes: { implies: ['linux-amd64', 'namespaces', 'helm', 'jq', 'openssl'], locate: locateKubernetes },
   'kubernetes-validate': programs(['kubernetes-validate'], pypi('kubernetes-validate', '1.37.0')),
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
@@ -141,7 +143,7 @@ export function findMissing(needs: readonly Need[]): Missing[] {
 }
 
 /**
- * Path of a prerequisite: its program, or the directory of the programs for `go-release`.
+ * Path of a prerequisite: its program, or the directory of the programs for `go-release` and `kubernetes`.
  *
  * @throws Error with installation instructions if it is missing
  */
@@ -198,7 +200,7 @@ function debian(name: string, first = name, ...others: string[]): Prerequisite {
   return programs([first, ...others], { packages: [name] })
 }
 
-function condaForge(directory: string, spec: string): Fix {
+function condaForge(directory: string, spec: string): Fix & { command: string } {
   return { command: `micromamba create --yes --quiet --prefix ./${TOOLS}/${directory} --channel conda-forge ${spec}` }
 }
 
@@ -217,6 +219,25 @@ function locateNamespaces(): string | Missing {
   return {
     problem: `network namespaces cannot be created (${stderr.trim()})`,
     advice: 'if this is a container, start it with --privileged'
+  }
+}
+
+function locateKubernetes(): string | Missing {
+  if (process.env['IPFS_CLUSTER_KUBECONFIG'] !== undefined) {
+    return programs(['kubectl'], condaForge('kubectl', 'kubernetes-client=1.34')).locate()
+  }
+  const directory = join(root, TOOLS, 'kubernetes')
+  const isUnpacked = ['k8s/bin/kubelet', 'root/usr/bin/containerd'].every((path) => isExecutable(join(directory, path)))
+  if (isUnpacked && findProgram('dnsmasq') !== undefined) return directory
+  const specs = 'kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34 etcd'
+  return {
+    problem: 'the programs of a Kubernetes node are not installed',
+    packages: ['dnsmasq-base'],
+    // Installing containerd would start a service, and replace the containerd of Docker.
+    command:
+      `${condaForge('kubernetes/k8s', specs).command} && (cd ${TOOLS}/kubernetes && ` +
+      'apt-get download containerd runc containernetworking-plugins busybox-static tini && ' +
+      'for deb in *.deb; do dpkg -x "$deb" root && rm "$deb" || exit; done)'
   }
 }
 
