@@ -236,8 +236,13 @@ export function ipfsNodeProcess(
     '--upload-rate': String(config.uploadRate),
     '--download-rate': String(config.downloadRate)
   }
-  const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat(), ...gatewayFlags(config.gateway)]
+  const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat(), ...gatewayFlags(config.gateway), ...s3Flags(config.s3)]
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })
+}
+
+function s3Flags({ bucket, prefix, endpoint, region, cacheSize }: IpfsNodeConfig['s3']): string[] {
+  if (bucket === '') return []
+  return [`--s3=${bucket}/${prefix}`, `--s3-endpoint=${endpoint}`, `--s3-region=${region}`, `--s3-cache=${cacheSize}`]
 }
 
 function gatewayFlags({ serve, hosts, subdomainHosts, trustlessOnly }: IpfsNodeConfig['gateway']): string[] {

@@ -11,6 +11,7 @@ import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
 const NO_NETWORK = {
+  s3: { bucket: '', prefix: '', endpoint: '', region: '', cacheSize: 1 << 30 },
   gateway: { serve: 'auto' as const, hosts: {}, subdomainHosts: [], trustlessOnly: false },
   uploadRate: 0,
   downloadRate: 0,

@@ -1,4 +1,5 @@
 import type { Denylist } from '@ipfs-cluster/denylist'
+import type { BucketStorage } from './bucket/bucket-storage.ts'
 import type { Blocks } from './dag/blocks.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import type { Hosting } from './hosting/hosting.ts'
@@ -26,6 +27,8 @@ export interface NodeComponents {
   /** Numbers of blocks since the start: read from the store, read but not stored, and removed to free space. */
   cacheStat(): { hits: number; misses: number; evictions: number }
   networkProblems(): NetworkProblems
+  /** Absent unless the blocks are in S3. */
+  bucket?: Pick<BucketStorage, 'backlog' | 'fault'>
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
   /** Absent unless the profile is `online`, or there are static names. */

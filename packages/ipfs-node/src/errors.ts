@@ -9,6 +9,29 @@ export class BlockNotFoundError extends KuboError {
   }
 }
 
+/** Kinds of failures of a bucket. `conflict` means that another node uses the prefix. */
+export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged' | 'conflict'
+
+/** The bucket has failed. This is never evidence that a block is lost. */
+export class BucketError extends KuboError {
+  readonly fault: BucketFault
+
+  constructor(fault: BucketFault, message: string) {
+    super(message)
+    this.name = 'BucketError'
+    this.fault = fault
+  }
+}
+
+export function isBucketFault(err: unknown, fault: BucketFault): boolean {
+  return err instanceof BucketError && err.fault === fault
+}
+
+/** `onMissing` of a DAG walk that skips missing blocks. It fails the walk if the bucket fails. */
+export function skipMissing(_cid: CID, err: unknown): void {
+  if (err instanceof BucketError) throw err
+}
+
 /** The node cannot start until the user changes something. The message says what. */
 export class StartError extends Error {
   override readonly name = 'StartError'

@@ -1,8 +1,10 @@
+import type { S3Init } from './bucket/interface.ts'
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { StaticNames } from './names/static-names.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
+export type { S3Init } from './bucket/interface.ts'
 export type { RebuildBlock } from './exchange/recovery.ts'
 export type { Catalog, GatewayStats, HostingInit, PinScope } from './hosting/interface.ts'
 export type { StaticNames } from './names/static-names.ts'
@@ -101,6 +103,12 @@ export interface IpfsNodeInit {
    * @default 0, no limit
    */
   storageLimit?: number | undefined
+  /**
+   * Stores the blocks in a bucket. Requires `storageLimit`, which is then the capacity.
+   *
+   * @default blocks stay in the repo
+   */
+  s3?: S3Init | undefined
   /**
    * Bytes of blocks per second that the node sends to all other nodes together.
    *

@@ -25,6 +25,10 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --routers URL[,URL]    delegated routers, or "" for none (default: the public routers)
   --strategy STRATEGY    content to announce: pinned (all blocks; default), roots or none
   --storage BYTES        maximum disk space for blocks (default 0: all free space except a reserve)
+  --s3 BUCKET/PREFIX     store blocks in S3, with the AWS credentials of the environment; requires --storage
+  --s3-endpoint URL      URL of an S3-compatible service (default: Amazon S3)
+  --s3-region REGION     region of the bucket (default: AWS_REGION, or us-east-1)
+  --s3-cache BYTES       local disk space for blocks with --s3 (default 1 GiB)
   --gc-watermark PERCENT storage usage that triggers garbage collection (default 90)
   --upload-rate BYTES    maximum bytes per second to send to other nodes (default 0: no limit)
   --download-rate BYTES  maximum bytes per second to fetch from other nodes (default 0: no limit)
@@ -84,6 +88,10 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
       routers: { type: 'string' },
       strategy: { type: 'string' },
       storage: { type: 'string' },
+      s3: { type: 'string' },
+      's3-endpoint': { type: 'string' },
+      's3-region': { type: 'string' },
+      's3-cache': { type: 'string' },
       'gc-watermark': { type: 'string' },
       'upload-rate': { type: 'string' },
       'download-rate': { type: 'string' },
@@ -115,11 +123,20 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     staticNames: parseNameMap(process.env.IPFS_NS_MAP),
     announceStrategy: readChoice('--strategy', values.strategy, ANNOUNCE_STRATEGIES),
     storageLimit: readNumber('--storage', values.storage),
+    s3: readS3(values),
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     uploadRate: readNumber('--upload-rate', values['upload-rate']),
     downloadRate: readNumber('--download-rate', values['download-rate']),
     rebuildBlock: parent?.rebuildBlock
   }
+}
+
+function readS3(values: Partial<Record<'s3' | `s3-${'endpoint' | 'region' | 'cache'}`, string>>): IpfsNodeInit['s3'] {
+  if (values.s3 === undefined) return undefined
+  const [, bucket, prefix] = /^([\w.-]+)\/(.+?)\/?$/.exec(values.s3) ?? []
+  if (bucket === undefined || prefix === undefined) throw new StartError(`--s3 ${values.s3}: use the form BUCKET/PREFIX`)
+  const cacheSize = readNumber('--s3-cache', values['s3-cache'])
+  return { bucket, prefix, endpoint: values['s3-endpoint'], region: values['s3-region'], cacheSize }
 }
 
 function readHost(text: string): [host: string, target: string] {

@@ -2,10 +2,11 @@ import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { clusterDenylistPath, denylistDirectories, DenylistFiles } from '@ipfs-cluster/denylist'
 import type { Reprovider } from './announce/reprovider.ts'
+import type { BucketStorage } from './bucket/bucket-storage.ts'
 import type { NodeComponents } from './components.ts'
 import { Blocks } from './dag/blocks.ts'
 import { DEFAULT_GC_WATERMARK, DEFAULT_ROUTERS, SEGMENT_SIZE } from './defaults.ts'
-import { messageOf } from './errors.ts'
+import { messageOf, StartError } from './errors.ts'
 import type { Swarm } from './exchange/swarm.ts'
 import { gatewayServer } from './gateway/server.ts'
 import { Hosting } from './hosting/hosting.ts'
@@ -112,15 +113,21 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   cleanups.push(() => denylist.stop())
   // Before the node listens on any port.
   await denylist.start()
+  const bucket = await openBucket({ ...init, log }, { repo, identity }, cleanups)
   const segments = new Segments({
     directory: repo.blocksPath,
-    segmentSize: init.segmentSize ?? SEGMENT_SIZE,
+    segmentSize: init.segmentSize ?? bucket?.segmentSize ?? SEGMENT_SIZE,
     reserve: init.diskReserve,
-    limit: init.storageLimit
+    limit: init.storageLimit,
+remote: bucket
   })
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
-  cleanups.push(() => store.close())
+  cleanups.push(async () => {
+    await bucket?.stop()
+    await store.close()
+  })
+  bucket?.start(store)
   const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store, denylist }, cleanups)
   const blocks = new Blocks({ store, denylist, blockBroker: swarm?.exchange }, init.gc?.watermark)
   const leases = new Leases()
@@ -139,7 +146,8 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     () => scrubber.stop()
   )
   repair.start()
-  scrubber.start()
+  // It reads in the order of the hashes, which would download a range of an object for every block.
+  if (bucket === undefined) scrubber.start()
   watermark.start()
   return {
     repo,
@@ -151,6 +159,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     leases,
     hosting: new Hosting({ blocks, pins, swarm, log }, init.gateway ?? repo.config.Addresses.Gateway, init.hosting),
     collector,
+    bucket,
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
     networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),
     swarm,
@@ -167,6 +176,24 @@ function createNames({ dns, staticNames }: IpfsNodeInit, swarm: Swarm | undefine
 }
 
 type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>
+
+async function openBucket(
+  { s3, storageLimit = 0, log }: LoggingInit,
+  { repo, identity }: Pick<NodeComponents, 'repo' | 'identity'>,
+  cleanups: Cleanups
+): Promise<BucketStorage | undefined> {
+  if (s3 === undefined) {
+    if (!(await repo.hasObjects())) return undefined
+    throw new StartError(`the blocks of ${repo.path} are in a bucket, but none is configured. Restore ipfs_node.s3`)
+  }
+  if (storageLimit === 0) throw new StartError('the capacity of the bucket is unknown. Set limits.storage')
+  const { S3Bucket } = await import('./bucket/s3-bucket.ts')
+  const { BucketStorage } = await import('./bucket/bucket-storage.ts')
+  const storage = new BucketStorage({ bucket: new S3Bucket(s3), repo }, { node: identity.peerId, cacheSize: s3.cacheSize, log })
+  cleanups.push(() => storage.stop())
+  await storage.open()
+  return storage
+}
 
 async function startSwarm(
   init: LoggingInit,

@@ -293,6 +293,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     },
     ipfscluster_ipfs_repo_size_bytes: { type: 'gauge', help: 'Size of the IPFS repository in bytes.' },
     ipfscluster_ipfs_storage_max_bytes: { type: 'gauge', help: 'Storage limit of the IPFS node in bytes.' },
+    ipfscluster_ipfs_bucket_backlog_bytes: {
+      type: 'gauge',
+      help: 'Number of bytes that the embedded IPFS node has not yet uploaded to its S3 bucket.'
+    },
     ipfscluster_ipfs_cache_hits_total: {
       type: 'counter',
       help: 'Number of block reads that the embedded IPFS node served from its cached or pinned blocks.'

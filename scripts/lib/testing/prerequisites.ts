@@ -70,6 +70,7 @@ const PREREQUISITES = {
   bash: debian('bash'),
   curl: debian('curl'),
   faketime: { ...debian('faketime'), isPossible: isLinux },
+  garage: { ...programs(['garage'], condaForge('garage', 'garage=2.2.0')), implies: ['namespaces'] },
   helm: programs(['helm'], condaForge('helm', 'kubernetes-helm=4.2.0')),
   jq: debian('jq'),
   /** The programs of a Kubernetes node, or the cluster in `IPFS_CLUSTER_KUBECONFIG`. */

@@ -102,6 +102,10 @@ export const PeerOverview = struct('PeerOverview', {
   repoSize: optional('repo_size', absentable(bigInteger)),
   /** Storage limit of the IPFS node in bytes. */
   storageMax: optional('storage_max', absentable(bigInteger)),
+  /** Bytes that the IPFS node has not yet uploaded to its S3 bucket. Omitted if it has no bucket. */
+  bucketBacklog: optional('bucket_backlog', absentable(integer)),
+  /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged` or `conflict`. */
+  bucketFault: optional('bucket_fault', absentable(text)),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', text),
   /** IDs of the members that the peer does not trust. */

@@ -2,6 +2,7 @@ import { address, addresses, addressList, bool, byteSize, choice, int, list, pat
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { gatewayGroup } from './gateway.ts'
+import { s3Group } from './s3.ts'
 
 export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 
@@ -90,6 +91,7 @@ export const ipfsNodeSection = section({
         '`swarm.key`. With `loopback`, it connects only to nodes on this machine. With `offline`, it makes no ' +
         'connections.'
     }),
+    s3: s3Group,
     gc_watermark: option(int, {
       default: 90,
       written: 'changed',
@@ -119,6 +121,10 @@ export const ipfsNodeSection = section({
     })
   },
   checks: [
+    {
+      key: 's3.prefix',
+      failure: ({ s3 }) => (s3.bucket === '') === (s3.prefix === '') ? undefined : 'set both ipfs_node.s3.bucket and ipfs_node.s3.prefix, or neither'
+    },
     {
       key: 'gateway.subdomain_hosts',
       failure({ gateway: { hosts, subdomainHosts } }) {

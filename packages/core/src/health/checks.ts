@@ -10,10 +10,10 @@ const CHECKS: readonly Check[] = [...clusterChecks, ...comparisons, ...peerCheck
 /** From the most urgent to the least. */
 const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
 
-const NO_PROBLEM = { state: 'ok', detail: undefined, advice: '', peers: [] } as const
+const NO_PROBLEM = { state: 'ok', advice: '', peers: [] } as const
 const UNKNOWN = { ...NO_PROBLEM, state: 'unknown' } as const
 
-type Result = { readonly name: string } & (Problem | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string }))
+type Result = { readonly name: string; readonly detail?: string } & (Problem | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string }))
 
 /** Results of all checks, the most urgent first. `since` is set only if the peers with the problem report it. */
 export function healthChecks(state: ClusterState): HealthCheck[] {
@@ -44,11 +44,12 @@ function evaluate(state: ClusterState): Result[] {
   const results = CHECKS.map((check): Result => {
     const { name, ok } = check
     const problem = check.find(state)
-    if (problem === undefined) return { name, ...NO_PROBLEM, text: ok }
+    const detail = check.detail?.(state.peers)
+    if (problem === undefined) return { name, ...NO_PROBLEM, text: ok, detail }
     // A peer that does not know yet which others are online takes them for lost.
     const isPremature = !state.isSettled && clusterChecks.includes(check)
     if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
-    return { name, ...problem }
+    return { name, detail, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))
 }

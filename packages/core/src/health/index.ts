@@ -8,6 +8,7 @@
  * @example
  * for (const { name, state, text } of healthChecks(clusterState)) console.log(state, name, text)
  */
+export { BUCKET_FAULTS } from './bucket-faults.ts'
 export { healthChecks, nextSteps } from './checks.ts'
 export type { HealthWatchComponents, HealthWatchInit } from './health-watch.ts'
 export { HealthWatch, isSharedCheck } from './health-watch.ts'

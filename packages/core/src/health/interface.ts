@@ -29,6 +29,8 @@ export interface PeerState {
   readonly storageMax?: bigint | undefined
   /** True if the IPFS node cannot store further content. */
   readonly isFull?: boolean | undefined
+  /** See `IpfsBucketStat.bucketFault`. */
+  readonly bucketFault?: string | undefined
   readonly ipfsNetwork?: IpfsNetworkProblems | undefined
   /** True if the IPFS node cannot connect to that of a trusted peer that is online. */
   readonly hasUnconnectedMembers?: boolean | undefined
@@ -76,6 +78,8 @@ export interface Check {
   readonly name: string
   /** Statement that is true if there is no problem. */
   readonly ok: string
+  /** Figures to show whether or not there is a problem. */
+  readonly detail?: ((peers: ClusterState['peers']) => string | undefined) | undefined
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */
   find(state: ClusterState): Problem | 'unknown' | undefined
 }

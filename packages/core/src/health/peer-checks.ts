@@ -1,5 +1,6 @@
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import { LOSS_ADVICE } from '../records/index.ts'
+import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import type { Check, PeerState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
@@ -14,7 +15,7 @@ const MINUTE = 60_000
 const MAX_WAIT = 6 * 60 * MINUTE
 
 /** A check that a peer makes of itself. */
-interface PeerCheck {
+interface PeerCheck extends Pick<Check, 'detail'> {
   readonly severity: Problem['state']
   /**
    * Milliseconds for which the problem has to last.
@@ -70,6 +71,23 @@ export const PEER_CHECKS = {
       !isFull && storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
     text: (names) => `the IPFS storage on ${names} is nearly full`,
     advice: (names) => `run "ipfs-cluster-ctl ipfs gc" to free space on ${names}, then run "ipfs-cluster-ctl rebalance"`
+  },
+  bucket: {
+    needsNode: true,
+    severity: 'critical',
+    ok: 'no S3 bucket is failing',
+    detail: describeBacklog,
+    isFailing: ({ bucketFault }) => BUCKET_FAULTS.has(bucketFault),
+    text: (_names, peers) => describeBucketFaults(peers),
+    advice: (_names, peers) => bucketAdvice(peers)
+  },
+  bucket_gc: {
+    needsNode: true,
+    severity: 'warning',
+    ok: 'no restore from S3 is suspending garbage collection',
+    isFailing: ({ bucketFault }) => bucketFault === 'restored',
+    text: (names) => `the IPFS node on ${names} was restored from its bucket, so garbage collection is suspended`,
+    advice: (names) => `wait until all pins are back on ${names}, then delete the file "restored" in ipfs_node.repo`
   },
   swarm_key: {
     needsNode: true,
@@ -247,9 +265,10 @@ export function knownProblems(problems: Readonly<Record<string, Time>>): Record<
 /** Checks of the peers, each with all peers that fail it. */
 export const peerChecks: readonly Check[] = Array.from(
   BY_NAME,
-  ([name, { severity, needsNode = false, ok, text, advice }]) => ({
+  ([name, { severity, needsNode = false, ok, detail, text, advice }]) => ({
     name,
     ok,
+    detail,
     find({ peers }) {
       const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
       const names = namesOf(failing)

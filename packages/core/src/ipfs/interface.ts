@@ -38,6 +38,14 @@ export interface IpfsPinOptions extends AbortOptions {
   onStall?(reason: string): void
 }
 
+/** State of the S3 bucket of an IPFS node. */
+export interface IpfsBucketStat {
+  /** Bytes that are not uploaded yet. */
+  bucketBacklog: number
+  /** See `PeerOverview.bucketFault`; `restored` while garbage collection is suspended after a restore. */
+  bucketFault: string | undefined
+}
+
 /** Network problems that an IPFS node has diagnosed, each with a sentence about it. */
 export interface IpfsNetworkProblems {
   /** It should be connected to the public network, but is not. */
@@ -133,6 +141,8 @@ export interface IpfsConnector extends Startable {
   addMembers?(nodes: readonly PeerId[], options?: AbortOptions & { isTrusted?: boolean }): Promise<void>
   /** Empty for a node that does not diagnose its network. */
   networkProblems?(options?: AbortOptions): Promise<IpfsNetworkProblems>
+  /** State of the node's S3 bucket at the last `repoStat`; undefined if it has none. */
+  bucketStat?(): IpfsBucketStat | undefined
   /** Connects the node to other nodes. Fails only if no address can be reached. */
   swarmConnect(addresses: readonly Multiaddr[], options?: AbortOptions): Promise<void>
   /** A value of the node's configuration, e.g. of `Datastore/StorageMax`. */

@@ -27,7 +27,7 @@ import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
   Block,
-  IpfsConnector,
+  IpfsBucketStat, IpfsConnector,
   IpfsHttpComponents,
   IpfsHttpInit,
   IpfsNetworkProblems,
@@ -65,6 +65,7 @@ export class IpfsHttp implements IpfsConnector {
   readonly #stopped = new AbortController()
   /** A replacement reads its blocks back, which would undo the cache eviction of a concurrent one. */
   readonly #replacing = pLimit(1)
+  #bucketStat: IpfsBucketStat | undefined
   #identity: { requestedAt: number; response: Promise<NodeIdentity> } | undefined
   #ready: Promise<void> | undefined
   #changes = 0
@@ -258,7 +259,15 @@ export class IpfsHttp implements IpfsConnector {
         evictions: value('CacheEvictions')
       })
     }
+    this.#bucketStat = text.includes('"BucketBacklog"')
+      ? { bucketBacklog: Number(value('BucketBacklog')), bucketFault: /"BucketFault":"(\w+)"/.exec(text)?.[1] }
+      : undefined
+    this.#metrics?.bucketBacklog.update(this.#bucketStat?.bucketBacklog ?? 0)
     return stat
+  }
+
+  bucketStat(): IpfsBucketStat | undefined {
+    return this.#bucketStat
   }
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<IpfsRepoGc, void, undefined> {

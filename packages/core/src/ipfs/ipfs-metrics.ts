@@ -14,6 +14,7 @@ export class IpfsMetrics {
   /** Pins of the node: counted by each list, and followed in between. */
   readonly pins: Metric
   readonly putErrors: Counter
+  readonly bucketBacklog: Metric
   readonly #pinCalls: Counter
   readonly #pinErrors: Counter
   readonly #pinFailures: CounterGroup
@@ -37,6 +38,7 @@ export class IpfsMetrics {
     this.#blockBytes = metrics.registerCounter('ipfscluster_blocks_added_size')
     this.#repoSize = metrics.registerMetric('ipfscluster_ipfs_repo_size_bytes')
     this.#storageMax = metrics.registerMetric('ipfscluster_ipfs_storage_max_bytes')
+    this.bucketBacklog = metrics.registerMetric('ipfscluster_ipfs_bucket_backlog_bytes')
     for (const name of ['hits', 'misses', 'evictions'] as const) {
       metrics.registerCounter(`ipfscluster_ipfs_cache_${name}_total`, { calculate: () => Number(this.#cache[name]) })
     }

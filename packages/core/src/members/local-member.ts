@@ -199,7 +199,9 @@ export class LocalMember implements Member, LocalPeer {
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
     const { progress, stalled } = consensus
+    const bucket = repoStat && ipfs.bucketStat?.()
     const problems = this.#health.update({
+      ...bucket,
       ...repoStat,
       ipfsError: repoStat === undefined ? 'no response' : '',
       isFull: this.isFull(),
@@ -217,6 +219,7 @@ export class LocalMember implements Member, LocalPeer {
     const openApis = [...(access?.openApis ?? [])]
     return {
       ...totals,
+      ...bucket,
       ipfsAgent,
       repoStat,
       height: progress?.highestHeight,

@@ -16,6 +16,10 @@ export interface PeerReport extends Partial<OperationTotals> {
   problems?: Record<string, Time> | undefined
   /** Advertised URL of the REST API. Absent while the peer is not ready. */
   apiUrl?: string | undefined
+  /** See `PeerOverview.bucketBacklog`. */
+  bucketBacklog?: number | undefined
+  /** See `PeerOverview.bucketFault`. */
+  bucketFault?: string | undefined
   /** See `PeerOverview.openApis`. */
   openApis?: string[] | undefined
 }
@@ -32,5 +36,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   stalled: optional('s', absentable(list(text))),
   problems: optional('p', absentable(record(time))),
   apiUrl: optional('au', absentable(text)),
+  bucketBacklog: optional('bb', absentable(int)),
+  bucketFault: optional('bf', absentable(text)),
   openApis: optional('oa', absentable(list(text)))
 })

@@ -39,7 +39,7 @@ const RECORDS_DIRECTORY = 'records'
 /** Converts service.json to the settings of a peer. */
 export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): PeerInit {
   const { trustedPeers = [], ...crdt } = config.consensus.crdt ?? {}
-  const { disk, numpin, pinqueue, tags } = config.informer
+  const { disk, numpin, pinqueue } = config.informer
   return {
     peerId: place.identity.id,
     cluster: {
@@ -62,11 +62,17 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     informers: {
       numpin,
       pinqueue,
-      tags,
+      tags: tagsOf(config),
       disk: disk && { ...disk, metricType: disk.metricType === 'reposize' ? 'reposize' : 'freespace' }
     },
     connections: connectionsFromConfig(config, place)
   }
+}
+
+/** Peers that share a bucket fail together, so they form a group, unless the operator has chosen one. */
+function tagsOf({ informer: { tags }, ipfsNode }: ServiceConfig): ServiceConfig['informer']['tags'] {
+  if (ipfsNode?.enabled !== true || ipfsNode.s3.bucket === '' || tags?.tags?.['group'] !== 'default') return tags
+  return { ...tags, tags: { ...tags.tags, group: `s3-${ipfsNode.s3.bucket}` } }
 }
 
 function denylistsOf({ ipfsNode }: ServiceConfig, { directory, env }: PeerPlace): DenialsInit {

@@ -53,8 +53,8 @@ export function checkBlock(
       const data = await readBlock(peerId, cid, { signal: options.signal })
       return isIntact({ cid, data }) ? data : 'corrupt'
     } catch (err) {
-      // Other errors, and the refusal of a denylist, do not show whether the IPFS node has the block.
-      if (err instanceof KuboError && !isNodeUnreachable(err) && !err.kuboMessage.includes('blocked')) return 'missing'
+      // Other errors, the refusal of a denylist and the outage of a bucket do not show whether the IPFS node has the block.
+      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:/.test(err.kuboMessage)) return 'missing'
       throw err
     }
   }, options)

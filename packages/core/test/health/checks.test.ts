@@ -264,6 +264,8 @@ describe('healthChecks', () => {
       ...[
         'capacity',
         'storage',
+        'bucket',
+        'bucket_gc',
         'swarm_key',
         'swarm',
         'network',

@@ -2,7 +2,7 @@ import { walk } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
-import { KuboError, messageOf } from '../errors.ts'
+import { KuboError, messageOf, skipMissing } from '../errors.ts'
 import type { Entry } from '../store/block-store.ts'
 import { compact } from '../store/compact.ts'
 import { Mutex } from '../store/mutex.ts'
@@ -117,6 +117,7 @@ class Collection {
     for await (const { cid } of pins.list('direct')) this.#marks.keep(cid.multihash.bytes)
     for await (const { cid } of pins.list('recursive')) {
       await this.#markDag(cid, (missing, err) => {
+        skipMissing(missing, err)
         this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
       })
     }
@@ -136,7 +137,7 @@ class Collection {
     let removed: Entry[]
     do {
       // The DAG may be incomplete, as its blocks are still being fetched.
-      for (const root of leases.takeNewRoots()) await this.#markDag(root, () => {})
+      for (const root of leases.takeNewRoots()) await this.#markDag(root, skipMissing)
       removed = await blocks.store.remove(batch, keep)
     } while (removed.length === 0 && leases.hasNewRoots)
     return removed.map(({ multihash }) => ({ multihash }))

@@ -3,6 +3,7 @@ import { walkDepthFirst } from '@ipfs-cluster/dag/read'
 import type { ReadOptions } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
+import { skipMissing } from '../errors.ts'
 import type { PinEntry, PinMode, Pins } from './pins.ts'
 
 /** How a CID is pinned; `through` is the root of the recursive pin that contains it. */
@@ -50,7 +51,7 @@ export class PinLookup {
   }
 
   async *#below(root: CID, seen: FingerprintSet, { signal }: ReadOptions): AsyncGenerator<CID> {
-    for await (const cid of walkDepthFirst(this.#blocks, root, { offline: true, signal, seen, onMissing: () => {} })) {
+    for await (const cid of walkDepthFirst(this.#blocks, root, { offline: true, signal, seen, onMissing: skipMissing })) {
       if (!cid.equals(root)) yield cid
     }
   }

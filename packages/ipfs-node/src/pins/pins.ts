@@ -5,7 +5,7 @@ import type { AbortOptions } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
 import type { Reprovider } from '../announce/reprovider.ts'
 import type { Blocks } from '../dag/blocks.ts'
-import { KuboError } from '../errors.ts'
+import { KuboError, skipMissing } from '../errors.ts'
 import type { Change, Database } from '../store/database.ts'
 import type { PinMode } from '../store/rows.ts'
 import { PIN_PREFIXES, pinKey, RENEWAL_KEY } from '../store/rows.ts'
@@ -162,7 +162,11 @@ export class Pins {
     for await (const pin of this.list('recursive')) {
       if (pin.isIncomplete) continue
       let isComplete = true
-      await walk(this.#blocks, pin.cid, { offline: true, signal, seen, onMissing: () => (isComplete = false) })
+      const onMissing = (cid: CID, err: unknown): void => {
+        skipMissing(cid, err)
+        isComplete = false
+      }
+      await walk(this.#blocks, pin.cid, { offline: true, signal, seen, onMissing })
       signal?.throwIfAborted()
       if (isComplete) continue
       seen = new FingerprintSet()

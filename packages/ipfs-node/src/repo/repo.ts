@@ -1,13 +1,16 @@
-import { mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf, KuboError, messageOf, StartError } from '../errors.ts'
 import { Database } from '../store/database.ts'
+import { writeDurably } from '../store/files.ts'
 import { recoverDatabase } from '../store/recover-database.ts'
 import type { NodeConfig, Profile } from './config.ts'
 import { newConfig } from './config.ts'
 import { newIdentity } from './identity.ts'
 
 const BLOCKS = 'blocks'
+const RESTORED = 'restored'
 const INDEX = 'index'
 /** Prefix of the names of damaged indexes that were replaced. */
 const DAMAGED_INDEX = `${INDEX}.damaged-`
@@ -25,6 +28,8 @@ export interface RepoInit {
  * - `blocks/`: blocks in CAR files
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
  * - `index.damaged-TIME/`: a damaged index that was replaced
+ * - `objects/`, `object-cache/`: manifests and cached ranges of the objects in a bucket
+ * - `restored`: present after blocks were restored from a bucket, without their pins
  * - `swarm.key`: optional key of a private swarm, in Kubo's format
  * - `api`, `gateway`: multiaddrs of the running node
  */
@@ -66,16 +71,39 @@ export class Repo {
     return join(this.path, BLOCKS)
   }
 
+  get objectsPath(): string {
+    return join(this.path, 'objects')
+  }
+
+  get cachePath(): string {
+    return join(this.path, 'object-cache')
+  }
+
+  /** True if some blocks are only in a bucket. */
+  async hasObjects(): Promise<boolean> {
+    return existsSync(this.objectsPath) && (await readdir(this.objectsPath)).some((name) => name.endsWith('.live'))
+  }
+
+  get isRestored(): boolean {
+    return existsSync(join(this.path, RESTORED))
+  }
+
+  /** Suspends garbage collection until the operator confirms that the pins are back. */
+  async markRestored(): Promise<void> {
+    await writeDurably(join(this.path, RESTORED), 'Delete this file when the cluster has restored all pins.\n')
+  }
+
   /**
    * Checks that all pins are known. After the recovery of a damaged index, the cluster must add some of them again.
    *
-   * @throws KuboError while the damaged index is in the repo
+   * @throws KuboError while the damaged index or the file `restored` is in the repo
    */
   async checkPins(): Promise<void> {
-    const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX))
+    const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX) || name === RESTORED)
     if (damaged === undefined) return
+    const event = damaged === RESTORED ? 'restored from its bucket' : 'damaged'
     throw new KuboError(
-      'garbage collection refused: the index of this node was damaged, so pins may be missing. ' +
+      `garbage collection refused: the index of this node was ${event}, so pins may be missing. ` +
         `To allow it again, wait until the cluster has restored all pins, then delete ${join(this.path, damaged)}`
     )
   }
@@ -107,16 +135,4 @@ async function readConfig(path: string): Promise<NodeConfig> {
     if (codeOf(err) === 'ENOENT') return {} as NodeConfig
     throw new StartError(`cannot read ${file}: ${messageOf(err)}`, { cause: err })
   }
-}
-
-async function writeDurably(file: string, text: string): Promise<void> {
-  const temporary = `${file}.tmp`
-  const handle = await open(temporary, 'w', 0o600)
-  try {
-    await handle.writeFile(text)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
-  await rename(temporary, file)
 }

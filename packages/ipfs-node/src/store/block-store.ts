@@ -1,10 +1,11 @@
-import { isBlockAsync } from '../dag/hashes.ts'
+import { isBlockAsync, rawCid } from '../dag/hashes.ts'
 import { GC_GRACE_PERIOD } from '../defaults.ts'
-import { codeOf } from '../errors.ts'
+import { BucketError, codeOf } from '../errors.ts'
 import { encodeSectionHeader } from './car-section.ts'
 import type { Change, Database } from './database.ts'
 import { Mutex } from './mutex.ts'
 import { RecentBlocks } from './recent-blocks.ts'
+import type { ListedBlock, RemoteObject } from './remote.ts'
 import type { Location } from './rows.ts'
 import {
   BLOCK_PREFIX,
@@ -50,7 +51,7 @@ interface Pending {
   data: Uint8Array | undefined
   /** Undefined until written to a segment. */
   location: Location | undefined
-  /** Previous location of a block that is moved by compaction. */
+  /** Previous location of a block that is moved by compaction, or replaced. */
   movedFrom: Location | undefined
   written: PromiseWithResolvers<void>
 }
@@ -63,7 +64,8 @@ interface Pending {
  * shares one sync of the disk among all its callers.
  *
  * Every block is verified when it is read. A damaged one is removed from the index, so that it counts as missing, and
- * listed by {@link lost} until it is {@link clearLost cleared}.
+ * listed by {@link lost} until it is {@link clearLost cleared}. Blocks in a bucket stay in the index instead, because
+ * the fault may be temporary: reads fail with a `BucketError`, and {@link put} replaces the block.
  */
 export class BlockStore {
   readonly segments: Segments
@@ -91,7 +93,10 @@ export class BlockStore {
   /** Opens the store, after repairing the index: it adds blocks that are not indexed, and drops those beyond the end of a file. */
   async open(): Promise<void> {
     const { unindexed, isTruncated } = await this.segments.open(this.#database)
-    for (const segment of unindexed) await this.#index(segment)
+    const files = unindexed.filter(({ object }) => object === undefined)
+    // The newest object first: it may replace damaged blocks of an older one.
+    const objects = unindexed.filter(({ object }) => object !== undefined).reverse()
+    for (const segment of [...files, ...objects]) await this.#index(segment)
     if (isTruncated) await this.#dropTruncated()
     await this.recent.load(this.segments.all())
   }
@@ -110,8 +115,14 @@ export class BlockStore {
     // Read an existing block, as it may be damaged.
     const isIndexed = !this.#pending.has(key) && this.#lookup(multihash) !== undefined
     this.recent.onPut(multihash, isIndexed)
-    if (isIndexed && (await this.get(multihash)) !== undefined) return
-    await this.#written(this.#pending.get(key) ?? this.#enqueue(key, multihash, data))
+    let replaced: Location | undefined
+    try {
+      if (isIndexed && (await this.get(multihash)) !== undefined) return
+    } catch (err) {
+      if (!(err instanceof BucketError)) throw err
+      replaced = this.#lookup(multihash)
+    }
+    await this.#written(this.#pending.get(key) ?? this.#enqueue(key, multihash, data, replaced))
   }
 
   /** Like {@link put}, but the block does not count as recently written, so garbage collection may remove it at once. */
@@ -130,10 +141,13 @@ export class BlockStore {
     }
   }
 
-  /** Reads a block. @returns undefined if it is not stored, or damaged */
+  /** Reads a block. @returns undefined if it is not stored, or damaged on disk @throws BucketError */
   async get(multihash: Uint8Array): Promise<Uint8Array | undefined> {
     const found = await this.#read(multihash)
     if (found === undefined || found instanceof Uint8Array) return found
+    if (this.#objectAt(found) !== undefined) {
+      throw new BucketError('damaged', `the block ${rawCid(multihash).toString()} is corrupt or missing in the bucket`)
+    }
     await this.#markLost([{ multihash, location: found }])
     return undefined
   }
@@ -149,6 +163,13 @@ export class BlockStore {
     const found = await this.#find(multihash)
     if (found === undefined) return undefined
     if (found instanceof Uint8Array) return { head: found.slice(0, bytes), size: found.length }
+    const object = this.#objectAt(found)
+    if (object !== undefined) {
+      // Unverified bytes from a bucket could make garbage collection take a block with links for a leaf.
+      const listed = object.head(found.offset)
+      const start = listed !== undefined && listed.length >= bytes ? listed : await this.get(multihash)
+      return start && { head: start.subarray(0, bytes), size: found.length }
+    }
     const head = await this.#readAt({ ...found, length: Math.min(bytes, found.length) })
     return { head: head ?? new Uint8Array(0), size: found.length }
   }
@@ -225,7 +246,9 @@ export class BlockStore {
     keep: (multihash: Uint8Array, location: Location) => boolean = () => false
   ): Promise<Entry[]> {
     using _lock = await this.#indexLock.lock()
-    const removed = entries.filter((entry) => !keep(entry.multihash, entry.location))
+    const removed = entries.filter(
+ // A damaged block may have been replaced since it was listed.
+({ multihash, location }) => !keep(multihash, location) && isSameLocation(location, this.#lookup(multihash)))
     const done = Promise.withResolvers<void>()
     this.#removing = { keys: new Set(removed.map(({ multihash }) => keyOf(multihash))), done: done.promise }
     try {
@@ -252,11 +275,27 @@ export class BlockStore {
     await this.flush()
   }
 
+  /** Runs `commit`, then replaces the file of a retired segment by an object. Does nothing if the segment was dropped. */
+  async offload(segment: Segment, object: RemoteObject, commit: () => Promise<void>): Promise<void> {
+    using _lock = await this.#indexLock.lock()
+    if (this.segments.get(segment.id) !== segment) return
+    // The file stays open for reads that have begun.
+    await segment.use(async () => {
+      await commit()
+      segment.object = object
+      await segment.remove()
+    })
+  }
+
   /** Deletes a segment, which must have no indexed blocks. */
   async drop(segment: Segment): Promise<void> {
     using _lock = await this.#indexLock.lock()
     await this.#database.write([{ type: 'del', key: segmentKey(segment.id) }])
     await this.segments.remove(segment)
+  }
+
+  #objectAt({ segment }: Location): RemoteObject | undefined {
+    return this.segments.get(segment)?.object
   }
 
   /** @returns the bytes if they are in memory, else the location; undefined if the block is not stored */
@@ -276,8 +315,13 @@ export class BlockStore {
       if (found === undefined || found instanceof Uint8Array) return found?.slice()
       const bytes = await this.#readAt(found)
       if (bytes !== undefined && (await isBlockAsync(multihash, bytes))) return bytes
+      const object = this.#objectAt(found)
+      object?.invalidate(found.offset, found.length)
       // Look it up again: compaction may have moved the block before it was read.
-      if (isSameLocation(found, failed)) return found
+      if (isSameLocation(found, failed)) {
+if (object !== undefined) this.segments.remote?.onDamage(multihash)
+return found
+}
       failed = found
     }
   }
@@ -307,6 +351,8 @@ export class BlockStore {
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch()
       try {
+        // Not part of the append, which an upload waits for.
+        if (this.segments.remote !== undefined) await this.segments.remote.admit()
         this.#appending = this.#append(batch)
         await this.#appending
         for (const pending of batch) pending.written.resolve()
@@ -368,7 +414,9 @@ export class BlockStore {
       if (location === undefined) continue
       changes.push({ type: 'put', key: blockKey(multihash), value: encodeLocation(location) })
       totals.add(location)
-      if (movedFrom !== undefined) totals.subtract(movedFrom)
+      // The block may have been removed from its previous location meanwhile.
+      const previous = movedFrom && this.#lookup(multihash)
+      if (previous !== undefined) totals.subtract(previous)
     }
     await Promise.all(totals.segments().map((segment) => segment.sync()))
     await this.segments.syncDirectory()
@@ -381,8 +429,8 @@ export class BlockStore {
   async #index(segment: Segment): Promise<void> {
     const totals = new SegmentTotals(this.segments)
     const changes = new Map<string, Change>()
-    for await (const { multihash, offset, bytes } of scanSegment(segment, segment.row.size)) {
-      const location = { segment: segment.id, offset, length: bytes.length }
+    for await (const { multihash, offset, length } of unindexedBlocks(segment)) {
+      const location = { segment: segment.id, offset, length }
       if (changes.has(keyOf(multihash)) || (await this.#isElsewhere(multihash, location))) continue
       totals.add(location)
       changes.set(keyOf(multihash), { type: 'put', key: blockKey(multihash), value: encodeLocation(location) })
@@ -392,13 +440,15 @@ export class BlockStore {
     }
     // The totals come last: after a crash in between, the segment still counts as not indexed.
     await this.#changeIndex([...changes.values()], totals)
+    if (segment.object !== undefined) return
     if (segment.row.count === 0) await this.drop(segment)
     else await segment.truncate(segment.row.size)
   }
 
   async #isElsewhere(multihash: Uint8Array, location: Location): Promise<boolean> {
     const known = this.#lookup(multihash)
-    return known !== undefined && !isSameLocation(known, location) && !(await this.isDamaged(multihash))
+    if (known === undefined || isSameLocation(known, location)) return false
+    return this.#objectAt(known) !== undefined || !(await this.isDamaged(multihash))
   }
 
   async #unindex(entries: readonly Entry[], more: Change[] = []): Promise<void> {
@@ -447,6 +497,14 @@ export class BlockStore {
   async #removal(key: string): Promise<void> {
     if (this.#removing?.keys.has(key) === true) await this.#removing.done
   }
+}
+
+async function* unindexedBlocks(segment: Segment): AsyncGenerator<ListedBlock> {
+  if (segment.object !== undefined) {
+    yield* await segment.object.blocks()
+    return
+  }
+  for await (const { bytes, ...block } of scanSegment(segment, segment.row.size)) yield { ...block, length: bytes.length }
 }
 
 /** Key of a multihash for maps and sets. */

@@ -1,24 +1,34 @@
+import { isBucketFault } from '../errors.ts'
 import type { BlockStore } from './block-store.ts'
 import { scanSegment } from './scan.ts'
 import type { Segment } from './segment.ts'
 
 /** Share of a segment that removed blocks may take before it is rewritten. */
 const MAX_WASTE = 1 / 8
+/** Number of undersized objects in a bucket at which they are merged. */
+const MIN_MERGE = 4
 
 /**
  * Frees the disk space of removed blocks: deletes empty segments, and moves the remaining blocks out of segments with
- * much waste. Blocks can be read and added meanwhile, but not removed.
+ * much waste and out of small objects. Blocks can be read and added meanwhile, but not removed.
  */
 export async function compact(store: BlockStore, options: { signal?: AbortSignal } = {}): Promise<void> {
+  const undersized = store.segments.undersized()
+  const merged = new Set(undersized.length < MIN_MERGE ? [] : undersized)
   const wasteful = store.segments
     .all()
-    .filter((segment) => segment.row.count === 0 || segment.wasted > segment.size * MAX_WASTE)
+    .filter((segment) => segment.row.count === 0 || segment.wasted > segment.size * MAX_WASTE || merged.has(segment))
     .sort((a, b) => a.row.live - b.row.live)
   for (const segment of wasteful) {
     options.signal?.throwIfAborted()
     await store.retire(segment)
-    if (segment.row.count > 0) await moveBlocks(store, segment)
-    await store.drop(segment)
+    try {
+      if (segment.row.count > 0) await moveBlocks(store, segment)
+    } catch (err) {
+      // The object is kept until its blocks are repaired. A health check reports it.
+      if (!isBucketFault(err, 'damaged')) throw err
+    }
+    if (segment.object === undefined || segment.row.count === 0) await store.drop(segment)
   }
 }
 

@@ -41,8 +41,8 @@ export class RecentBlocks {
 
   /** Recovers the times of writes before a restart from the files. */
   async load(segments: readonly Segment[]): Promise<void> {
-    for (const { id, path } of segments.toSorted((a, b) => b.id - a.id)) {
-      const modified = (await stat(path).catch(() => undefined))?.mtimeMs ?? 0
+    for (const { id, path, object } of segments.toSorted((a, b) => b.id - a.id)) {
+      const modified = (await stat(object?.path ?? path).catch(() => undefined))?.mtimeMs ?? 0
       if (Date.now() - modified > this.#period) return
       this.#spans.unshift({ segment: id, offset: 0, firstWrite: 0, lastWrite: modified })
     }

@@ -72,6 +72,18 @@ export const RENEWAL_KEY: Buffer = Buffer.from('ar')
 /** Key of the addresses of DHT servers that serve as further bootstrap peers. */
 export const BACKUP_PEERS_KEY: Buffer = Buffer.from('n')
 
+/** Key of the URL of the bucket whose objects are indexed. */
+export const BUCKET_KEY: Buffer = Buffer.from('ou')
+
+/** Key prefix of the first bytes of the blocks in an object. */
+export function headPrefix(object: string): Buffer {
+  return Buffer.from(`oh${object}/`)
+}
+
+export function headKey(object: string, offset: number): Buffer {
+  return Buffer.concat([headPrefix(object), Buffer.from(String(offset))])
+}
+
 export function blockKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([BLOCK_PREFIX, multihash])
 }

@@ -3,6 +3,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../errors.ts'
 import { CAR_HEADER } from './car-section.ts'
+import type { RemoteObject } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 
 /** Size of a disk sector, in bytes. A read error affects whole sectors. */
@@ -22,6 +23,9 @@ export class Segment {
   size: number
   /** Totals as stored in the index. */
   row: SegmentRow
+  /** Set once the segment is in a bucket. It is then read-only, and has no file. */
+  object: RemoteObject | undefined
+  readonly #createdAt = performance.now()
   #handle: Promise<FileHandle> | undefined
   #users = 0
   #closing = false
@@ -36,6 +40,11 @@ export class Segment {
   /** Approximate number of bytes that compaction would free. */
   get wasted(): number {
     return this.size - CAR_HEADER.length - this.row.live - this.row.count * TYPICAL_HEADER_SIZE
+  }
+
+  /** Milliseconds since this process created or loaded the segment. */
+  get age(): number {
+    return performance.now() - this.#createdAt
   }
 
   /** Creates the file and writes the CAR header. */
@@ -61,6 +70,7 @@ export class Segment {
 
   /** Reads `length` bytes from `offset`; fewer only if the file is truncated. */
   async read(offset: number, length: number): Promise<Buffer> {
+    if (this.object !== undefined) return this.object.read(offset, length)
     const buffer = length < 4096 ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length)
     const { bytesRead } = await this.use((handle) => handle.read(buffer, 0, length, offset))
     return bytesRead === length ? buffer : buffer.subarray(0, bytesRead)
@@ -82,7 +92,7 @@ export class Segment {
   }
 
   async sync(): Promise<void> {
-    await this.use((handle) => handle.datasync())
+    if (this.object === undefined) await this.use((handle) => handle.datasync())
   }
 
   /** Runs `action` with the file handle, which stays open until {@link close}. */

@@ -1,7 +1,9 @@
-import { mkdir, open, readdir, stat, statfs } from 'node:fs/promises'
+import { mkdir, readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DISK_RESERVE } from '../defaults.ts'
 import type { Database } from './database.ts'
+import { syncDirectory } from './files.ts'
+import type { RemoteStorage } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 import { decodeSegmentRow, SEGMENT_PREFIX, segmentOfKey } from './rows.ts'
 import { Segment, segmentId } from './segment.ts'
@@ -19,18 +21,23 @@ export interface SegmentsInit {
   reserve?: number | undefined
   /** Maximum size of all segments together, in bytes. @default 0, no limit */
   limit?: number | undefined
+  /** Receives the segments, so that `limit` alone is the capacity. @default segments stay in the directory */
+  remote?: RemoteStorage | undefined
 }
 
 /** Segments in a directory, one of them open for appending. */
 export class Segments {
+  readonly remote: RemoteStorage | undefined
   readonly #init: SegmentsInit
   readonly #segments = new Map<number, Segment>()
+  #lastId = 0
   #active: Segment | undefined
   #uncheckedBytes = SPACE_CHECK_BYTES
   #directoryChanged = false
 
   constructor(init: SegmentsInit) {
     this.#init = init
+    this.remote = init.remote
   }
 
   /**
@@ -45,17 +52,23 @@ export class Segments {
     const rows = new Map<number, SegmentRow>()
     for await (const [key, row] of database.entries(SEGMENT_PREFIX)) rows.set(segmentOfKey(key), decodeSegmentRow(row))
     const sizes = await segmentSizes(directory)
+    const files = new Set(sizes.keys())
+    for (const [id, { size }] of this.remote?.objects ?? []) sizes.set(id, size)
     const newest = [...rows.keys()].at(-1)
     const unindexed: Segment[] = []
     let isTruncated = false
     for (const id of [...new Set([...rows.keys(), ...sizes.keys()])].sort((a, b) => a - b)) {
       const segment = new Segment(directory, id, rows.get(id))
       this.#segments.set(id, segment)
+      this.#lastId = id
+      segment.object = this.remote?.objects.get(id)
+      // The last process ended right after the upload.
+      if (segment.object !== undefined && files.has(id)) await segment.remove()
       const size = sizes.get(id) ?? 0
       if (!rows.has(id)) unindexed.push(segment)
       else if (size < segment.size) isTruncated = true
-      else if (id === newest) {
-        if (segment.size < segmentSize) this.#active = segment
+      else if (id === newest && segment.object === undefined) {
+        if (segment.size < segmentSize && this.remote === undefined) this.#active = segment
         if (size > segment.size) unindexed.push(segment)
       }
       segment.size = size
@@ -69,12 +82,26 @@ export class Segments {
 
   get(id: number): Segment | undefined {
     const segment = this.#segments.get(id)
-    if (segment !== undefined && !segment.isOpen) this.#closeOthers()
+    if (segment !== undefined && segment.object === undefined && !segment.isOpen) this.#closeOthers()
     return segment
   }
 
   all(): Segment[] {
     return [...this.#segments.values()]
+  }
+
+  /** Segments that are not in a bucket, the oldest first. */
+  local(): Segment[] {
+    return this.all().filter(({ object }) => object === undefined)
+  }
+
+  /** Segments in a bucket that are worth merging. */
+  undersized(): Segment[] {
+    return this.all().filter(({ object, size }) => object !== undefined && size < this.#init.segmentSize / 4)
+  }
+
+  isActive(segment: Segment): boolean {
+    return this.#active === segment
   }
 
   /**
@@ -99,18 +126,14 @@ export class Segments {
   async syncDirectory(): Promise<void> {
     if (!this.#directoryChanged) return
     this.#directoryChanged = false
-    const handle = await open(this.#init.directory, 'r')
-    try {
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    await syncDirectory(this.#init.directory)
   }
 
   async remove(segment: Segment): Promise<void> {
     this.seal(segment)
     this.#segments.delete(segment.id)
     await segment.remove()
+    await segment.object?.release()
   }
 
   totals(): SegmentRow {
@@ -125,6 +148,7 @@ export class Segments {
 
   /** Bytes that the segments can take: what they have and what the file system has left, or the limit if that is lower. */
   async capacity(): Promise<number> {
+    if (this.remote !== undefined) return this.#init.limit || Infinity
     return Math.min(this.totals().size + (await this.#available()), this.#init.limit || Infinity)
   }
 
@@ -137,7 +161,8 @@ export class Segments {
   }
 
   async #begin(): Promise<Segment> {
-    const id = ([...this.#segments.keys()].at(-1) ?? 0) + 1
+    // The object of a removed segment may still await its deletion, so its ID is not reused.
+    const id = this.remote === undefined ? ([...this.#segments.keys()].at(-1) ?? 0) + 1 : ++this.#lastId
     const segment = new Segment(this.#init.directory, id)
     await segment.create()
     this.#directoryChanged = true
@@ -166,8 +191,15 @@ export class Segments {
 }
 
 /** The error of a full disk, by which clients of Kubo recognize one. */
-function noSpace(what: string): Error {
+export function noSpace(what: string): Error {
   return Object.assign(new Error(`${what}: no space left on device`), { code: 'ENOSPC' })
+}
+
+/** Highest segment ID in the index, in the directory, or among `others`. */
+export async function lastSegmentId(database: Database, directory: string, others: Iterable<number>): Promise<number> {
+  const ids = [...(await segmentSizes(directory)).keys(), ...others]
+  for await (const [key] of database.entries(SEGMENT_PREFIX)) ids.push(segmentOfKey(key))
+  return ids.reduce((last, id) => Math.max(last, id), 0)
 }
 
 /** Sizes of the segment files in a directory, in bytes, by id. */

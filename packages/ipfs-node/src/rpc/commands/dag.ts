@@ -15,7 +15,7 @@ import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
-import { KuboError, messageOf } from '../../errors.ts'
+import { KuboError, messageOf, skipMissing } from '../../errors.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
@@ -113,7 +113,7 @@ export const dagExport: Command<ReadContext> = {
   async run({ blocksOf, args: [path = ''], options, read, reply }) {
     const blocks = blocksOf(path)
     const localOnly = options.bool('local-only') === true
-    const from = localOnly ? { ...read, offline: true, onMissing: () => {} } : read
+    const from = localOnly ? { ...read, offline: true, onMissing: skipMissing } : read
     const root = await resolveBlock(blocks, path, from)
     await blocks.get(root, from)
     await reply.stream(writeCar(blocks, root, from), { contentType: 'application/vnd.ipld.car' })

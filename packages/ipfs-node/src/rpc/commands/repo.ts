@@ -3,11 +3,11 @@ import { REPO_VERSION } from '../../defaults.ts'
 import { KuboError } from '../../errors.ts'
 import type { Command } from '../context.ts'
 
-/** `repo/stat`. Kubo does not have the fields `Cache…`, which the cluster peer exports as metrics. */
+/** `repo/stat`. Kubo does not have the fields `Cache…` and `Bucket…`, which are for the cluster peer. */
 export const repoStat: Command = {
   options: { 'size-only': 'bool', s: '=size-only', human: 'bool', H: '=human' },
   async run({ node, options, reply }) {
-    const { blocks, repo } = node
+    const { blocks, bucket, repo } = node
     // The flush fails on a full disk, and the cluster peer takes a node without statistics for one that is down.
     await blocks.store.flush().catch(() => {})
     const { size, count } = blocks.store.segments.totals()
@@ -17,7 +17,8 @@ export const repoStat: Command = {
       StorageMax: await blocks.store.segments.capacity(),
       CacheHits: hits,
       CacheMisses: misses,
-      CacheEvictions: evictions
+      CacheEvictions: evictions,
+...(bucket && { BucketBacklog: bucket.backlog, BucketFault: bucket.fault ?? '' })
     }
     if (options.bool('size-only') === true) {
       await reply.once({ ...stat, NumObjects: 0, RepoPath: '', Version: '' })

@@ -1,0 +1,253 @@
+import { mkdir, readdir } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { RepeatingTask } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@libp2p/interface'
+import { SEGMENT_SIZE } from '../defaults.ts'
+import { BucketError, isBucketFault, messageOf, StartError } from '../errors.ts'
+import type { BucketFault } from '../errors.ts'
+import type { Repo } from '../repo/repo.ts'
+import { keyOf } from '../store/block-store.ts'
+import type { BlockStore } from '../store/block-store.ts'
+import type { RemoteStorage } from '../store/remote.ts'
+import { BUCKET_KEY } from '../store/rows.ts'
+import { lastSegmentId, noSpace } from '../store/segments.ts'
+import type { Bucket, GetOptions } from './interface.ts'
+import { parseObjectName } from './manifest.ts'
+import { PrefixLease } from './prefix-lease.ts'
+import { RangeCache } from './range-cache.ts'
+import { StoredObject } from './stored-object.ts'
+import type { Inventory } from './stored-object.ts'
+import { Uploader } from './uploader.ts'
+
+const DEFAULT_CACHE_SIZE = 1 << 30
+/** Damaged blocks that are tracked until they are readable again. */
+const MAX_DAMAGED = 64
+
+/** In milliseconds. */
+const TIMES = {
+  /** Between two checks for segments to upload. */
+  poll: 250,
+  /** Age at which the open segment is uploaded. */
+  seal: 30_000,
+  /** Age at which a segment that is not uploaded counts as a fault. */
+  overdue: 90_000,
+  /** Between two renewals of the lease, and until a failed operation is retried. */
+  retry: 10_000,
+  /** Between two searches for missing objects. */
+  audit: 3_600_000
+}
+
+export interface BucketStorageInit {
+  /** Peer ID of this node. */
+  node: string
+  /** See `S3Init.cacheSize`. */
+  cacheSize?: number | undefined
+  times?: Partial<typeof TIMES>
+  log: (message: string) => void
+}
+
+type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore'
+
+/** Keeps the segments of a store in a bucket (docs/decisions/0072-blocks-in-s3.md). */
+export class BucketStorage implements RemoteStorage {
+  readonly objects = new Map<number, StoredObject>()
+  /** Size of a segment in bytes, such that the backlog holds at least four. */
+  readonly segmentSize: number
+  readonly #repo: Repo
+  readonly #inventory: Inventory
+  readonly #lease: PrefixLease
+  readonly #log: BucketStorageInit['log']
+  readonly #times: typeof TIMES
+  readonly #maxBacklog: number
+  /** Activities whose last attempt has failed. */
+  readonly #faults = new Map<Activity, BucketFault>()
+  readonly #damaged = new Map<string, Uint8Array>()
+  #failedRead: [name: string, options: GetOptions] | undefined
+  #nextAudit = 0
+  /** Undefined unless started. */
+  #store: BlockStore | undefined
+  readonly #tasks: RepeatingTask[] = []
+
+  constructor({ bucket, repo }: { bucket: Bucket; repo: Repo }, init: BucketStorageInit) {
+    const { node, cacheSize = DEFAULT_CACHE_SIZE, log } = init
+    this.#repo = repo
+    this.#log = log
+    this.#times = { ...TIMES, ...init.times }
+    this.#maxBacklog = Math.floor(cacheSize / 2)
+    this.segmentSize = Math.min(SEGMENT_SIZE, Math.floor(this.#maxBacklog / 4))
+    this.#lease = new PrefixLease(bucket, { node, interval: this.#times.retry, log })
+    const cache = new RangeCache({ get: (...args) => this.#get(...args) }, repo.cachePath, this.#maxBacklog)
+    const { database, objectsPath: directory } = repo
+    this.#inventory = { bucket, cache, database, directory, live: this.objects, loose: new Map() }
+  }
+
+  /**
+   * Takes the lease, and restores the objects that the repo does not list. Call it before the store opens.
+   *
+   * @throws StartError if another node uses the prefix, or if the bucket fails and the repo has never used it
+   */
+  async open(): Promise<void> {
+    const { bucket, cache, database, directory } = this.#inventory
+    for (const path of [directory, this.#repo.blocksPath]) await mkdir(path, { recursive: true })
+    await cache.open()
+    for (const file of await readdir(directory)) StoredObject.load(this.#inventory, file)
+    const isAttached = database.get(BUCKET_KEY)?.toString() === bucket.url
+    // The database was lost, and the pins with it.
+    if (!isAttached && this.objects.size > 0) await this.#repo.markRestored()
+    try {
+      await this.#track('lease', () => this.#lease.acquire())
+      await this.#restore()
+      if (!isAttached) await database.write([{ type: 'put', key: BUCKET_KEY, value: Buffer.from(bucket.url) }])
+    } catch (cause) {
+      if (!(cause instanceof BucketError)) throw cause
+      if (cause.fault === 'conflict') throw new StartError(cause.message, { cause })
+      if (!isAttached) throw new StartError(`${cause.message}. Check the S3 settings and the credentials`, { cause })
+    }
+  }
+
+  start(store: BlockStore): void {
+    this.#store = store
+    const { poll, retry } = this.#times
+    const uploader = new Uploader({ store, inventory: this.#inventory, lease: this.#lease })
+    this.#repeat('lease', retry, (signal) => this.#lease.renew({ signal }))
+    this.#repeat('upload', poll, (signal) => this.#upload(store, uploader, signal))
+    this.#repeat('audit', retry, (signal) => this.#audit(store, signal))
+  }
+
+  /** The backlog stays on disk for the next start. */
+  async stop(): Promise<void> {
+    this.#store = undefined
+    const stopped = this.#tasks.splice(0).map((task) => task.stop())
+    this.#inventory.bucket.close()
+    await Promise.all(stopped)
+  }
+
+  /** Bytes that are not uploaded yet. */
+  get backlog(): number {
+    return this.#store?.segments.local().reduce((sum, { size }) => sum + size, 0) ?? 0
+  }
+
+  /** The most urgent problem. `restored` means that garbage collection waits for the operator. */
+  get fault(): BucketFault | 'restored' | undefined {
+    const fault = this.#faults.get('lease') ?? this.#faults.values().next().value
+    if (fault !== undefined) return fault
+    if (this.#damaged.size > 0) return 'damaged'
+    if ((this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue) return 'slow'
+    return this.#repo.isRestored ? 'restored' : undefined
+  }
+
+  async admit(): Promise<void> {
+    while (this.backlog >= this.#maxBacklog) {
+      const fault = this.#faults.get('upload') ?? this.#faults.get('lease')
+      if (fault !== undefined) throw noSpace(`the cache is full, and uploads to the bucket are failing (${fault})`)
+      await sleep(this.#times.poll)
+    }
+  }
+
+  onDamage(multihash: Uint8Array): void {
+    if (this.#damaged.size === 0) this.#log(`${this.#inventory.bucket.url} has corrupt or missing blocks`)
+    if (this.#damaged.size < MAX_DAMAGED) this.#damaged.set(keyOf(multihash), Uint8Array.from(multihash))
+  }
+
+  async #restore(): Promise<void> {
+    const { bucket, database, loose } = this.#inventory
+    const names = await this.#list()
+    for (const { name } of [...this.objects.values(), ...loose.values()]) names.delete(name)
+    if (names.size === 0) return
+    await this.#repo.markRestored()
+    this.#log(`restoring the index of ${names.size} objects from ${bucket.url}`)
+    let id = await lastSegmentId(database, this.#repo.blocksPath, this.objects.keys())
+    for (const name of [...names].sort()) {
+      id = Math.max(id + 1, parseObjectName(name)?.id ?? 0)
+      try {
+        await new StoredObject(this.#inventory, id, name).restore()
+      } catch (err) {
+        // The object stays in the bucket, and the next start tries again.
+        this.#fail('restore', err)
+        if (!isBucketFault(err, 'damaged')) throw err
+      }
+    }
+  }
+
+  /** Names of the objects that have both their blocks and their manifest. */
+  async #list(options?: AbortOptions): Promise<Set<string>> {
+    const files = new Set(await Array.fromAsync(this.#inventory.bucket.list(options)))
+    const names = [...files].filter((file) => file.endsWith('.idx')).map((file) => file.slice(0, -'.idx'.length))
+    return new Set(names.filter((name) => parseObjectName(name) !== undefined && files.has(`${name}.car`)))
+  }
+
+  async #upload({ segments }: BlockStore, uploader: Uploader, signal: AbortSignal): Promise<void> {
+    // Deletions come first, as they make space in a full bucket. Their failure must not hold up the uploads.
+    const deletion = uploader.deleteLoose(signal)
+    await deletion.catch(() => {})
+    for (const segment of segments.local()) {
+      const isDue = !segments.isActive(segment) || segment.age >= this.#times.seal
+      if (isDue) await uploader.upload(segment, signal)
+    }
+    await deletion
+  }
+
+  /** Repeats failed reads, so that their faults clear, and searches for missing objects. */
+  async #audit(store: BlockStore, signal: AbortSignal): Promise<void> {
+    if (this.#failedRead !== undefined) await this.#get(this.#failedRead[0], { ...this.#failedRead[1], signal })
+    for (const [key, multihash] of this.#damaged) {
+      if (signal.aborted || (await store.isDamaged(multihash))) break
+      this.#damaged.delete(key)
+    }
+    if (performance.now() < this.#nextAudit) return
+    const expected = [...this.objects]
+    const names = await this.#list({ signal })
+    for (const [id, { name }] of expected) {
+      if (names.has(name) || (store.segments.get(id)?.row.count ?? 0) === 0) continue
+      throw new BucketError('damaged', `the object ${name} is missing from ${this.#inventory.bucket.url}`)
+    }
+    this.#nextAudit = performance.now() + this.#times.audit
+  }
+
+  async #get(name: string, options: GetOptions): Promise<Buffer | undefined> {
+    try {
+      const bytes = await this.#track('read', () => this.#inventory.bucket.get(name, options))
+      this.#failedRead = undefined
+      return bytes
+    } catch (err) {
+      this.#failedRead = [name, options]
+      throw err
+    }
+  }
+
+  #repeat(activity: Activity, interval: number, run: (signal: AbortSignal) => Promise<void>): void {
+    const task = new RepeatingTask({
+      interval,
+      run: async (signal) => {
+        try {
+          await run(signal)
+          this.#faults.delete(activity)
+        } catch (err) {
+          if (signal.aborted) return
+          this.#fail(activity, err)
+          await sleep(Math.max(0, this.#times.retry - interval), undefined, { signal, ref: false })
+        }
+      },
+      onError: (err) => this.#log(messageOf(err))
+    })
+    this.#tasks.push(task)
+    task.start()
+  }
+
+  async #track<T>(activity: Activity, run: () => Promise<T>): Promise<T> {
+    try {
+      const result = await run()
+      this.#faults.delete(activity)
+      return result
+    } catch (err) {
+      this.#fail(activity, err)
+      throw err
+    }
+  }
+
+  #fail(activity: Activity, err: unknown): void {
+    const fault = err instanceof BucketError ? err.fault : 'unavailable'
+    if (this.#faults.get(activity) !== fault) this.#log(`bucket ${activity} failed: ${messageOf(err)}`)
+    this.#faults.set(activity, fault)
+  }
+}

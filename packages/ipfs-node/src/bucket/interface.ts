@@ -1,0 +1,43 @@
+import type { AbortOptions } from '@libp2p/interface'
+
+/** Location of the blocks in S3. Credentials come from the default provider chain of the AWS SDK. */
+export interface S3Init {
+  /** Name of an existing bucket. */
+  bucket: string
+  /** Directory in the bucket, without a trailing slash. Only one node can use it. */
+  prefix: string
+  /**
+   * URL of an S3-compatible service, which receives path-style requests.
+   *
+   * @default Amazon S3
+   */
+  endpoint?: string | undefined
+  /** @default `AWS_REGION`, or `us-east-1` */
+  region?: string | undefined
+  /**
+   * Local disk space for blocks, in bytes: half for the upload backlog, and half for reads.
+   *
+   * @default 1_073_741_824
+   */
+  cacheSize?: number | undefined
+}
+
+export interface GetOptions extends AbortOptions {
+  /** @default 0 */
+  offset?: number
+  /** Maximum number of bytes. */
+  length: number
+}
+
+/** The objects below one prefix. All methods have a deadline, and fail with a `BucketError`. */
+export interface Bucket {
+  /** Such as `s3://bucket/prefix`. */
+  readonly url: string
+  /** @returns undefined if the object does not exist */
+  get(name: string, options: GetOptions): Promise<Buffer | undefined>
+  put(name: string, bytes: Uint8Array, options?: AbortOptions): Promise<void>
+  delete(name: string, options?: AbortOptions): Promise<void>
+  list(options?: AbortOptions): AsyncIterable<string>
+  /** Closes all connections. */
+  close(): void
+}

@@ -1,0 +1,33 @@
+import type { Location } from './rows.ts'
+
+/** A block in a segment. */
+export interface ListedBlock extends Omit<Location, 'segment'> {
+  multihash: Uint8Array
+}
+
+/** The object in a bucket that has replaced the file of a segment. */
+export interface RemoteObject {
+  /** In bytes. */
+  readonly size: number
+  /** A local file that was written at the time of the upload. */
+  readonly path: string
+  /** Reads unverified bytes; fewer if the object is truncated or missing. @throws BucketError */
+  read(offset: number, length: number): Promise<Buffer>
+  /** The first bytes of the block at `offset`, if a verified local copy of them exists. */
+  head(offset: number): Uint8Array | undefined
+  blocks(): Promise<Iterable<ListedBlock>>
+  /** Drops a range from the cache. */
+  invalidate(offset: number, length: number): void
+  /** Schedules the deletion, which waits until the blocks that were moved out of the object are uploaded. */
+  release(): Promise<void>
+}
+
+/** Takes over the segments of a store. */
+export interface RemoteStorage {
+  /** By segment ID. */
+  readonly objects: ReadonlyMap<number, RemoteObject>
+  /** Waits until the upload backlog has space. @throws Error with code `ENOSPC` if uploads are failing */
+  admit(): Promise<void>
+  /** Receives a block that the bucket does not return correctly. */
+  onDamage(multihash: Uint8Array): void
+}

@@ -1,0 +1,181 @@
+import { expect, it } from '@jest/globals'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
+import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
+import { BucketError } from '../../src/errors.ts'
+import { Repo } from '../../src/repo/repo.ts'
+import { BlockStore } from '../../src/store/block-store.ts'
+import { compact } from '../../src/store/compact.ts'
+import { Segments } from '../../src/store/segments.ts'
+import { after, collect, startNode, temporaryDirectory, until } from '../helpers.ts'
+import { block } from '../store/support.ts'
+import type { TestBlock } from '../store/support.ts'
+
+/** Records every state that a crash could leave. The long test `s3` uses a real service. */
+class MemoryBucket implements Bucket {
+  readonly url = 's3://test/node'
+  readonly objects: Map<string, Buffer>
+  readonly history: Map<string, Buffer>[] = []
+  isDown = false
+
+  constructor(objects = new Map<string, Buffer>()) {
+    this.objects = objects
+  }
+
+  async get(name: string, { offset = 0, length }: GetOptions): Promise<Buffer | undefined> {
+    return this.#reach().get(name)?.subarray(offset, offset + length)
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    this.#reach().set(name, Buffer.from(bytes))
+    if (name !== 'owner') this.history.push(new Map(this.objects))
+  }
+
+  async delete(name: string): Promise<void> {
+    this.#reach().delete(name)
+    this.history.push(new Map(this.objects))
+  }
+
+  async *list(): AsyncGenerator<string> {
+    yield* this.#reach().keys()
+  }
+
+  close(): void {}
+
+  #reach(): Map<string, Buffer> {
+    if (this.isDown) throw new BucketError('unavailable', 'the bucket is down')
+    return this.objects
+  }
+}
+
+interface Opened {
+  repo: Repo
+  storage: BucketStorage
+  store: BlockStore
+  close(): Promise<void>
+}
+
+function log(): void {}
+
+async function open(bucket: Bucket, path?: string, seal = 0): Promise<Opened> {
+  const repo = await Repo.open(path ?? (await temporaryDirectory()), { profile: 'offline', log })
+  const times = { poll: 5, retry: 20, audit: 0, seal }
+  const storage = new BucketStorage({ bucket, repo }, { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log })
+  const store = new BlockStore(repo.database, new Segments({ directory: repo.blocksPath, segmentSize: storage.segmentSize, reserve: 0, remote: storage }))
+  const close = async (): Promise<void> => {
+    await storage.stop()
+    await store.close()
+    await repo.close()
+  }
+  after(close)
+  await storage.open()
+  await store.open()
+  storage.start(store)
+  return { repo, storage, store, close }
+}
+
+const FIRST = block(1, 20_000)
+const BLOCKS = [FIRST, block(2), block(3), block(4, 0)]
+
+/** A closed repo, and its bucket with one object for each of the blocks. */
+async function uploaded(): Promise<{ bucket: MemoryBucket; path: string }> {
+  const bucket = new MemoryBucket()
+  const node = await open(bucket)
+  for (const { key, bytes } of BLOCKS) {
+    await node.store.put(key, bytes)
+    await until(() => node.storage.backlog === 0)
+  }
+  await node.close()
+  return { bucket, path: node.repo.path }
+}
+
+async function hasAll({ store }: Opened, blocks: readonly TestBlock[] = BLOCKS): Promise<boolean> {
+  const found = await Promise.all(blocks.map(({ key }) => store.get(key)))
+  return blocks.every(({ bytes }, i) => found[i] !== undefined && Buffer.compare(found[i], bytes) === 0)
+}
+
+it('has every block in the bucket at each step of a merge, also across a restart', async () => {
+  const { bucket, path } = await uploaded()
+  bucket.history.length = 0
+  const merging = await open(bucket, path, Infinity)
+  await compact(merging.store)
+  await merging.close()
+  await open(bucket, path)
+  await until(() => bucket.objects.size === 3)
+  expect(bucket.history).toHaveLength(10)
+  for (const objects of bucket.history) {
+    const restored = await open(new MemoryBucket(objects))
+    expect(await hasAll(restored)).toBe(true)
+    expect(restored.store.segments.totals().count).toBe(BLOCKS.length)
+    await expect(restored.repo.checkPins()).rejects.toThrow('restored from its bucket')
+    await restored.close()
+  }
+})
+
+it('starts during an outage, and accepts blocks until the backlog is full', async () => {
+  const { bucket, path } = await uploaded()
+  bucket.isDown = true
+  const node = await open(bucket, path)
+  await expect(node.store.get(FIRST.key)).rejects.toThrow('down')
+  await expect(compact(node.store)).rejects.toThrow('down')
+  expect(await node.store.head(FIRST.key, 16)).toEqual({ head: Buffer.from(FIRST.bytes.subarray(0, 16)), size: 20_000 })
+  const large = block(5, 600_000)
+  await node.store.put(large.key, large.bytes)
+  await expect(node.store.put(block(6).key, block(6).bytes)).rejects.toMatchObject({ code: 'ENOSPC' })
+  expect(node.storage.fault).toBe('unavailable')
+  bucket.isDown = false
+  await until(() => node.storage.backlog === 0 && node.storage.fault === undefined)
+  expect(await hasAll(node, [...BLOCKS, large])).toBe(true)
+})
+
+it.each(['corrupt', 'missing'])('keeps the blocks of %s objects indexed until they are replaced', async (damage) => {
+  const { bucket, path } = await uploaded()
+  for (const [name, bytes] of bucket.objects) {
+    if (!name.endsWith('.car')) continue
+    if (damage === 'corrupt') bytes.fill(7)
+    else bucket.objects.delete(name)
+  }
+  const node = await open(bucket, path)
+  await expect(node.store.get(FIRST.key)).rejects.toThrow('corrupt')
+  await expect(node.store.head(block(2).key, 16)).rejects.toThrow('corrupt')
+  await compact(node.store)
+  expect(await collect(node.store.entries())).toHaveLength(BLOCKS.length)
+  expect(await collect(node.store.lost())).toEqual([])
+  expect(node.storage.fault).toBe('damaged')
+  for (const { key, bytes } of BLOCKS) await node.store.put(key, bytes)
+  await until(() => node.storage.backlog === 0 && node.storage.fault === undefined)
+  await node.close()
+  expect(await hasAll(await open(bucket))).toBe(true)
+})
+
+it('restores the other objects if a manifest is corrupt', async () => {
+  const { bucket } = await uploaded()
+  const [, manifest] = [...bucket.objects].find(([name]) => name.endsWith('.idx')) ?? []
+  manifest?.fill(1)
+  const node = await open(bucket)
+  expect(await hasAll(node, BLOCKS.slice(1))).toBe(true)
+  expect(node.storage.fault).toBe('damaged')
+})
+
+it('suspends garbage collection if only the database is lost', async () => {
+  const { bucket, path } = await uploaded()
+  await rm(join(path, 'index'), { recursive: true })
+  const node = await open(bucket, path)
+  expect(await hasAll(node)).toBe(true)
+  expect(node.storage.fault).toBe('restored')
+})
+
+it('refuses a second node, and stops uploading when its lease is taken', async () => {
+  const bucket = new MemoryBucket()
+  const { store, storage } = await open(bucket)
+  await expect(open(bucket)).rejects.toThrow('in use by the node')
+  await bucket.put('owner', Buffer.from(`other ${crypto.randomUUID()} 1\n`))
+  await store.put(FIRST.key, FIRST.bytes)
+  await until(() => storage.fault === 'conflict')
+  expect(bucket.history).toEqual([])
+})
+
+it('refuses to start without the bucket that has its blocks', async () => {
+  await expect(startNode({ repo: (await uploaded()).path })).rejects.toThrow('none is configured')
+})
