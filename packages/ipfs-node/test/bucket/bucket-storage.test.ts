@@ -1,9 +1,14 @@
 import { expect, it } from '@jest/globals'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { CID } from 'multiformats/cid'
 import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
 import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
+import { Blocks } from '../../src/dag/blocks.ts'
+import { rawCid } from '../../src/dag/hashes.ts'
 import { BucketError } from '../../src/errors.ts'
+import { Leases } from '../../src/pins/leases.ts'
+import { Pins } from '../../src/pins/pins.ts'
 import { Repo } from '../../src/repo/repo.ts'
 import { BlockStore } from '../../src/store/block-store.ts'
 import { compact } from '../../src/store/compact.ts'
@@ -127,6 +132,17 @@ it('starts during an outage, and accepts blocks until the backlog is full', asyn
   bucket.isDown = false
   await until(() => node.storage.backlog === 0 && node.storage.fault === undefined)
   expect(await hasAll(node, [...BLOCKS, large])).toBe(true)
+})
+
+it('marks no pin as incomplete during an outage', async () => {
+  const { bucket, path } = await uploaded()
+  const { repo, store } = await open(bucket, path)
+  const pins = new Pins({ database: repo.database, blocks: new Blocks({ store }), leases: new Leases() })
+  const root = CID.createV1(0x70, rawCid(block(2).key).multihash)
+  await pins.record(root, 'recursive')
+  bucket.isDown = true
+  await expect(collect(pins.markIncomplete())).rejects.toThrow('down')
+  expect(await pins.find(root, 'recursive')).toMatchObject({ isIncomplete: false })
 })
 
 it.each(['corrupt', 'missing'])('keeps the blocks of %s objects indexed until they are replaced', async (damage) => {
