@@ -11,6 +11,7 @@ import { addBytes, call, failingChecks, identityOf } from '../harness/public-net
 import { until } from '../harness/until.ts'
 
 const MIB = 1 << 20
+const TOTAL_MIB = Number(process.env['IPFS_CLUSTER_S3_MIB'] ?? 2048)
 const TIMEOUT = 1_200_000
 
 interface StoredFile {
@@ -69,7 +70,7 @@ function sizeOf(directory: string): number {
 }
 
 needs('garage').describe('blocks in S3', () => {
-  it('stores 2 GiB with a cache of 256 MiB, and survives the loss of the disk', async () => {
+  it(`stores ${TOTAL_MIB} MiB with a cache of 256 MiB, and survives the loss of the disk`, async () => {
     await using garage = await Garage.start()
     await using cluster = new TestCluster({ intervals: 'default' })
     const peer = await makePeer(cluster, garage)
@@ -77,7 +78,7 @@ needs('garage').describe('blocks in S3', () => {
     const repo = join(peer.directory, 'ipfs')
     const files: StoredFile[] = []
     let peak = 0
-    while (files.length < 128) {
+    while (files.length * 16 < TOTAL_MIB) {
       files.push(await add(peer, 16 * MIB))
       peak = Math.max(peak, sizeOf(repo))
     }
