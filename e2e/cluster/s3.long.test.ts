@@ -70,111 +70,142 @@ function sizeOf(directory: string): number {
 }
 
 needs('garage').describe('blocks in S3', () => {
-  it(`stores ${TOTAL_MIB} MiB with a cache of 256 MiB, and survives the loss of the disk`, async () => {
-    await using garage = await Garage.start()
-    await using cluster = new TestCluster({ intervals: 'default' })
-    const peer = await makePeer(cluster, garage)
-    await cluster.joinAll([peer])
-    const repo = join(peer.directory, 'ipfs')
-    const files: StoredFile[] = []
-    let peak = 0
-    while (files.length * 16 < TOTAL_MIB) {
-      files.push(await add(peer, 16 * MIB))
-      peak = Math.max(peak, sizeOf(repo))
-    }
-    const addedAt = performance.now()
-    await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
-    await untilUploaded(peer)
-    console.log(`uploaded ${Math.round(performance.now() - addedAt)} ms after the last add; peak disk usage ${peak} bytes`)
-    await expectReadable(peer, files)
-    // A segment counts twice while it moves to the read cache.
-    expect(Math.max(peak, sizeOf(repo))).toBeLessThan((256 + 40) * MIB)
+  it(
+    `stores ${TOTAL_MIB} MiB with a cache of 256 MiB, and survives the loss of the disk`,
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster({ intervals: 'default' })
+      const peer = await makePeer(cluster, garage)
+      await cluster.joinAll([peer])
+      const repo = join(peer.directory, 'ipfs')
+      const files: StoredFile[] = []
+      let peak = 0
+      while (files.length * 16 < TOTAL_MIB) {
+        files.push(await add(peer, 16 * MIB))
+        peak = Math.max(peak, sizeOf(repo))
+      }
+      const addedAt = performance.now()
+      await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
+      await untilUploaded(peer)
+      console.log(
+        `uploaded ${Math.round(performance.now() - addedAt)} ms after the last add; peak disk usage ${peak} bytes`
+      )
+      await expectReadable(peer, files)
+      // A segment counts twice while it moves to the read cache.
+      expect(Math.max(peak, sizeOf(repo))).toBeLessThan((256 + 40) * MIB)
 
-    await peer.killWithNode()
-    rmSync(repo, { recursive: true })
-    await peer.start()
-    await expect(call(peer.ipfsRpc, 'repo/gc')).rejects.toThrow('restored from its bucket')
-    await expectReadable(peer, files)
-    await until(async () => (await pinCount(peer)) === files.length && 'bucket_gc' in (await failingChecks(peer)))
+      await peer.killWithNode()
+      rmSync(repo, { recursive: true })
+      await peer.start()
+      await expect(call(peer.ipfsRpc, 'repo/gc')).rejects.toThrow('restored from its bucket')
+      await expectReadable(peer, files)
+      await until(async () => (await pinCount(peer)) === files.length && 'bucket_gc' in (await failingChecks(peer)))
 
-    rmSync(join(repo, 'restored'))
-    for (const { cid } of files.splice(1)) await (await fetch(`${peer.rest}/pins/${cid}`, { method: 'DELETE' })).text()
-    await until(async () => (await pinCount(peer)) === 1)
-    await (await fetch(`${peer.ipfsRpc}/repo/gc`, { method: 'POST' })).text()
-    // One segment, its manifest, and the lease.
-    await untilUploaded(peer)
-    await until(async () => /Objects:\s+3\b/.test(garage.admin('bucket info blocks')))
-    await expectReadable(peer, files)
-  }, TIMEOUT)
+      rmSync(join(repo, 'restored'))
+      for (const { cid } of files.splice(1))
+        await (await fetch(`${peer.rest}/pins/${cid}`, { method: 'DELETE' })).text()
+      await until(async () => (await pinCount(peer)) === 1)
+      await (await fetch(`${peer.ipfsRpc}/repo/gc`, { method: 'POST' })).text()
+      // One segment, its manifest, and the lease.
+      await untilUploaded(peer)
+      await until(async () => /Objects:\s+3\b/.test(garage.admin('bucket info blocks')))
+      await expectReadable(peer, files)
+    },
+    TIMEOUT
+  )
 
-  it('reports each fault of the bucket, and loses nothing', async () => {
-    await using garage = await Garage.start()
-    await using cluster = new TestCluster({ intervals: 'default' })
-    const peer = await makePeer(cluster, garage)
-    await cluster.joinAll([peer])
-    garage.admin('bucket set-quotas blocks --max-size 100KB')
-    const file = await add(peer, MIB)
-    await untilHealth(peer, /the bucket of peer0 is full \([1-9]/)
-    await expectReadable(peer, [file])
-    garage.admin('bucket set-quotas blocks --max-size none')
-    await untilUploaded(peer)
+  it(
+    'reports each fault of the bucket, and loses nothing',
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster({ intervals: 'default' })
+      const peer = await makePeer(cluster, garage)
+      await cluster.joinAll([peer])
+      garage.admin('bucket set-quotas blocks --max-size 100KB')
+      const file = await add(peer, MIB)
+      await untilHealth(peer, /the bucket of peer0 is full \([1-9]/)
+      await expectReadable(peer, [file])
+      garage.admin('bucket set-quotas blocks --max-size none')
+      await untilUploaded(peer)
 
-    await peer.killWithNode()
-    garage.admin('bucket deny --read --write blocks --key test')
-    await peer.start()
-    await untilHealth(peer, /the bucket of peer0 denies access/)
-    garage.admin('bucket allow --read --write blocks --key test')
-    const faults = [['down', /peer0 is unavailable/], ['stalled', /peer0 is too slow/], ['corrupt', /peer0 has corrupt/]] as const
-    for (const [fault, text] of faults) {
-      garage.fault = fault
-      await Promise.all(['repo/gc', `cat?arg=${file.cid}`].map((command) => expect(call(peer.ipfsRpc, command)).rejects.toThrow(command)))
-      await untilHealth(peer, text)
-      expect(await pinCount(peer)).toBe(1)
-    }
-    garage.fault = undefined
-    await untilUploaded(peer)
-    await expectReadable(peer, [file])
-    expect(peer.daemon.stderr + (await (await fetch(`${peer.rest}/config`)).text())).not.toContain(garage.secret)
-  }, TIMEOUT)
+      await peer.killWithNode()
+      garage.admin('bucket deny --read --write blocks --key test')
+      await peer.start()
+      await untilHealth(peer, /the bucket of peer0 denies access/)
+      garage.admin('bucket allow --read --write blocks --key test')
+      const faults = [
+        ['down', /peer0 is unavailable/],
+        ['stalled', /peer0 is too slow/],
+        ['corrupt', /peer0 has corrupt/]
+      ] as const
+      for (const [fault, text] of faults) {
+        garage.fault = fault
+        await Promise.all(
+          ['repo/gc', `cat?arg=${file.cid}`].map((command) =>
+            expect(call(peer.ipfsRpc, command)).rejects.toThrow(command)
+          )
+        )
+        await untilHealth(peer, text)
+        expect(await pinCount(peer)).toBe(1)
+      }
+      garage.fault = undefined
+      await untilUploaded(peer)
+      await expectReadable(peer, [file])
+      expect(peer.daemon.stderr + (await (await fetch(`${peer.rest}/config`)).text())).not.toContain(garage.secret)
+    },
+    TIMEOUT
+  )
 
-  it('sends no request for absent blocks, and refuses a second node and wrong credentials', async () => {
-    await using garage = await Garage.start()
-    await using cluster = new TestCluster({ intervals: 'default' })
-    await using outside = new TestCluster()
-    const peer = await makePeer(cluster, garage, {
-      AWS_ACCESS_KEY_ID: '',
-      AWS_CONTAINER_CREDENTIALS_FULL_URI: `${garage.endpoint}/credentials`
-    })
-    await cluster.joinAll([peer])
-    expect(await (await fetch(`${peer.rest}/monitor/metrics/tag:group`)).text()).toContain('s3-blocks')
-    const { cid, hash } = await add(peer, MIB)
-    await expect((await makePeer(outside, garage)).start()).rejects.toThrow('is in use by the node')
-    await expect((await makePeer(outside, garage, { AWS_SECRET_ACCESS_KEY: 'wrong' })).start()).rejects.toThrow('denied')
+  it(
+    'sends no request for absent blocks, and refuses a second node and wrong credentials',
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster({ intervals: 'default' })
+      await using outside = new TestCluster()
+      const peer = await makePeer(cluster, garage, {
+        AWS_ACCESS_KEY_ID: '',
+        AWS_CONTAINER_CREDENTIALS_FULL_URI: `${garage.endpoint}/credentials`
+      })
+      await cluster.joinAll([peer])
+      expect(await (await fetch(`${peer.rest}/monitor/metrics/tag:group`)).text()).toContain('s3-blocks')
+      const { cid, hash } = await add(peer, MIB)
+      await expect((await makePeer(outside, garage)).start()).rejects.toThrow('is in use by the node')
+      await expect((await makePeer(outside, garage, { AWS_SECRET_ACCESS_KEY: 'wrong' })).start()).rejects.toThrow(
+        'denied'
+      )
 
-    const { ipfsRpc } = await outside.add(OUR_BINS, { ipfsPort: undefined })
-    const absent = await Promise.all(Array.from({ length: 50 }, () => addBytes(ipfsRpc, randomBytes(100))))
-    for (const each of absent) await call(ipfsRpc, `pin/rm?arg=${each}`)
-    await call(ipfsRpc, 'repo/gc')
-    await call(ipfsRpc, `swarm/connect?arg=${(await identityOf(peer.ipfsRpc)).Addresses?.[0]}`)
-    expect(hashOf(await call(ipfsRpc, `cat?arg=${cid}`))).toBe(hash)
-    await untilUploaded(peer)
-    garage.requests.length = 0
-    await Promise.all(absent.map((each) => expect(call(ipfsRpc, `block/get?arg=${each}&timeout=5s`)).rejects.toThrow('deadline')))
-    expect(garage.requests).toEqual([])
-  }, TIMEOUT)
+      const { ipfsRpc } = await outside.add(OUR_BINS, { ipfsPort: undefined })
+      const absent = await Promise.all(Array.from({ length: 50 }, () => addBytes(ipfsRpc, randomBytes(100))))
+      for (const each of absent) await call(ipfsRpc, `pin/rm?arg=${each}`)
+      await call(ipfsRpc, 'repo/gc')
+      await call(ipfsRpc, `swarm/connect?arg=${(await identityOf(peer.ipfsRpc)).Addresses?.[0]}`)
+      expect(hashOf(await call(ipfsRpc, `cat?arg=${cid}`))).toBe(hash)
+      await untilUploaded(peer)
+      garage.requests.length = 0
+      await Promise.all(
+        absent.map((each) => expect(call(ipfsRpc, `block/get?arg=${each}&timeout=5s`)).rejects.toThrow('deadline'))
+      )
+      expect(garage.requests).toEqual([])
+    },
+    TIMEOUT
+  )
 
-  it('repairs corrupt blocks from another peer with verify', async () => {
-    await using garage = await Garage.start()
-    await using cluster = new TestCluster({ intervals: 'default' })
-    const peer = await makePeer(cluster, garage)
-    await cluster.joinAll([peer, await cluster.make(OUR_BINS, { ipfsPort: undefined })])
-    const file = await add(peer, MIB)
-    await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
-    await untilUploaded(peer)
-    rmSync(join(peer.directory, 'ipfs/object-cache/1'))
-    garage.fault = 'corrupt'
-    await expect(call(peer.ipfsRpc, `cat?arg=${file.cid}`)).rejects.toThrow('corrupt')
-    await peer.ctl('verify', file.cid)
-    await expectReadable(peer, [file])
-  }, TIMEOUT)
+  it(
+    'repairs corrupt blocks from another peer with verify',
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster({ intervals: 'default' })
+      const peer = await makePeer(cluster, garage)
+      await cluster.joinAll([peer, await cluster.make(OUR_BINS, { ipfsPort: undefined })])
+      const file = await add(peer, MIB)
+      await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
+      await untilUploaded(peer)
+      rmSync(join(peer.directory, 'ipfs/object-cache/1'))
+      garage.fault = 'corrupt'
+      await expect(call(peer.ipfsRpc, `cat?arg=${file.cid}`)).rejects.toThrow('corrupt')
+      await peer.ctl('verify', file.cid)
+      await expectReadable(peer, [file])
+    },
+    TIMEOUT
+  )
 })

@@ -86,7 +86,9 @@ export class Garage implements AsyncDisposable {
     const { method, url: path = '', headers } = incoming
     if (path === '/credentials') {
       const expiry = new Date(Date.now() + 3_600_000)
-      response.end(JSON.stringify({ AccessKeyId: this.keyId, SecretAccessKey: this.secret, Token: '', Expiration: expiry }))
+      response.end(
+        JSON.stringify({ AccessKeyId: this.keyId, SecretAccessKey: this.secret, Token: '', Expiration: expiry })
+      )
       return
     }
     if (!path.includes('/owner')) this.requests.push(`${method} ${path}`)

@@ -236,7 +236,12 @@ export function ipfsNodeProcess(
     '--upload-rate': String(config.uploadRate),
     '--download-rate': String(config.downloadRate)
   }
-  const args = [...ipfsNodeProgram(), ...Object.entries(flags).flat(), ...gatewayFlags(config.gateway), ...s3Flags(config.s3)]
+  const args = [
+    ...ipfsNodeProgram(),
+    ...Object.entries(flags).flat(),
+    ...gatewayFlags(config.gateway),
+    ...s3Flags(config.s3)
+  ]
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })
 }
 

@@ -134,7 +134,8 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
 function readS3(values: Partial<Record<'s3' | `s3-${'endpoint' | 'region' | 'cache'}`, string>>): IpfsNodeInit['s3'] {
   if (values.s3 === undefined) return undefined
   const [, bucket, prefix] = /^([\w.-]+)\/(.+?)\/?$/.exec(values.s3) ?? []
-  if (bucket === undefined || prefix === undefined) throw new StartError(`--s3 ${values.s3}: use the form BUCKET/PREFIX`)
+  if (bucket === undefined || prefix === undefined)
+    throw new StartError(`--s3 ${values.s3}: use the form BUCKET/PREFIX`)
   const cacheSize = readNumber('--s3-cache', values['s3-cache'])
   return { bucket, prefix, endpoint: values['s3-endpoint'], region: values['s3-region'], cacheSize }
 }

@@ -119,7 +119,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     segmentSize: init.segmentSize ?? bucket?.segmentSize ?? SEGMENT_SIZE,
     reserve: init.diskReserve,
     limit: init.storageLimit,
-remote: bucket
+    remote: bucket
   })
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
@@ -189,7 +189,10 @@ async function openBucket(
   if (storageLimit === 0) throw new StartError('the capacity of the bucket is unknown. Set limits.storage')
   const { S3Bucket } = await import('./bucket/s3-bucket.ts')
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
-  const storage = new BucketStorage({ bucket: new S3Bucket(s3), repo }, { node: identity.peerId, cacheSize: s3.cacheSize, log })
+  const storage = new BucketStorage(
+    { bucket: new S3Bucket(s3), repo },
+    { node: identity.peerId, cacheSize: s3.cacheSize, log }
+  )
   cleanups.push(() => storage.stop())
   await storage.open()
   return storage

@@ -123,7 +123,10 @@ export const ipfsNodeSection = section({
   checks: [
     {
       key: 's3.prefix',
-      failure: ({ s3 }) => (s3.bucket === '') === (s3.prefix === '') ? undefined : 'set both ipfs_node.s3.bucket and ipfs_node.s3.prefix, or neither'
+      failure: ({ s3 }) =>
+        (s3.bucket === '') === (s3.prefix === '')
+          ? undefined
+          : 'set both ipfs_node.s3.bucket and ipfs_node.s3.prefix, or neither'
     },
     {
       key: 'gateway.subdomain_hosts',

@@ -13,7 +13,10 @@ const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
 const NO_PROBLEM = { state: 'ok', advice: '', peers: [] } as const
 const UNKNOWN = { ...NO_PROBLEM, state: 'unknown' } as const
 
-type Result = { readonly name: string; readonly detail?: string } & (Problem | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string }))
+type Result = { readonly name: string; readonly detail?: string } & (
+  | Problem
+  | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string })
+)
 
 /** Results of all checks, the most urgent first. `since` is set only if the peers with the problem report it. */
 export function healthChecks(state: ClusterState): HealthCheck[] {

@@ -27,7 +27,8 @@ import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
   Block,
-  IpfsBucketStat, IpfsConnector,
+  IpfsBucketStat,
+  IpfsConnector,
   IpfsHttpComponents,
   IpfsHttpInit,
   IpfsNetworkProblems,

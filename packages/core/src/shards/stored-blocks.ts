@@ -54,7 +54,8 @@ export function checkBlock(
       return isIntact({ cid, data }) ? data : 'corrupt'
     } catch (err) {
       // Other errors, the refusal of a denylist and the outage of a bucket do not show whether the IPFS node has the block.
-      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:/.test(err.kuboMessage)) return 'missing'
+      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:/.test(err.kuboMessage))
+        return 'missing'
       throw err
     }
   }, options)

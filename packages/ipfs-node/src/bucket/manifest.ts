@@ -49,7 +49,7 @@ function encodeEntry({ multihash, offset, bytes }: ScannedBlock): Buffer {
 
 /** Decodes a manifest that has passed {@link isManifestOf}. */
 export function* decodeManifest(manifest: Buffer): Generator<ManifestEntry> {
-  for (let start = 0; start < manifest.length; ) {
+  for (let start = 0; start < manifest.length;) {
     const headStart = start + FIXED_SIZE + manifest.readUInt8(start + 8)
     const end = headStart + manifest.readUInt8(start + 9)
     yield {

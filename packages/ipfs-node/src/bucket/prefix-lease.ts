@@ -82,6 +82,9 @@ export class PrefixLease {
   }
 
   #conflict({ node }: Owner): BucketError {
-    return new BucketError('conflict', `${this.#bucket.url} is in use by the node ${node}. Give each node its own prefix`)
+    return new BucketError(
+      'conflict',
+      `${this.#bucket.url} is in use by the node ${node}. Give each node its own prefix`
+    )
   }
 }

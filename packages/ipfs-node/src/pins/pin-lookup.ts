@@ -51,7 +51,12 @@ export class PinLookup {
   }
 
   async *#below(root: CID, seen: FingerprintSet, { signal }: ReadOptions): AsyncGenerator<CID> {
-    for await (const cid of walkDepthFirst(this.#blocks, root, { offline: true, signal, seen, onMissing: skipMissing })) {
+    for await (const cid of walkDepthFirst(this.#blocks, root, {
+      offline: true,
+      signal,
+      seen,
+      onMissing: skipMissing
+    })) {
       if (!cid.equals(root)) yield cid
     }
   }

@@ -247,8 +247,9 @@ export class BlockStore {
   ): Promise<Entry[]> {
     using _lock = await this.#indexLock.lock()
     const removed = entries.filter(
- // A damaged block may have been replaced since it was listed.
-({ multihash, location }) => !keep(multihash, location) && isSameLocation(location, this.#lookup(multihash)))
+      // A damaged block may have been replaced since it was listed.
+      ({ multihash, location }) => !keep(multihash, location) && isSameLocation(location, this.#lookup(multihash))
+    )
     const done = Promise.withResolvers<void>()
     this.#removing = { keys: new Set(removed.map(({ multihash }) => keyOf(multihash))), done: done.promise }
     try {
@@ -319,9 +320,9 @@ export class BlockStore {
       object?.invalidate(found.offset, found.length)
       // Look it up again: compaction may have moved the block before it was read.
       if (isSameLocation(found, failed)) {
-if (object !== undefined) this.segments.remote?.onDamage(multihash)
-return found
-}
+        if (object !== undefined) this.segments.remote?.onDamage(multihash)
+        return found
+      }
       failed = found
     }
   }
@@ -504,7 +505,8 @@ async function* unindexedBlocks(segment: Segment): AsyncGenerator<ListedBlock> {
     yield* await segment.object.blocks()
     return
   }
-  for await (const { bytes, ...block } of scanSegment(segment, segment.row.size)) yield { ...block, length: bytes.length }
+  for await (const { bytes, ...block } of scanSegment(segment, segment.row.size))
+    yield { ...block, length: bytes.length }
 }
 
 /** Key of a multihash for maps and sets. */

@@ -29,7 +29,9 @@ class MemoryBucket implements Bucket {
   }
 
   async get(name: string, { offset = 0, length }: GetOptions): Promise<Buffer | undefined> {
-    return this.#reach().get(name)?.subarray(offset, offset + length)
+    return this.#reach()
+      .get(name)
+      ?.subarray(offset, offset + length)
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
@@ -66,8 +68,14 @@ function log(): void {}
 async function open(bucket: Bucket, path?: string, seal = 0): Promise<Opened> {
   const repo = await Repo.open(path ?? (await temporaryDirectory()), { profile: 'offline', log })
   const times = { poll: 5, retry: 20, audit: 0, seal }
-  const storage = new BucketStorage({ bucket, repo }, { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log })
-  const store = new BlockStore(repo.database, new Segments({ directory: repo.blocksPath, segmentSize: storage.segmentSize, reserve: 0, remote: storage }))
+  const storage = new BucketStorage(
+    { bucket, repo },
+    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log }
+  )
+  const store = new BlockStore(
+    repo.database,
+    new Segments({ directory: repo.blocksPath, segmentSize: storage.segmentSize, reserve: 0, remote: storage })
+  )
   const close = async (): Promise<void> => {
     await storage.stop()
     await store.close()

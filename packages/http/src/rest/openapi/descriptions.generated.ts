@@ -573,6 +573,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PeerOverview.retained": "Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them until the new replicas are confirmed.",
   "PeerOverview.repo_size": "Size of the IPFS repository in bytes.",
   "PeerOverview.storage_max": "Storage limit of the IPFS node in bytes.",
+  "PeerOverview.bucket_backlog": "Bytes that the IPFS node has not yet uploaded to its S3 bucket. Omitted if it has no bucket.",
+  "PeerOverview.bucket_fault": "Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged` or `conflict`.",
   "PeerOverview.scheduling_state": "Scheduling state of the peer. Empty if the peer is in normal service.",
   "PeerOverview.distrusts": "IDs of the members that the peer does not trust.",
   "PeerOverview.height": "How far the peer has caught up, as a position in the change history of the pinset.",
