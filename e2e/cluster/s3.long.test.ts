@@ -77,7 +77,7 @@ needs('garage').describe('blocks in S3', () => {
       await using cluster = new TestCluster({ intervals: 'default' })
       const peer = await makePeer(cluster, garage)
       await cluster.joinAll([peer])
-      const repo = join(peer.directory, 'ipfs')
+      const repo = join(peer.directory, 'peer/ipfs')
       const files: StoredFile[] = []
       let peak = 0
       while (files.length * 16 < TOTAL_MIB) {
@@ -200,7 +200,7 @@ needs('garage').describe('blocks in S3', () => {
       const file = await add(peer, MIB)
       await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
       await untilUploaded(peer)
-      rmSync(join(peer.directory, 'ipfs/object-cache/1'))
+      rmSync(join(peer.directory, 'peer/ipfs/object-cache/1'))
       garage.fault = 'corrupt'
       await expect(call(peer.ipfsRpc, `cat?arg=${file.cid}`)).rejects.toThrow('corrupt')
       await peer.ctl('verify', file.cid)

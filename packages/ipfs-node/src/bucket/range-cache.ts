@@ -33,14 +33,14 @@ export class RangeCache {
   }
 
   /** Caches a file that was just uploaded, because new content is the most likely to be read. */
-  async adopt(name: string, file: string, size: number): Promise<void> {
+  async import(name: string, file: string, size: number): Promise<void> {
     await this.#store(name, size, (path) => link(file, path))
   }
 
   /** @returns fewer bytes if the object is truncated or missing */
   async read(name: string, offset: number, length: number): Promise<Buffer> {
-    const adopted = await this.#readFile(name, offset, length)
-    if (adopted !== undefined) return adopted
+    const imported = await this.#readFile(name, offset, length)
+    if (imported !== undefined) return imported
     const pieces = rangeStarts(offset, length).map(async (start) => {
       const from = Math.max(0, offset - start)
       const to = Math.min(RANGE, offset + length - start)

@@ -90,7 +90,7 @@ export class StoredObject implements RemoteObject {
     loose.delete(this.name)
     await syncDirectory(directory)
     live.set(this.#id, this)
-    await cache.adopt(`${this.name}.car`, file, this.size)
+    await cache.import(`${this.name}.car`, file, this.size)
   }
 
   /** Makes an object live that was found in the bucket. */
