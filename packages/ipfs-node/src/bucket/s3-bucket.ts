@@ -109,7 +109,10 @@ export class S3Bucket implements Bucket {
 
 type S3Error = Error & Partial<Pick<S3ServiceException, '$metadata'>>
 
-function faultOf({ name, message, $metadata }: S3Error): BucketFault {
+function faultOf(error: S3Error): BucketFault {
+  // The SDK names these errors TimeoutError.
+  if (['ECONNRESET', 'EPIPE'].includes(codeOf(error) ?? '')) return 'unavailable'
+  const { name, message, $metadata } = error
   const status = $metadata?.httpStatusCode
   // There is no standard code for a full bucket. Garage responds with AccessDenied.
   if (status === 507 || /quota|StorageFull/i.test(name + message)) return 'full'
