@@ -115,7 +115,7 @@ needs('garage').describe('blocks in S3', () => {
   )
 
   it(
-    'reports a full bucket and denied access',
+    'reports each fault of the bucket, and loses nothing',
     async () => {
       await using garage = await Garage.start()
       await using cluster = new TestCluster({ intervals: 'default' })
@@ -132,6 +132,26 @@ needs('garage').describe('blocks in S3', () => {
       garage.admin('bucket deny --read --write blocks --key test')
       await peer.start()
       await untilHealth(peer, /the bucket of peer0 denies access/)
+      garage.admin('bucket allow --read --write blocks --key test')
+      const faults = [
+        ['corrupt', /peer0 has corrupt/],
+        ['down', /peer0 is unavailable/],
+        ['stalled', /peer0 is too slow/]
+      ] as const
+      for (const [fault, text] of faults) {
+        garage.fault = fault
+        await Promise.all(
+          ['repo/gc', `cat?arg=${file.cid}`].map((command) =>
+            expect(call(peer.ipfsRpc, command)).rejects.toThrow(command)
+          )
+        )
+        await untilHealth(peer, text)
+        expect(await pinCount(peer)).toBe(1)
+      }
+      garage.fault = undefined
+      await untilUploaded(peer)
+      await expectReadable(peer, [file])
+      expect(peer.daemon.stderr + (await (await fetch(`${peer.rest}/config`)).text())).not.toContain(garage.secret)
     },
     TIMEOUT
   )
