@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Message } from '../../src/exchange/bitswap/message.ts'
@@ -59,7 +59,9 @@ describe('a node with the index shard of an erasure-coded group', () => {
 
   it('fetches blocks for a peer from other nodes', async () => {
     const group = new CodedGroup()
-    const { node, rebuilt } = await indexNode(group)
+    // This node cannot rebuild blocks. On a busy machine, a rebuild would race the fetch.
+    const node = await startNode({ profile: 'loopback' })
+    await group.pinIndex(node.api)
     const [{ cid, bytes }] = group.shards[1]!
     const holder = await startNode({ profile: 'loopback' })
     await holder.post('block/put?cid-codec=raw', { body: form({ bytes }) })
@@ -67,7 +69,14 @@ describe('a node with the index shard of an erasure-coded group', () => {
     const reader = await startNode({ profile: 'loopback' })
     await connect(reader, node)
     expect(await reader.client.block.get(cid as never)).toEqual(new Uint8Array(bytes))
-    expect(rebuilt).toEqual([])
+  })
+
+  it('does not rebuild a block that another node sends in time', async () => {
+    const { cid, bytes } = rawBlock('wanted')
+    const rebuild = jest.fn(async () => bytes)
+    const recovery = new Recovery({ coded: { find: async () => undefined }, fetch: async () => bytes, rebuild })
+    expect(await recovery.get(cid, { indexShard: cid, shard: 0 })).toBe(bytes)
+    expect(rebuild).not.toHaveBeenCalled()
   })
 
   it('finds the blocks of the group itself, unless the request is offline', async () => {
