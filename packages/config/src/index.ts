@@ -66,7 +66,7 @@ export type { DiskConfig, NumpinConfig, PinqueueConfig, TagsConfig } from './sec
 export type { IpfsHttpConfig } from './sections/ipfshttp.ts'
 export type { IpfsNodeConfig } from './sections/ipfs-node.ts'
 export type { IpfsProxyConfig } from './sections/ipfsproxy.ts'
-export type { LeveldbConfig } from './sections/leveldb.ts'
+export type { LeveldbConfig } from './sections/datastores/leveldb.ts'
 export type { MetricsConfig, TracingConfig } from './sections/observations.ts'
 export type { PluginConfig } from './sections/plugin.ts'
 export type { PubsubmonConfig } from './sections/pubsubmon.ts'

@@ -1,6 +1,6 @@
 import { stringify } from '@ipfs-cluster/api'
 import { defaultsOf, keyIn } from './schema/read.ts'
-import { leveldbSection } from './sections/leveldb.ts'
+import { leveldbSection } from './sections/datastores/leveldb.ts'
 import { parseDocument } from './service-config.ts'
 import { writeSection } from './schema/write.ts'
 

@@ -1,5 +1,5 @@
-import { section } from '../schema/option.ts'
-import { engineSettings } from '../settings.ts'
+import { section } from '../../schema/option.ts'
+import { engineSettings } from '../../settings.ts'
 import { badgerDirectory, collection } from './badger-common.ts'
 
 export const badgerSection = section({

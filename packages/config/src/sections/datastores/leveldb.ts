@@ -1,7 +1,7 @@
-import { path } from '../schema/kinds.ts'
-import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
-import { engineSettings } from '../settings.ts'
+import { path } from '../../schema/kinds.ts'
+import { option, section } from '../../schema/option.ts'
+import type { ConfigOf } from '../../schema/option.ts'
+import { engineSettings } from '../../settings.ts'
 
 export type LeveldbConfig = ConfigOf<typeof leveldbSection>
 

@@ -1,6 +1,6 @@
-import { duration, float, path } from '../schema/kinds.ts'
-import { option } from '../schema/option.ts'
-import type { Option } from '../schema/option.ts'
+import { duration, float, path } from '../../schema/kinds.ts'
+import { option } from '../../schema/option.ts'
+import type { Option } from '../../schema/option.ts'
 
 const RATIO_FAILURE = 'gc_discard_ratio must be more than 0 and less than 1'
 

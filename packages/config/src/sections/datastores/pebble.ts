@@ -1,6 +1,6 @@
-import { path } from '../schema/kinds.ts'
-import { option, section } from '../schema/option.ts'
-import { engineSettings } from '../settings.ts'
+import { path } from '../../schema/kinds.ts'
+import { option, section } from '../../schema/option.ts'
+import { engineSettings } from '../../settings.ts'
 
 const LEVELS = 7
 const FIRST_TARGET_FILE_SIZE = 4 * 1024 * 1024
