@@ -62,7 +62,7 @@ function install() {
     .update(fs.readFileSync(join(root, 'package-lock.json')))
     .digest('hex')
   if (fs.existsSync(marker) && fs.readFileSync(marker, 'utf8') === lock) return
-  process.stderr.write('Installing dependencies with npm ci (about 600 MB, 1 to 2 minutes) ...\n')
+  process.stderr.write('Installing dependencies with npm ci (about 900 MB, 1 to 2 minutes) ...\n')
   const npm = process.env.npm_execpath
   const [command, prefix] = npm !== undefined && /\.c?js$/.test(npm) ? [process.execPath, [npm]] : ['npm', []]
   // Flags override the configuration of the caller: NODE_ENV=production or omit=optional would skip needed packages.
@@ -88,7 +88,7 @@ function install() {
   if (result.status !== 0) {
     fs.rmSync(marker, { force: true })
     fail(
-      'npm ci failed. Check that the npm registry is reachable and the disk has 1 GB free, then run the command again'
+      'npm ci failed. Check that the npm registry is reachable and the disk has 2 GB free, then run the command again'
     )
   }
   fs.mkdirSync(dirname(marker), { recursive: true })
