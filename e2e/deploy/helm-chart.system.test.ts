@@ -214,11 +214,13 @@ needs('helm').describe('the Helm chart', () => {
     expect(secretValue(all, 'films-ipfs-cluster', 'cluster-secret')).toBe('kept')
   })
 
-  it('lets `env` replace the credentials', () => {
-    const name = 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'
-    const all = variables([`env[0].name=${name}`, 'env[0].value=a:b'])
-    expect(all.filter((each) => each.startsWith(name))).toEqual([`${name}=a:b`])
-  })
+  it.each(['CLUSTER_RESTAPI_BASICAUTHCREDENTIALS', 'CLUSTER_PEERADDRESSES', 'CLUSTER_MDNSINTERVAL'])(
+    'lets `env` replace %s',
+    (name) => {
+      const all = variables([`env[0].name=${name}`, 'env[0].value=a:b'])
+      expect(all.filter((each) => each.startsWith(name))).toEqual([`${name}=a:b`])
+    }
+  )
 
   it.each([
     [['api.auth=false', 'ingress.enabled=true', 'ingress.host=example.org'], 'REST API without a password'],

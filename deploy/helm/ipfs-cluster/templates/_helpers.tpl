@@ -93,6 +93,8 @@ resources:
 {{- $env := dict "CLUSTER_DISABLEREPINNING" (not .Values.repair.enabled) "CLUSTER_REPAIR_AFTER" .Values.repair.after -}}
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
 {{- /* Set even when the API is disabled, because the first start saves the variables in service.json. */ -}}
+{{- $_ := set $env "CLUSTER_PEERADDRESSES" (printf "/dns4/%s/tcp/9096" (include "ipfs-cluster.peers" .)) -}}
+{{- $_ := set $env "CLUSTER_MDNSINTERVAL" "0s" -}}
 {{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
 {{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
 {{- if .Values.ipfs.embedded -}}

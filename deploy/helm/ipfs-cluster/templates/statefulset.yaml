@@ -57,10 +57,6 @@ spec:
                 secretKeyRef:
                   name: {{ include "ipfs-cluster.secretName" . | quote }}
                   key: cluster-secret
-            - name: CLUSTER_PEERADDRESSES
-              value: /dns4/{{ $peers }}/tcp/9096
-            - name: CLUSTER_MDNSINTERVAL
-              value: 0s
             - name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS
               value: /ip4/0.0.0.0/tcp/9094
             {{- if .Values.metrics.enabled }}
