@@ -1,5 +1,6 @@
 import { open, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { syncDirectory } from '@ipfs-cluster/runtime'
 
 /** Replaces a file atomically. It survives a power failure once the promise resolves. */
 export async function writeDurably(file: string, content: string | Uint8Array): Promise<void> {
@@ -13,14 +14,4 @@ export async function writeDurably(file: string, content: string | Uint8Array): 
   }
   await rename(temporary, file)
   await syncDirectory(dirname(file))
-}
-
-/** Makes new and renamed files of a directory survive a power failure. */
-export async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
 }
