@@ -86,6 +86,12 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     return this.read({}, () => this.db.approximateSize(gt ?? gte ?? '', lt ?? AFTER_ALL_KEYS))
   }
 
+  async reclaim(range: KeyRange): Promise<void> {
+    const { gt, gte, lt } = toLevelRange(range)
+    if ((await this.#freeBytes()) < (await this.approximateSize(range)) + MIN_FREE_BYTES) return
+    await this.read({}, () => this.db.compactRange(gt ?? gte ?? '', lt ?? AFTER_ALL_KEYS))
+  }
+
   async replaceFiles(work: () => Promise<void>): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.replacing = promise

@@ -113,6 +113,11 @@ export interface Datastore extends DatastoreReader, Startable {
   release(value: Uint8Array): void
   /** Approximate size of the range on disk in bytes, possibly without recent writes. */
   approximateSize(range: KeyRange): Promise<number>
+  /**
+   * Rewrites the files of a range to free the disk space of deleted entries. Does nothing if the disk lacks space for
+   * that. Closing the store waits for it. Absent where a deletion frees the space at once.
+   */
+  reclaim?(range: KeyRange): Promise<void>
 }
 
 /** A store whose files can be replaced while it is in use. */

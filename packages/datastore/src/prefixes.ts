@@ -6,7 +6,7 @@
  * |---|---|---|
  * | `/c` | Go release | CRDT consensus: set, heads, delta blocks (`merkle-crdt/set/keys.ts`); the prefix is configurable |
  * | `/dht` | Go release | DHT records |
- * | `/ts/crdt` | ours | bookkeeping of the CRDT consensus: number of pins, index by creation time and peer, pages of the pinset, missing blocks, journal, reallocations that met concurrent changes |
+ * | `/ts/crdt` | ours | bookkeeping of the CRDT consensus: number of pins, index by creation time and peer, pages of the pinset, missing blocks, history base, journal, reallocations that met concurrent changes |
  * | `/ts/added` | ours | `/ts/added/<CID>`: recently added content, until its pin arrives |
  * | `/ts/scheduling` | ours | `/ts/scheduling/<peer>`: peers that are cordoned, drained, under maintenance or lost |
  * | `/ts/members` | ours | known members, so that missing ones are noticed |
@@ -19,7 +19,8 @@
  * under `/ts`. Therefore our entries must be derivable from Go's keys, with seven exceptions: missing blocks are found
  * again by a repair, other peers repeat marks, missing members are no longer noticed, recently added content is
  * checked, and pending unpins, webhook deliveries and journaled changes are executed when this program next runs. Our
- * entries must also detect that Go's keys have changed without them.
+ * entries must also detect that Go's keys have changed without them. Once compaction has deleted blocks, the history
+ * base is not derivable either, and the Go release refuses the directory.
  */
 export const DHT_PREFIX = '/dht'
 

@@ -15,7 +15,7 @@ import type { DatastoreReader } from './interface.ts'
 export async function salvage<T>(
   location: string,
   isProven: (key: string, value: Uint8Array) => boolean,
-  read: (store: Pick<DatastoreReader, 'entries'>) => Promise<T>
+  read: (store: DatastoreReader) => Promise<T>
 ): Promise<T> {
   const copy = workLocation(location, 'intact')
   const options: CopyOptions = { isProven: (key, value) => isProven(Buffer.from(key).toString(), value) }

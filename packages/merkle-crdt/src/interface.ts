@@ -1,7 +1,8 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Datastore } from '@ipfs-cluster/datastore'
+import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { Element } from './blocks/delta.ts'
 import type { LogTexts } from './log-texts.ts'
 import type { ReplicaInit } from './set/replica.ts'
 import type { SetIndex } from './set/set-index.ts'
@@ -17,6 +18,16 @@ export interface SetHooks {
   onCommit?(effects: readonly Effect[]): void
   /** See {@link ReplicaInit.onMerge}. */
   onMerge?: NonNullable<ReplicaInit['onMerge']>
+  /**
+   * Replaces {@link onMerge} for changes that come from a base. Must not throw.
+   *
+   * @param entries - keys that gained or lost an addition, with their resulting values
+   * @param isPartial - true if older additions of these keys can still be missing
+   * @returns writes for the same batch
+   */
+  onJoin?(entries: readonly Element[], isPartial: boolean): readonly Write[]
+  /** Called if the base is damaged and its blocks are deleted. Rebuild the store with `importStore`. Must not throw. */
+  onDamage?(reason: string): void
   /** Called when a trusted replica announces its heads. Must not throw. */
   onHeads?(heads: readonly CID[]): void
 }
@@ -59,6 +70,27 @@ export interface MerkleCrdtInit {
    * @default 3_600_000
    */
   repairInterval?: number
+  /**
+   * Milliseconds after which blocks are folded into the base and deleted. With a finite value, a replica that is new or
+   * far behind joins the base of a trusted replica. With `Infinity`, the replica is an archive: it fetches and keeps all
+   * blocks, which Go replicas need.
+   *
+   * @default Infinity
+   */
+  history?: number
+  /**
+   * Set if other replicas do not depend on this one. It then deletes old blocks even if no archive has them.
+   *
+   * @default false
+   */
+  isFollower?: boolean
+  /**
+   * True if a peer is expected to return after it disconnects. While a Go replica or an archive is connected or a member,
+   * blocks are deleted only if an archive has them.
+   *
+   * @default every peer
+   */
+  isMember?(peer: PeerId): boolean
   /**
    * Use the high-water mark of the datastore to detect lost changes. Only one set in a datastore can do so.
    *

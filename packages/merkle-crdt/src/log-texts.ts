@@ -18,6 +18,12 @@ export interface LogTexts {
    * @default ''
    */
   readonly unavailable: string
+  /**
+   * Warning for the moment from which the store lacks old blocks.
+   *
+   * @default ''
+   */
+  readonly pruned: string
 }
 
-export const DEFAULT_TEXTS: LogTexts = { entries: 'entries', restore: 'restore a backup', unavailable: '' }
+export const DEFAULT_TEXTS: LogTexts = { entries: 'entries', restore: 'restore a backup', unavailable: '', pruned: '' }

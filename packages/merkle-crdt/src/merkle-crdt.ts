@@ -9,12 +9,16 @@ import type { BlockReader } from './blocks/blockstore.ts'
 import { readIntactBlock } from './blocks/delta-block.ts'
 import type { Element } from './blocks/delta.ts'
 import { DEFAULT_NAMESPACE, DEFAULT_REBROADCAST_INTERVAL, DEFAULT_REPAIR_INTERVAL } from './defaults.ts'
-import type { LocalDag } from './exchange/interface.ts'
+import type { LocalDag, LocalHistory } from './exchange/interface.ts'
+import { HistoryPeers } from './history/history-peers.ts'
+import { History } from './history/history.ts'
+import type { CompactionResult, HistoryStatus } from './history/interface.ts'
+import { importBase } from './history/salvage.ts'
 import type { ChangeOptions, MerkleCrdtComponents, MerkleCrdtInit } from './interface.ts'
 import { DEFAULT_TEXTS } from './log-texts.ts'
 import type { LogTexts } from './log-texts.ts'
 import type { Change } from './set/changes.ts'
-import { deltaGroups } from './set/delta-groups.ts'
+import { deltaGroups } from './set/bulk/delta-groups.ts'
 import { importBlocks } from './set/import-blocks.ts'
 import type { CrdtKeys } from './set/keys.ts'
 import { LossDetector } from './set/loss-detector.ts'
@@ -42,6 +46,7 @@ export class MerkleCrdt implements LocalDag, Startable {
   readonly #log: Logger
   readonly #replica: Replica
   readonly #writer: Writer
+  readonly #history: History
   readonly #meter: ProgressMeter
   readonly #lossDetector: LossDetector
   readonly #announced = new AnnouncedHeads()
@@ -67,6 +72,7 @@ export class MerkleCrdt implements LocalDag, Startable {
     this.#replica = replica
     this.blocks = repairingBlockReader(replica.blocks, (id) => this.#blockRepair.enqueue(id))
     this.#writer = new Writer({ replica, onHead: (head, blocks) => this.#replication?.announce(head, blocks) })
+    this.#history = this.#makeHistory()
     const unavailable = (): number => this.#replication?.unavailable ?? 0
     const hasFailed = (): boolean => this.#replication?.hasFailed === true
     this.#meter = new ProgressMeter({ replica, unavailable, hasFailed, texts: this.#texts, log: this.#log })
@@ -109,6 +115,25 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.setDirty(isDirty)
   }
 
+  /** The base of this replica, which it serves to all others. */
+  get history(): LocalHistory {
+    return this.#history
+  }
+
+  /** The state of compaction. Reads only the local store. */
+  historyStatus(): Promise<HistoryStatus> {
+    return this.#history.status()
+  }
+
+  /**
+   * Folds all blocks into the base now, and deletes them as a periodic pass would.
+   *
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the base is damaged, `ERR_DATASTORE_FULL`
+   */
+  compact(options?: AbortOptions): Promise<CompactionResult> {
+    return this.#history.compact(options)
+  }
+
   /** Synchronization with the other replicas. */
   get progress(): SyncProgress {
     return this.#meter.progress
@@ -119,7 +144,7 @@ export class MerkleCrdt implements LocalDag, Startable {
    * of others since need not have announced that.
    */
   announcedHeights(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>> {
-    return this.#announced.heights(this.#replica.blocks, options)
+    return this.#announced.heights(this.#replica.blocks, [...this.#replica.heads], options)
   }
 
   isTrusted(peer: PeerId): boolean {
@@ -144,6 +169,7 @@ export class MerkleCrdt implements LocalDag, Startable {
     if (this.#replication !== undefined) return
     this.#blockRepair = this.#makeBlockRepair()
     this.#replication = this.#makeReplication()
+    this.#history.start()
     this.#replication.start()
   }
 
@@ -223,6 +249,7 @@ export class MerkleCrdt implements LocalDag, Startable {
    */
   async giveUpUnavailable(): Promise<void> {
     await this.#replication?.giveUpUnavailable()
+    await this.#history.acceptLoss()
   }
 
   /**
@@ -257,15 +284,19 @@ export class MerkleCrdt implements LocalDag, Startable {
   }
 
   /**
-   * Merges the intact delta blocks of another store, which may be damaged. Works only before the start, which looks for
+   * Merges the intact delta blocks and the base of another store, which may be damaged. Works only before the start, which looks for
    * missing changes. Can be repeated to import later changes.
    *
    * @returns number of imported changes
    */
-  async importStore(store: Pick<DatastoreReader, 'entries'>, options: AbortOptions = {}): Promise<number> {
+  async importStore(store: DatastoreReader, options: AbortOptions = {}): Promise<number> {
     return this.#withoutHooks(async () => {
       await this.#replica.open()
       const count = await importBlocks(this.#replica, store, options)
+      const target = { ...this.#components, replica: this.#replica }
+      if (!(await importBase(target, store, { ...options, keepsAdditions: this.#init.isFollower !== true }))) {
+        this.#log.error('discarded the damaged history base. Fetching the old changes from other peers')
+      }
       await this.#replica.setDirty(true)
       return count
     })
@@ -292,8 +323,21 @@ export class MerkleCrdt implements LocalDag, Startable {
   }
 
   async #endReplication(): Promise<void> {
-    await this.#replication?.stop()
+    await Promise.all([this.#replication?.stop(), this.#history.stop()])
     this.#replication = undefined
+  }
+
+  #makeHistory(): History {
+    const { datastore, deltas: source, broadcaster, hooks } = this.#components
+    const { history = Infinity, isFollower = false } = this.#init
+    const peers = new HistoryPeers({
+      source,
+      broadcaster,
+      isTrusted: (peer) => this.isTrusted(peer),
+      isMember: (peer) => this.#init.isMember?.(peer) ?? true
+    })
+    const own = { replica: this.#replica, writer: this.#writer, texts: this.#texts, log: this.#log }
+    return new History({ ...own, datastore, hooks, source, peers, history, isFollower })
   }
 
   #makeBlockRepair(): BlockRepair {
@@ -317,7 +361,11 @@ export class MerkleCrdt implements LocalDag, Startable {
       repairInterval: this.#init.repairInterval ?? DEFAULT_REPAIR_INTERVAL,
       blockRepair: this.#blockRepair,
       meter: this.#meter,
-      onChecked: () => this.#lossDetector.report(),
+      joiner: this.#history,
+      onChecked: async (signal) => {
+        if (!this.#replica.isJoining) this.#lossDetector.report()
+        await this.#history.verify(signal)
+      },
       onHeads: (heads, from) => {
         this.#announced.set(from, heads)
         hooks?.onHeads?.(heads)

@@ -67,12 +67,13 @@ export function crdtSetup(
     metrics,
     hooks,
     members: { members },
+    ...(init.files && { onDamage: (reason) => recovery.onDamage(reason) }),
     ...(connections && deltas && { deltas, broadcaster: connections.network.pubsub.topic(crdtTopic(init.clusterName)) })
   }
   const consensus: CrdtConsensus = makeReplica(components)
   const helpers = deltas === undefined ? [] : [deltas]
   if (init.files === undefined) return { consensus, helpers }
-  const recovery = new DatastoreRecovery({
+  const recovery: DatastoreRecovery = new DatastoreRecovery({
     ...init.files,
     replica: consensus,
     log: logger.forComponent('cluster'),

@@ -6,7 +6,7 @@ import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { CID } from 'multiformats/cid'
 import { isDeltaBlockCid } from '../blocks/block-id.ts'
 import { MAX_CIDS } from '../defaults.ts'
-import type { RangeRequest } from '../sync/interface.ts'
+import type { BaseChunk, BaseRequest, HistoryReport, RangeRequest } from '../sync/interface.ts'
 import { MAX_RESPONSE_SIZE, STALL_TIMEOUT } from './defaults.ts'
 import { decodeResponse, encodeRequest, EndStatus } from './messages.ts'
 import type { Request, Response } from './messages.ts'
@@ -37,6 +37,31 @@ export async function* requestRange(
   options: AbortOptions = {}
 ): AsyncGenerator<readonly Uint8Array[], void, undefined> {
   for await (const { blocks } of send(stream, { kind: 'range', ...request }, options)) yield blocks
+}
+
+/** Requests a report on the history of another peer. Throws like {@link requestRange}. */
+export async function requestHistory(
+  stream: ByteStream,
+  blocks: readonly CID[],
+  options: AbortOptions
+): Promise<HistoryReport> {
+  for await (const { history, end } of send(stream, { kind: 'history', blocks }, options)) {
+    if (history !== undefined) return history
+    if (end === undefined) break
+  }
+  throw new ClusterError('ERR_BAD_ENCODING', 'the response has no history report')
+}
+
+/** Requests the base of another peer, unverified. Throws like {@link requestRange}. */
+export async function* requestBase(
+  stream: ByteStream,
+  request: BaseRequest,
+  options: AbortOptions
+): AsyncGenerator<BaseChunk> {
+  for await (const { manifest, rows = [], end } of send(stream, { kind: 'base', ...request }, options)) {
+    // Copied, because the values are views of the message, and a datastore may keep them.
+    if (end === undefined) yield { manifest, rows: rows.map(({ key, value }) => ({ key, value: Buffer.from(value) })) }
+  }
 }
 
 /**

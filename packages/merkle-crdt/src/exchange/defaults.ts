@@ -10,8 +10,8 @@ export const MAX_RESPONSE_SIZE = 4 * 1024 * 1024
 /** Bytes of blocks after which a message is sent. */
 export const TARGET_RESPONSE_SIZE = 64 * 1024
 
-/** Inbound streams per peer, which needs two or three. */
-export const MAX_STREAMS_PER_PEER = 5
+/** Inbound streams per peer, which needs two or three, and up to three more for its history. */
+export const MAX_STREAMS_PER_PEER = 8
 
 /** Concurrent requests of all trusted peers together. Beyond, peers are told to ask another one. */
 export const MAX_REQUESTS = 16

@@ -3,13 +3,21 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { ByteStream, ProtocolPeers } from '@ipfs-cluster/p2p'
+import type { CID } from 'multiformats/cid'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { readBlock } from '../blocks/delta-block.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
-import type { DeltaListener, RangeRequest, ReceivedBlock } from '../sync/interface.ts'
+import type {
+  BaseChunk,
+  BaseRequest,
+  DeltaListener,
+  HistoryReport,
+  RangeRequest,
+  ReceivedBlock
+} from '../sync/interface.ts'
 import { Bitswap } from './bitswap/bitswap.ts'
-import { requestHeads, requestRange, subscribe } from './client.ts'
+import { requestBase, requestHeads, requestHistory, requestRange, subscribe } from './client.ts'
 import {
   DELTAS_PROTOCOL,
   MAX_STREAMS_PER_PEER,
@@ -53,6 +61,7 @@ export class PeerDeltaExchange implements DeltaExchange {
     const server = new DeltaServer({
       blocks,
       heads: () => dag().heads,
+      history: () => dag().history,
       isTrusted,
       subscribers: this.#subscribers,
       log: this.#log
@@ -68,6 +77,10 @@ export class PeerDeltaExchange implements DeltaExchange {
       onConnectionChange: (peer) => this.#unsubscribeFrom(peer),
       onDisconnect: (peer) => this.#unsubscribeFrom(peer)
     })
+  }
+
+  get isPrivate(): boolean {
+    return this.#bitswap === undefined
   }
 
   async start(): Promise<void> {
@@ -96,7 +109,7 @@ export class PeerDeltaExchange implements DeltaExchange {
 
   rangeProviders(): readonly PeerId[] {
     const peers = this.#peers?.all() ?? []
-    return this.#bitswap === undefined ? peers.filter((peer) => this.isTrusted(peer)) : peers
+    return this.isPrivate ? peers.filter((peer) => this.isTrusted(peer)) : peers
   }
 
   async *getRange(
@@ -106,6 +119,14 @@ export class PeerDeltaExchange implements DeltaExchange {
   ): AsyncGenerator<readonly DeltaBlock[], void, undefined> {
     const stream = await this.#open(peer, options.signal)
     for await (const views of requestRange(stream, request, options)) yield views.map(readView)
+  }
+
+  async getHistory(peer: PeerId, blocks: readonly CID[], options: { signal: AbortSignal }): Promise<HistoryReport> {
+    return requestHistory(await this.#open(peer, options.signal), blocks, options)
+  }
+
+  async *getBase(peer: PeerId, request: BaseRequest, options: { signal: AbortSignal }): AsyncGenerator<BaseChunk> {
+    yield* requestBase(await this.#open(peer, options.signal), request, options)
   }
 
   push(blocks: readonly Uint8Array[]): readonly PeerId[] {

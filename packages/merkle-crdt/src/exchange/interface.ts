@@ -1,13 +1,21 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
-import type { ComponentLogger, Startable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../blocks/blockstore.ts'
-import type { DeltaSource } from '../sync/interface.ts'
+import type { BaseChunk, BaseRequest, DeltaSource, HistoryReport } from '../sync/interface.ts'
+
+/** The compacted history of this peer, as served to other peers. */
+export interface LocalHistory {
+  report(blocks: readonly CID[]): Promise<HistoryReport>
+  base(request: BaseRequest, options: AbortOptions): AsyncIterable<BaseChunk>
+}
 
 /** The delta DAG of this peer, as served to other peers. */
 export interface LocalDag {
   readonly blocks: BlockReader
+  /** Absent: requests for a base are refused. */
+  readonly history?: LocalHistory
   /** Blocks that no other block links. */
   readonly heads: readonly CID[]
   /** True if the peer may add to the DAG. */

@@ -3,7 +3,7 @@ import { CID } from 'multiformats/cid'
 import { MaxLengthError } from 'protons-runtime'
 import * as proto from '../../proto/deltas.js'
 import { MAX_CIDS } from '../defaults.ts'
-import type { RangeRequest } from '../sync/interface.ts'
+import type { BaseChunk, BaseRequest, HistoryReport, RangeRequest } from '../sync/interface.ts'
 import { TARGET_RESPONSE_SIZE } from './defaults.ts'
 
 /** A request of the protocol that the README describes; `unknown` stands for one of a newer version. */
@@ -11,6 +11,8 @@ export type Request =
   | { kind: 'heads' }
   | ({ kind: 'range' } & RangeRequest)
   | { kind: 'subscribe' }
+  | { kind: 'history'; blocks: readonly CID[] }
+  | ({ kind: 'base' } & BaseRequest)
   | { kind: 'unknown' }
 
 /** Final status of a response. */
@@ -27,7 +29,8 @@ export const EndStatus = {
 export type EndStatus = (typeof EndStatus)[keyof typeof EndStatus]
 
 /** One message of a response. Each field is optional. */
-export interface Response {
+export interface Response extends Partial<BaseChunk> {
+  readonly history?: HistoryReport
   readonly heads: readonly CID[]
   /** Views of the decoded message. */
   readonly blocks: readonly Uint8Array[]
@@ -39,28 +42,53 @@ export interface Response {
 const MAX_BLOCKS = TARGET_RESPONSE_SIZE
 
 export function encodeRequest(request: Exclude<Request, { kind: 'unknown' }>): Uint8Array {
+  if (request.kind === 'base') return proto.Request.encode({ base: request })
+  if (request.kind === 'history') return proto.Request.encode({ history: { blocks: request.blocks.map(bytesOf) } })
   if (request.kind !== 'range') return proto.Request.encode({ [request.kind]: {} })
   return proto.Request.encode({ range: { wanted: request.wanted.map(bytesOf), known: request.known.map(bytesOf) } })
 }
 
 /** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
 export function decodeRequest(bytes: Uint8Array): Request {
-  const limits = { range: { wanted: MAX_CIDS, known: MAX_CIDS } }
-  const { heads, range, subscribe } = decoded(() => proto.Request.decode(bytes, { limits }))
+  const limits = { range: { wanted: MAX_CIDS, known: MAX_CIDS }, history: { blocks: MAX_CIDS } }
+  const { heads, range, subscribe, history, base } = decoded(() => proto.Request.decode(bytes, { limits }))
   if (range !== undefined) return { kind: 'range', wanted: range.wanted.map(copyCid), known: range.known.map(copyCid) }
+  if (history !== undefined) return { kind: 'history', blocks: history.blocks.map(copyCid) }
+  if (base !== undefined) return { kind: 'base', manifest: new Uint8Array(base.manifest), after: base.after }
   if (heads !== undefined) return { kind: 'heads' }
   return { kind: subscribe === undefined ? 'unknown' : 'subscribe' }
 }
 
-export function encodeResponse({ heads = [], blocks = [], end = 0 }: Partial<Response>): Uint8Array {
-  return proto.Response.encode({ heads: heads.map(bytesOf), blocks: [...blocks], end })
+export function encodeResponse({
+  heads = [],
+  blocks = [],
+  end = 0,
+  history,
+  manifest,
+  rows = []
+}: Partial<Response>): Uint8Array {
+  return proto.Response.encode({
+    heads: heads.map(bytesOf),
+    blocks: [...blocks],
+    end,
+    rows: [...rows],
+    ...(manifest && { manifest }),
+    ...(history && { history: { ...history, folded: history.folded.map(bytesOf) } })
+  })
 }
 
 /** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
 export function decodeResponse(bytes: Uint8Array): Response {
-  const limits = { heads: MAX_CIDS, blocks: MAX_BLOCKS }
-  const { heads, blocks, end } = decoded(() => proto.Response.decode(bytes, { limits }))
-  return { heads: heads.map(copyCid), blocks, ...(end !== 0 && { end }) }
+  const limits = { heads: MAX_CIDS, blocks: MAX_BLOCKS, rows: MAX_BLOCKS, history: { folded: MAX_CIDS } }
+  const { heads, blocks, end, history, manifest, rows } = decoded(() => proto.Response.decode(bytes, { limits }))
+  return {
+    heads: heads.map(copyCid),
+    blocks,
+    ...(end !== 0 && { end }),
+    ...(manifest && { manifest }),
+    ...(rows.length > 0 && { rows }),
+    ...(history && { history: { ...history, folded: history.folded.map(copyCid) } })
+  }
 }
 
 function decoded<T>(decode: () => T): T {

@@ -8,6 +8,7 @@ import type { BlockReader } from '../blocks/blockstore.ts'
 import { MAX_CIDS } from '../defaults.ts'
 import type { RangeRequest } from '../sync/interface.ts'
 import { MAX_REQUEST_SIZE, MAX_REQUESTS, STALL_TIMEOUT, TARGET_RESPONSE_SIZE, UNTRUSTED_REQUESTS } from './defaults.ts'
+import type { LocalHistory } from './interface.ts'
 import { decodeRequest, encodeResponse, EndStatus } from './messages.ts'
 import type { Request, Response } from './messages.ts'
 import { RangeWalk } from './range-walk.ts'
@@ -19,6 +20,8 @@ export interface DeltaServerInit {
   blocks: BlockReader
   /** Current heads of this peer. */
   heads(): readonly CID[]
+  /** Absent: requests for a base are refused. */
+  history?(): LocalHistory | undefined
   /** True if the peer may subscribe to new blocks, and use the slots that are reserved for trusted peers. */
   isTrusted(peer: PeerId): boolean
   subscribers: Subscribers
@@ -89,7 +92,17 @@ export class DeltaServer {
     if (request.kind === 'subscribe') yield { end: EndStatus.BUSY }
     else if (request.kind === 'heads') yield { heads: this.#init.heads().slice(0, MAX_CIDS), end: EndStatus.DONE }
     else if (request.kind === 'range') yield* this.#respondWithRange(request, signal)
-    else yield { end: EndStatus.UNKNOWN_REQUEST }
+    else yield* this.#respondWithHistory(request, signal)
+  }
+
+  async *#respondWithHistory(request: Request, signal: AbortSignal): AsyncGenerator<Partial<Response>> {
+    const history = this.#init.history?.()
+    if (history !== undefined && request.kind === 'history') {
+      yield { history: await history.report(request.blocks), end: EndStatus.DONE }
+    } else if (history !== undefined && request.kind === 'base') {
+      yield* history.base(request, { signal })
+      yield { end: EndStatus.DONE }
+    } else yield { end: EndStatus.UNKNOWN_REQUEST }
   }
 
   async *#respondWithRange(request: RangeRequest, signal: AbortSignal): AsyncGenerator<Partial<Response>> {

@@ -16,6 +16,8 @@ export class CrdtKeys {
   readonly blocks: string
   /** Prefix of the markers of merged blocks. {@link blocks} lies within it. */
   readonly processed: string
+  /** Prefix of the markers of all additions. */
+  readonly elements: string
   /** Prefix of all tombstones. */
   readonly tombstones: string
   /** Present while blocks below the heads may be missing. */
@@ -35,6 +37,12 @@ export class CrdtKeys {
   readonly staged: string
   /** Present once {@link staged} is complete and replaces the set. */
   readonly replacing: string
+  /** Which base is active, and whether its blocks are deleted. */
+  readonly baseRoot: string
+  /** The manifest of the base that is being received. */
+  readonly transfer: string
+  /** State of periodic compaction. */
+  readonly schedule: string
 
   constructor(namespace: string) {
     this.namespace = namespace
@@ -42,6 +50,7 @@ export class CrdtKeys {
     this.heads = `${namespace}/h/`
     this.blocks = `${namespace}/b/blocks/`
     this.processed = `${namespace}/b/`
+    this.elements = `${namespace}/s/s/`
     this.tombstones = `${namespace}/s/t/`
     this.dirty = `${namespace}/d`
     this.version = `${namespace}/crdt_version`
@@ -51,6 +60,9 @@ export class CrdtKeys {
     this.cleaning = `${OWN_PREFIX}/cleaning${namespace}`
     this.staged = `${OWN_PREFIX}/staged${namespace}/`
     this.replacing = `${OWN_PREFIX}/replacing${namespace}`
+    this.baseRoot = `${this.own}/root`
+    this.transfer = `${this.own}/transfer`
+    this.schedule = `${this.own}/schedule`
   }
 
   value(key: string): string {
@@ -68,7 +80,7 @@ export class CrdtKeys {
 
   /** Prefix of the IDs of the blocks that added the key. */
   elementsOf(key: string): string {
-    return `${this.namespace}/s/s/${key}/`
+    return `${this.elements}${key}/`
   }
 
   /** Prefix of the IDs of the blocks whose addition of the key is revoked. */
@@ -82,6 +94,11 @@ export class CrdtKeys {
 
   tombstone(key: string, id: BlockId): string {
     return this.tombstonesOf(key) + id
+  }
+
+  /** Prefix of a base. */
+  base(slot: number | 'salvaged'): string {
+    return `${this.own}/base/${slot}/`
   }
 
   head(id: BlockId): string {

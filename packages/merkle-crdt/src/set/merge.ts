@@ -1,3 +1,4 @@
+import type { Addition } from '../base/rows.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { Delta, Tombstone } from '../blocks/delta.ts'
 
@@ -23,10 +24,10 @@ export interface SetView {
   values(keys: readonly string[]): Promise<readonly (Uint8Array | undefined)[]>
   /** For each key, the blocks that added it and the revoked ones. */
   histories(keys: readonly string[]): Promise<readonly History[]>
-  /** For each key, true if its addition by this block is revoked. */
-  areTombstoned(keys: readonly string[], id: BlockId): Promise<readonly boolean[]>
-  /** Delta of a merged block. */
-  delta(id: BlockId): Promise<Delta>
+  /** For each addition, true if it has a tombstone. */
+  areTombstoned(additions: readonly Tombstone[]): Promise<readonly boolean[]>
+  /** The values that a block added for these keys. The additions must not be revoked. */
+  additions(id: BlockId, keys: readonly string[]): Promise<ReadonlyMap<string, Winner>>
 }
 
 /** A key whose value changed; without a winner it was removed. */
@@ -79,14 +80,36 @@ export async function mergeDelta(delta: Delta, id: BlockId, view: SetView, optio
   const removed = groupTombstones(delta.tombstones)
   const states = await loadStates([...new Set([...removed.keys(), ...values.keys()])], view)
   await removeElements(removed, states, view)
-  const revoked = options.fresh === true ? [] : await view.areTombstoned([...values.keys()], id)
   const elements = [...values.keys()]
+  const revoked = options.fresh === true ? [] : await view.areTombstoned(elements.map((key) => ({ key, id })))
   const alreadyRevoked = elements.filter((key, i) => revoked[i] === true || removed.get(key)?.has(id) === true)
   for (const key of alreadyRevoked) values.delete(key)
   for (const [key, value] of values) {
     await addElement(key, { value, priority: delta.priority }, stateOf(states, key), view)
   }
   return { elements, alreadyRevoked, tombstones: delta.tombstones, changes: changesOf(states) }
+}
+
+/** The effect of additions of several blocks, none of which is revoked. */
+export async function mergeAdditions(additions: readonly Addition[], view: SetView): Promise<KeyChange[]> {
+  const states = await loadStates([...new Set(additions.map(({ key }) => key))], view)
+  for (const addition of additions) await addElement(addition.key, addition, stateOf(states, addition.key), view)
+  return changesOf(states)
+}
+
+/** The effect of tombstones that come without a block. */
+export async function mergeTombstones(tombstones: readonly Tombstone[], view: SetView): Promise<KeyChange[]> {
+  const removed = groupTombstones(tombstones)
+  const states = await loadStates([...removed.keys()], view)
+  await removeElements(removed, states, view)
+  return changesOf(states)
+}
+
+/** The values that a delta adds for these keys. They are copied, so that they do not keep the block in memory. */
+export function additionsIn({ elements, priority }: Delta, keys: readonly string[]): Map<string, Winner> {
+  const wanted = new Set(keys)
+  const found = elements.filter(({ key }) => wanted.has(key))
+  return new Map(found.map(({ key, value }) => [key, { value: Buffer.from(value), priority }]))
 }
 
 function groupTombstones(tombstones: readonly Tombstone[]): Map<string, Set<BlockId>> {
@@ -148,9 +171,8 @@ async function isCurrent(key: string, winner: Winner, state: KeyState, view: Set
 export async function bestOf(key: string, ids: Iterable<BlockId>, view: SetView): Promise<Winner | undefined> {
   let best: Winner | undefined
   for (const id of ids) {
-    const { elements, priority } = await view.delta(id)
-    const value = elements.findLast((element) => element.key === key)?.value
-    if (value !== undefined && (best === undefined || beats({ value, priority }, best))) best = { value, priority }
+    const addition = (await view.additions(id, [key])).get(key)
+    if (addition !== undefined && (best === undefined || beats(addition, best))) best = addition
   }
   return best
 }

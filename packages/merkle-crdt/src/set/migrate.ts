@@ -3,10 +3,8 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import type { CrdtKeys } from './keys.ts'
 import { bestOf, liveIds } from './merge.ts'
 import type { Transaction } from './transaction.ts'
-import { decodeVarint, encodeVarint } from './varint.ts'
-
-/** Layout version written by the Go release v1.1.6 and by this program. */
-const VERSION = 1
+import { decodeVarint } from './varint.ts'
+import { isPrunedVersion, VERSION, versionWrite } from './version.ts'
 
 /** Keys that are corrected in one transaction. */
 const BATCH_SIZE = 500
@@ -23,6 +21,7 @@ export async function migrate(
   update: (work: (tx: Transaction) => Promise<void>) => Promise<void>
 ): Promise<void> {
   const stored = await datastore.get(keys.version)
+  if (isPrunedVersion(stored)) return
   const version = stored === undefined ? 0 : decodeVarint(stored) - 1
   if (version > VERSION) {
     throw new ClusterError(
@@ -34,7 +33,7 @@ export async function migrate(
   for await (const tombstoned of tombstonedKeys(datastore, keys)) {
     await update((tx) => recomputeWinners(tx, tombstoned))
   }
-  await datastore.put(keys.version, encodeVarint(VERSION + 1), { sync: true })
+  await datastore.batch([versionWrite(keys, false)], { sync: true })
 }
 
 async function* tombstonedKeys(datastore: Datastore, keys: CrdtKeys): AsyncGenerator<string[]> {

@@ -33,10 +33,10 @@ function decodeIfIntact(bytes: Uint8Array): DeltaBlock[] {
 }
 
 async function recordMissing(blocks: readonly DeltaBlock[], replica: Replica): Promise<void> {
-  const gaps = await gapsBelow(blocks, replica)
-  if (gaps.size === 0) return
+  if ((await gapsBelow(blocks, replica)).size === 0) return
   await replica.update(async (tx) => {
-    for (const [{ id, cid, delta }, missing] of gaps) {
+    // Checked again, because a merge or a join can have closed the gaps.
+    for (const [{ id, cid, delta }, missing] of await gapsBelow(blocks, replica)) {
       // A Go peer that was killed during a sync leaves blocks that no head leads to. Making this one a head keeps it
       // reachable; the next change of this peer joins the heads.
       tx.heads.set({ id, cid, height: delta.priority })

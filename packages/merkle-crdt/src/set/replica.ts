@@ -8,7 +8,8 @@ import type { BlockReader } from '../blocks/blockstore.ts'
 import type { Delta, Element } from '../blocks/delta.ts'
 import { MAX_CHANGES_PER_TURN } from '../defaults.ts'
 import type { MergeState } from './apply.ts'
-import { BulkLoader } from './bulk-loader.ts'
+import { Bases } from './bases.ts'
+import { BulkLoader } from './bulk/bulk-loader.ts'
 import { applyChanges } from './changes.ts'
 import type { Change } from './changes.ts'
 import { Heads } from './heads.ts'
@@ -19,8 +20,8 @@ import { migrate } from './migrate.ts'
 import { findOrphans, mergeOrphans } from './orphans.ts'
 import { NO_INDEX } from './set-index.ts'
 import type { SetIndex, ValueChange } from './set-index.ts'
-import { StagedElements } from './staged-elements.ts'
-import type { ElementGroup } from './staged-elements.ts'
+import { StagedElements } from './bulk/staged-elements.ts'
+import type { ElementGroup } from './bulk/staged-elements.ts'
 import { StoredSet } from './stored-set.ts'
 import { loadSize, writeSummary } from './summary.ts'
 import { Transaction } from './transaction.ts'
@@ -76,6 +77,7 @@ export interface ReplaceOptions extends AbortOptions {
 export class Replica implements MergeState {
   readonly keys: CrdtKeys
   readonly blocks: BlockReader
+  readonly bases: Bases
   readonly #datastore: Datastore
   readonly #index: SetIndex
   readonly #onCommit: ReplicaInit['onCommit']
@@ -89,6 +91,7 @@ export class Replica implements MergeState {
   #missing = new Set<BlockId>()
   #isDirty = false
   #mustRepair = false
+  #isFetchingBase = false
   /** Set if the store was changed by a program that does not write changes atomically. */
   #mayHaveOrphans = false
   /** Set if a write failed halfway: the state in memory may be behind the disk. */
@@ -105,7 +108,8 @@ export class Replica implements MergeState {
     this.#onCommit = (effects, isSynced) => init.onCommit(effects, isSynced)
     this.#onMerge = init.onMerge?.bind(init)
     this.blocks = new DatastoreBlocks(init.datastore, this.keys.blocks)
-    this.#set = new StoredSet(init.datastore, this.blocks, this.keys, (id) => init.fetchBlock(id))
+    this.bases = new Bases(init.datastore, this.keys)
+    this.#set = new StoredSet(init.datastore, this, (id) => init.fetchBlock(id))
   }
 
   /** Number of entries in the set that the index includes. */
@@ -129,7 +133,30 @@ export class Replica implements MergeState {
 
   /** True if everything below the heads is merged, as far as is known. */
   get isComplete(): boolean {
-    return this.#missing.size === 0 && !this.#mustRepair
+    return this.#missing.size === 0 && !this.#mustRepair && !this.isJoining
+  }
+
+  /** True while the base of another replica is being fetched or applied. */
+  get isJoining(): boolean {
+    return this.#isFetchingBase || this.bases.isJoining
+  }
+
+  /** Counts the replica as incomplete while `work` runs. */
+  async whileFetchingBase(work: () => Promise<void>): Promise<void> {
+    this.#isFetchingBase = true
+    await work().finally(() => (this.#isFetchingBase = false))
+  }
+
+  /**
+   * Reloads the state after a failed write, which can take effect when the store recovers.
+   *
+   * @throws ClusterError if the store still refuses writes
+   */
+  async recover(): Promise<void> {
+    await this.#exclusively(async () => {
+      await this.#datastore.delete(`${this.keys.own}/probe`)
+      await this.#load()
+    })
   }
 
   /** Height of the current value of a key; undefined if it has none. */
@@ -170,7 +197,9 @@ export class Replica implements MergeState {
   async filterMerged(ids: readonly BlockId[]): Promise<Set<BlockId>> {
     if (ids.length === 0) return new Set()
     const markers = await this.#datastore.getMany(ids.map((id) => this.keys.processedBlock(id)))
-    return new Set(ids.filter((_, i) => markers[i] !== undefined))
+    const merged = new Set(ids.filter((_, i) => markers[i] !== undefined))
+    if (!this.bases.isPruned) return merged
+    return merged.union(await this.bases.active.filterFolded(ids.filter((id) => !merged.has(id))))
   }
 
   isMissing(id: BlockId): boolean {
@@ -327,6 +356,7 @@ export class Replica implements MergeState {
   }
 
   async #load(): Promise<void> {
+    await this.bases.load()
     this.#heads = await loadHeads(this.#datastore, this.keys, this.#log)
     const { size, isRecounted } = await loadSize(this.#datastore, this.#heads, this.keys, this.#index)
     this.#size = size
@@ -387,6 +417,7 @@ export class Replica implements MergeState {
     writes.push(writeSummary(size, tx.heads, this.keys, this.#index))
     await turnAfter(effects)
     await this.#write(writes, options)
+    for (const { apply } of tx.transitions) apply()
     this.#heads = tx.heads
     this.#size = size
     for (const id of found) this.#missing.add(id)

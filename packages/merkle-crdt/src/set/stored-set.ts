@@ -4,9 +4,11 @@ import type { BlockId } from '../blocks/block-id.ts'
 import { getIfIntact } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { readDelta } from '../blocks/delta-block.ts'
-import type { Delta } from '../blocks/delta.ts'
+import type { Tombstone } from '../blocks/delta.ts'
+import type { Bases } from './bases.ts'
 import type { CrdtKeys } from './keys.ts'
-import type { History, SetView } from './merge.ts'
+import { additionsIn } from './merge.ts'
+import type { History, SetView, Winner } from './merge.ts'
 import { decodeVarint } from './varint.ts'
 
 /** Keys whose history is read concurrently: enough to keep the threads of the store busy. */
@@ -19,18 +21,19 @@ const MIN_KEYS_TO_PROBE = 100
 export class StoredSet implements SetView {
   readonly #datastore: DatastoreReader
   readonly #blocks: BlockReader
+  readonly #bases: Bases
   readonly #keys: CrdtKeys
   readonly #fetchBlock: (id: BlockId) => Promise<Uint8Array>
 
   /** @param fetchBlock - fetches a block that is damaged or absent */
   constructor(
     datastore: DatastoreReader,
-    blocks: BlockReader,
-    keys: CrdtKeys,
+    { blocks, bases, keys }: { blocks: BlockReader; bases: Bases; keys: CrdtKeys },
     fetchBlock: (id: BlockId) => Promise<Uint8Array>
   ) {
     this.#datastore = datastore
     this.#blocks = blocks
+    this.#bases = bases
     this.#keys = keys
     this.#fetchBlock = fetchBlock
   }
@@ -60,15 +63,17 @@ export class StoredSet implements SetView {
     return histories
   }
 
-  async areTombstoned(keys: readonly string[], id: BlockId): Promise<boolean[]> {
-    if (keys.length >= MIN_KEYS_TO_PROBE && !(await this.#hasTombstones())) return keys.map(() => false)
-    const markers = await this.#datastore.getMany(keys.map((key) => this.#keys.tombstone(key, id)))
+  async areTombstoned(additions: readonly Tombstone[]): Promise<boolean[]> {
+    if (additions.length >= MIN_KEYS_TO_PROBE && !(await this.#hasTombstones())) return additions.map(() => false)
+    const markers = await this.#datastore.getMany(additions.map(({ key, id }) => this.#keys.tombstone(key, id)))
     return markers.map((marker) => marker !== undefined)
   }
 
-  async delta(id: BlockId): Promise<Delta> {
+  async additions(id: BlockId, keys: readonly string[]): Promise<ReadonlyMap<string, Winner>> {
     const bytes = await getIfIntact(this.#blocks, cidOfBlockId(id))
-    return readDelta(bytes ?? (await this.#fetchBlock(id)))
+    if (bytes !== undefined) return additionsIn(readDelta(bytes), keys)
+    const folded = await this.#bases.additions(id, keys)
+    return folded.size === keys.length ? folded : additionsIn(readDelta(await this.#fetchBlock(id)), keys)
   }
 
   /** Without Go peers there are tombstones of missing blocks only: this read often saves one for each key. */

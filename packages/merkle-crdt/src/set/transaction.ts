@@ -1,12 +1,14 @@
 import type { Write } from '@ipfs-cluster/datastore'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
-import type { Delta } from '../blocks/delta.ts'
+import type { Tombstone } from '../blocks/delta.ts'
+import type { Transition } from './bases.ts'
 import type { Heads } from './heads.ts'
 import type { CrdtKeys } from './keys.ts'
 import { blocksToLookUp, markerWrites } from './markers.ts'
 import type { MarkerChanges, MergedBlocks } from './markers.ts'
-import type { History, Merge, SetView, Winner } from './merge.ts'
+import { additionsIn } from './merge.ts'
+import type { History, KeyChange, Merge, SetView, Winner } from './merge.ts'
 import { encodeVarint } from './varint.ts'
 
 const EMPTY = new Uint8Array(0)
@@ -27,6 +29,13 @@ export interface Effect {
   readonly existed: boolean
 }
 
+/** Additions and revocations, with the resulting changes of values. */
+interface Markers {
+  readonly elements?: readonly Tombstone[]
+  readonly tombstones?: readonly Tombstone[]
+  readonly changes: readonly KeyChange[]
+}
+
 /**
  * Changes of the replica that are written in one batch. Shows the set as it will be, so that deltas can be merged one
  * after another.
@@ -34,6 +43,8 @@ export interface Effect {
 export class Transaction implements SetView {
   readonly heads: Heads
   readonly keys: CrdtKeys
+  /** Changes of the state of the bases, to apply after the write. */
+  readonly transitions: Transition[] = []
   readonly #set: SetView
   readonly #changes = new Map<string, KeyChanges>()
   readonly #blocks = new Map<BlockId, DeltaBlock>()
@@ -69,8 +80,19 @@ export class Transaction implements SetView {
     this.#foundMissing.delete(block.id)
     for (const key of merge.elements) this.#changesOf(key).elements.add(block.id)
     for (const key of merge.alreadyRevoked) this.#changesOf(key).alreadyRevoked.add(block.id)
-    for (const { key, id } of merge.tombstones) this.#changesOf(key).tombstones.add(id)
-    for (const { key, winner, existed } of merge.changes) this.setCurrent(key, winner, existed)
+    this.addMarkers({ tombstones: merge.tombstones, changes: merge.changes })
+  }
+
+  addTransition(transition: Transition): void {
+    this.transitions.push(transition)
+    this.addWrites(transition.writes)
+  }
+
+  /** Changes the set without marking a block as merged. */
+  addMarkers({ elements = [], tombstones = [], changes }: Markers): void {
+    for (const { key, id } of elements) this.#changesOf(key).elements.add(id)
+    for (const { key, id } of tombstones) this.#changesOf(key).tombstones.add(id)
+    for (const { key, winner, existed } of changes) this.setCurrent(key, winner, existed)
   }
 
   setCurrent(key: string, value: Winner | undefined, existed: boolean): void {
@@ -106,11 +128,10 @@ export class Transaction implements SetView {
   }
 
   async values(keys: readonly string[]): Promise<(Uint8Array | undefined)[]> {
-    const stored = await this.#set.values(keys)
-    return keys.map((key, i) => {
-      const current = this.#changes.get(key)?.current
-      return current === undefined ? stored[i] : current.value?.value
-    })
+    const unchanged = keys.filter((key) => this.#changes.get(key)?.current === undefined)
+    const values = await this.#set.values(unchanged)
+    const stored = new Map(unchanged.map((key, i) => [key, values[i]]))
+    return keys.map((key) => stored.get(key) ?? this.#changes.get(key)?.current?.value?.value)
   }
 
   async histories(keys: readonly string[]): Promise<History[]> {
@@ -122,13 +143,14 @@ export class Transaction implements SetView {
     return keys.map((key) => withChanges(this.#changesOf(key)))
   }
 
-  async areTombstoned(keys: readonly string[], id: BlockId): Promise<boolean[]> {
-    const stored = await this.#set.areTombstoned(keys, id)
-    return keys.map((key, i) => stored[i] === true || this.#changes.get(key)?.tombstones.has(id) === true)
+  async areTombstoned(additions: readonly Tombstone[]): Promise<boolean[]> {
+    const stored = await this.#set.areTombstoned(additions)
+    return additions.map(({ key, id }, i) => stored[i] === true || this.#changes.get(key)?.tombstones.has(id) === true)
   }
 
-  async delta(id: BlockId): Promise<Delta> {
-    return this.#blocks.get(id)?.delta ?? this.#set.delta(id)
+  async additions(id: BlockId, keys: readonly string[]): Promise<ReadonlyMap<string, Winner>> {
+    const block = this.#blocks.get(id)
+    return block === undefined ? this.#set.additions(id, keys) : additionsIn(block.delta, keys)
   }
 
   /** Blocks of other transactions whose merge state {@link writes} needs. */

@@ -5,6 +5,7 @@ import { LRUCache } from 'lru-cache'
 import { getIfIntact } from '../blocks/blockstore.ts'
 import type { BlockReader } from '../blocks/blockstore.ts'
 import { readPosition } from '../blocks/delta-block.ts'
+import type { Head } from '../set/heads.ts'
 
 /** Maximum number of replicas that are remembered. If all are trusted, anybody who has the secret may announce heads. */
 const MAX_REPLICAS = 1000
@@ -27,19 +28,33 @@ export class AnnouncedHeads {
     this.#last.set(replica, { heads: heads.slice(0, MAX_HEADS) })
   }
 
-  /** Height of the highest head of each replica, without those whose heads are not stored here yet. */
-  async heights(blocks: BlockReader, options: AbortOptions = {}): Promise<Map<PeerId, number>> {
+  /**
+   * Height of the highest head of each replica, without those whose heads are not stored here.
+   *
+   * @param own - heads of this replica, whose blocks compaction can have deleted
+   */
+  async heights(
+    blocks: BlockReader,
+    own: readonly Head[] = [],
+    options: AbortOptions = {}
+  ): Promise<Map<PeerId, number>> {
     const heights = new Map<PeerId, number>()
     for (const [replica, announcement] of [...this.#last].reverse()) {
-      announcement.height ??= await highest(announcement.heads, blocks, options)
+      announcement.height ??= await highest(announcement.heads, blocks, own, options)
       if (announcement.height !== undefined) heights.set(replica, announcement.height)
     }
     return heights
   }
 }
 
-async function highest(heads: readonly CID[], blocks: BlockReader, options: AbortOptions): Promise<number | undefined> {
+async function highest(
+  heads: readonly CID[],
+  blocks: BlockReader,
+  own: readonly Head[],
+  options: AbortOptions
+): Promise<number | undefined> {
   const stored = await Promise.all(heads.map((cid) => getIfIntact(blocks, cid, options)))
   const heights = stored.flatMap((bytes) => (bytes === undefined ? [] : [readPosition(bytes).height]))
+  for (const { cid, height } of own) if (heads.some((head) => head.equals(cid))) heights.push(height)
   return heights.length === 0 ? undefined : Math.max(...heights)
 }

@@ -89,6 +89,11 @@ export class BlockFetcher {
     return this.#wanted.unavailable
   }
 
+  /** Blocks that are being fetched or are queued. */
+  get wanted(): Set<BlockId> {
+    return new Set([...this.#fetches.keys(), ...this.#wanted.ids])
+  }
+
   /** True if blocks are being fetched. */
   get isActive(): boolean {
     return this.#fetches.size > 0 || this.#range !== undefined

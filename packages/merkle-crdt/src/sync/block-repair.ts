@@ -89,11 +89,14 @@ export class BlockRepair {
   async #checkBatch(ids: readonly BlockId[]): Promise<void> {
     const { datastore, keys } = this.#init
     const blocks = await datastore.getMany(ids.map((id) => keys.blocks + id))
-    ids.forEach((id, i) => {
+    for (const [i, id] of ids.entries()) {
       const bytes = blocks[i]
-      if (bytes === undefined || !matches(cidOfBlockId(id), bytes)) this.enqueue(id)
+      // Compaction deletes a block together with its marker.
+      const isDamaged =
+        bytes === undefined ? await datastore.has(keys.processedBlock(id)) : !matches(cidOfBlockId(id), bytes)
+      if (isDamaged) this.enqueue(id)
       if (bytes !== undefined) datastore.release(bytes)
-    })
+    }
   }
 
   async #repairQueued(): Promise<void> {

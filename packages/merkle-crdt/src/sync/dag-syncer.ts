@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { backoff, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
@@ -10,8 +11,9 @@ import type { LogTexts } from '../log-texts.ts'
 import { applyForeignBlocks } from '../set/apply.ts'
 import type { Replica } from '../set/replica.ts'
 import type { Arrival } from './arrivals.ts'
+import { BaseWatch } from './base-watch.ts'
 import { BlockFetcher } from './block-fetcher.ts'
-import type { DeltaSource } from './interface.ts'
+import type { BaseJoiner, BaseOffer, DeltaSource } from './interface.ts'
 import type { ProgressMeter } from './progress.ts'
 
 /** Options of a {@link DagSyncer}. */
@@ -19,6 +21,7 @@ export interface DagSyncerInit {
   replica: Replica
   /** Absent: only stored blocks can be merged. */
   source?: DeltaSource
+  joiner: BaseJoiner
   meter: ProgressMeter
   texts: Pick<LogTexts, 'unavailable'>
   log: Logger
@@ -27,12 +30,16 @@ export interface DagSyncerInit {
 /**
  * Syncs the DAG of other replicas: starts at the heads they announce, and follows the links down to merged blocks.
  * Blocks are merged in the order of arrival, which does not matter. The replica records missing blocks, so a sync
- * continues after a restart. Blocks that no peer has are retried with backoff.
+ * continues after a restart. Blocks that no peer has are retried with backoff. A sync that reaches compacted history
+ * joins a base, and merges no blocks meanwhile.
  */
 export class DagSyncer {
   readonly #init: DagSyncerInit
   readonly #log: Logger
   readonly #fetcher: BlockFetcher
+  readonly #baseWatch: BaseWatch
+  readonly #abort = new AbortController()
+  #offer: BaseOffer | undefined
   #running: Promise<void> | undefined
   /** Resolves when there may be more to fetch or to merge. */
   #wakeUp = Promise.withResolvers<void>()
@@ -44,10 +51,9 @@ export class DagSyncer {
   #isUnavailableLogged = false
   /** True if a merge failed, and missing blocks are not being fetched since. */
   #hasFailed = false
-  #isStopped = false
 
   constructor(init: DagSyncerInit) {
-    const { replica, source } = init
+    const { replica, source, joiner } = init
     this.#init = init
     this.#log = limitedLogger(init.log, MAX_WARNINGS_PER_MINUTE, () => performance.now())
     this.#fetcher = new BlockFetcher({
@@ -56,6 +62,11 @@ export class DagSyncer {
       log: this.#log,
       ...(source && { source })
     })
+    const onOffer = (offer: BaseOffer): void => {
+      this.#offer = offer
+      this.#wake()
+    }
+    this.#baseWatch = new BaseWatch({ replica, fetcher: this.#fetcher, joiner, onOffer, log: this.#log })
   }
 
   /** Number of missing blocks that no peer has delivered. */
@@ -65,7 +76,7 @@ export class DagSyncer {
 
   /** True if the last merge failed, for example on a full disk. Changes are missing then that no record names. */
   get hasFailed(): boolean {
-    return this.#hasFailed
+    return this.#hasFailed || this.#init.joiner.hasFailed
   }
 
   /** Syncs from heads that another replica announced. Does not wait. */
@@ -113,11 +124,15 @@ export class DagSyncer {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
+    this.#abort.abort()
     clearTimeout(this.#retry)
     clearTimeout(this.#mergeRetry)
     this.#fetcher.stop()
     await this.#running
+  }
+
+  get #isStopped(): boolean {
+    return this.#abort.signal.aborted
   }
 
   #wake(): void {
@@ -126,12 +141,14 @@ export class DagSyncer {
   }
 
   async #sync(): Promise<void> {
-    const { meter } = this.#init
+    const { replica, meter } = this.#init
     meter.begin()
     try {
       // Merges heads that are announced together in one write.
       await Promise.resolve()
       for (;;) {
+        if (this.#offer !== undefined || replica.bases.isJoining) await this.#join()
+        this.#baseWatch.start()
         this.#wakeUp = Promise.withResolvers()
         this.#fetcher.schedule()
         this.#scheduleRetry()
@@ -145,9 +162,29 @@ export class DagSyncer {
       this.#fetcher.clear()
       if (!this.#isStopped) this.#log.error(`stopped merging changes from other peers: ${messageOf(err)}`)
     } finally {
+      this.#baseWatch.stop()
       meter.end()
       this.#running = undefined
     }
+  }
+
+  async #join(): Promise<void> {
+    const { replica, joiner, meter } = this.#init
+    const { signal } = this.#abort
+    const offer = this.#offer
+    this.#offer = undefined
+    this.#baseWatch.stop()
+    await joiner.join(offer, signal)
+    // A partly applied base must be completed first, for example when the disk has space again.
+    while (replica.bases.isJoining) {
+      await delay(MERGE_RETRY_DELAY, undefined, { signal, ref: false })
+      await joiner.join(undefined, signal)
+    }
+    if (joiner.hasFailed) return
+    this.#hasFailed = false
+    this.#fetcher.giveUp(await replica.filterMerged([...this.#fetcher.wanted]))
+    this.#fetcher.resume(replica.missing)
+    meter.merged([])
   }
 
   /** Waits for a block, for more to fetch, or until a slow fetch may be preempted. */
@@ -160,7 +197,7 @@ export class DagSyncer {
 
   /** Not synced to disk: blocks that a power cut loses are fetched again. */
   async #merge(arrivals: readonly Arrival[]): Promise<void> {
-    const { replica, source, meter } = this.#init
+    const { replica, source, joiner, meter } = this.#init
     const blocks = arrivals.map(({ block }) => block)
     await replica
       .update((tx) => applyForeignBlocks(tx, blocks, replica))
@@ -173,6 +210,7 @@ export class DagSyncer {
     source?.onStored?.(blocks.map(({ id }) => id))
     if (this.#hasFailed) this.#fetcher.resume(replica.missing)
     this.#hasFailed = false
+    await joiner.onMerge()
     if (this.#isUnavailableLogged && replica.missing.size === 0) {
       this.#isUnavailableLogged = false
       this.#log.info('no changes are missing anymore')

@@ -1,6 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { Row } from '../base/rows.ts'
 import type { BlockId } from '../blocks/block-id.ts'
 import type { DeltaBlock } from '../blocks/delta-block.ts'
 
@@ -17,6 +18,52 @@ export interface RangeRequest {
   readonly known: readonly CID[]
 }
 
+/** The history of a replica, with regard to some blocks. */
+export interface HistoryReport {
+  /** True if the replica keeps all blocks, and has deleted none. */
+  readonly isArchive: boolean
+  /** True if it lacks blocks of its base. */
+  readonly isPruned: boolean
+  /** True if it is an archive that has the requested blocks, with everything below them. */
+  readonly hasBlocks: boolean
+  /** The requested blocks that are in its base. */
+  readonly folded: readonly CID[]
+  /** Number of blocks in its base. */
+  readonly blocks: number
+  /** Approximate bytes of its base. */
+  readonly size: number
+}
+
+/** A request for a base. If the base still has this manifest, the rows up to the key `after` are skipped. */
+export interface BaseRequest {
+  readonly manifest: Uint8Array
+  readonly after: string
+}
+
+/** A message of the transfer of a base. The first has the manifest, and each later one has rows. */
+export interface BaseChunk {
+  readonly manifest?: Uint8Array | undefined
+  readonly rows: readonly Row[]
+}
+
+/** A trusted replica whose base contains wanted blocks. */
+export interface BaseOffer {
+  readonly peer: PeerId
+  readonly blocks: readonly BlockId[]
+}
+
+/** Lets a sync join the base of another replica instead of fetching its blocks. */
+export interface BaseJoiner {
+  /** True if the last join failed, and its changes are still missing. */
+  readonly hasFailed: boolean
+  /** @param wanted - blocks with the milliseconds for which each has been wanted */
+  find(wanted: ReadonlyMap<BlockId, number>, signal: AbortSignal): Promise<BaseOffer | undefined>
+  /** Completes an interrupted join, or else joins the offered base. Logs a failure, and throws only if it is aborted. */
+  join(offer: BaseOffer | undefined, signal: AbortSignal): Promise<void>
+  /** Called after each merge of blocks. */
+  onMerge(): Promise<void>
+}
+
 /** Receives what other replicas send without a request. */
 export interface DeltaListener {
   /** Heads of a connected peer that was trusted when they were requested. */
@@ -27,6 +74,8 @@ export interface DeltaListener {
 
 /** Source of blocks of other replicas. */
 export interface DeltaSource {
+  /** True if only trusted replicas of this implementation can read the set. */
+  readonly isPrivate?: boolean
   /**
    * Fetches a block from any peer that has it; waits until one does or the signal aborts.
    *
@@ -46,6 +95,10 @@ export interface DeltaSource {
    * `ERR_BAD_ENCODING` if the response is malformed
    */
   getRange?(peer: PeerId, request: RangeRequest, options: { signal: AbortSignal }): AsyncIterable<readonly DeltaBlock[]>
+  /** Asks one of the {@link rangeProviders} about up to `MAX_CIDS` blocks. Throws like {@link getRange}. */
+  getHistory?(peer: PeerId, blocks: readonly CID[], options: { signal: AbortSignal }): Promise<HistoryReport>
+  /** Fetches the base of one of the {@link rangeProviders}, unverified. Throws like {@link getRange}. */
+  getBase?(peer: PeerId, request: BaseRequest, options: { signal: AbortSignal }): AsyncIterable<BaseChunk>
   /**
    * Sends new blocks of this replica, the lowest first, to peers that subscribed to them. Does not wait.
    *

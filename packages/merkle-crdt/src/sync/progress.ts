@@ -30,7 +30,7 @@ export interface SyncProgress {
 
 /** Options of a {@link ProgressMeter}. */
 export interface ProgressMeterInit {
-  replica: Pick<Replica, 'heads' | 'missing' | 'size' | 'mustRepair'>
+  replica: Pick<Replica, 'heads' | 'missing' | 'size' | 'mustRepair' | 'isJoining'>
   /** Number of missing blocks that no peer has delivered. */
   unavailable(): number
   /** True while received changes cannot be stored. Absent: never. */
@@ -72,13 +72,13 @@ export class ProgressMeter {
   }
 
   get progress(): SyncProgress {
-    const { heads, missing, mustRepair } = this.#init.replica
+    const { heads, missing, mustRepair, isJoining } = this.#init.replica
     const highest = heads.maxHeight
     const walk = this.#sync
     const hasFailed = this.#init.hasFailed?.() === true
-    const isComplete = missing.size === 0 && !mustRepair && !hasFailed
+    const isComplete = missing.size === 0 && !mustRepair && !isJoining && !hasFailed
     const unavailable = this.#init.unavailable()
-    const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair)
+    const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair || isJoining)
     const state = isComplete ? 'complete' : canAdvance ? 'syncing' : 'incomplete'
     return {
       state: this.#isRepairing ? 'repairing' : state,
@@ -86,7 +86,7 @@ export class ProgressMeter {
       reached: isComplete ? highest : Math.min(walk?.reached ?? highest, highest),
       highestHeight: highest,
       merged: walk?.merged ?? 0,
-      missing: Math.max(missing.size, Number(hasFailed)),
+      missing: Math.max(missing.size, Number(hasFailed || isJoining)),
       unavailable,
       rate: walk === undefined ? 0 : this.#rate(walk)
     }

@@ -11,7 +11,7 @@ import type { BlockRepair } from './block-repair.ts'
 import { decodeBroadcast } from './broadcast.ts'
 import { DagSyncer } from './dag-syncer.ts'
 import { HeadBroadcaster } from './head-broadcaster.ts'
-import type { Broadcaster, BroadcastMessage, DeltaSource } from './interface.ts'
+import type { BaseJoiner, Broadcaster, BroadcastMessage, DeltaSource } from './interface.ts'
 import type { ProgressMeter } from './progress.ts'
 
 /** Options of a {@link Replication}. */
@@ -22,9 +22,10 @@ export interface ReplicationInit {
   broadcaster?: Broadcaster
   source?: DeltaSource
   blockRepair: BlockRepair
+  joiner: BaseJoiner
   meter: ProgressMeter
   /** Called after each periodic check of the stored blocks. */
-  onChecked: () => void
+  onChecked: (signal: AbortSignal) => Promise<void>
   /** Called when a trusted replica announces its heads. */
   onHeads: (heads: readonly CID[], from: PeerId) => void
   isTrusted(peer: PeerId): boolean
@@ -50,10 +51,10 @@ export class Replication {
   #unsubscribeSubscribers: (() => void) | undefined
 
   constructor(init: ReplicationInit) {
-    const { replica, source, broadcaster, meter, repairInterval, texts, log } = init
+    const { replica, source, broadcaster, joiner, meter, repairInterval, texts, log } = init
     this.#init = init
     this.#limitedLog = limitedLogger(log, MAX_WARNINGS_PER_MINUTE, () => performance.now())
-    this.#dagSyncer = new DagSyncer({ replica, meter, texts, log, ...(source === undefined ? {} : { source }) })
+    this.#dagSyncer = new DagSyncer({ replica, joiner, meter, texts, log, ...(source === undefined ? {} : { source }) })
     if (broadcaster !== undefined) {
       const heads = (): Replica['heads'] => replica.heads
       this.#headBroadcaster = new HeadBroadcaster({ broadcaster, heads, interval: init.rebroadcastInterval, log })
@@ -75,6 +76,7 @@ export class Replication {
   start(): void {
     const { broadcaster, repairInterval, source } = this.#init
     this.#headBroadcaster?.start()
+    if (this.#init.replica.isJoining) this.#dagSyncer.resume()
     if (repairInterval > 0) {
       this.#repair.start()
       this.#check.start()
@@ -105,8 +107,7 @@ export class Replication {
     this.#unsubscribeSource?.()
     this.#unsubscribeSubscribers?.()
     await this.#repair.stop()
-    await Promise.all([this.#check.stop(), this.#init.blockRepair.stop()])
-    await this.#dagSyncer.stop()
+    await Promise.all([this.#check.stop(), this.#init.blockRepair.stop(), this.#dagSyncer.stop()])
     await this.#headBroadcaster?.stop()
   }
 
@@ -162,7 +163,7 @@ export class Replication {
       await findMissingBlocks(replica, datastore, { signal })
     })
     this.#dagSyncer.resume()
-    this.#init.onChecked()
+    await this.#init.onChecked(signal)
   }
 
   async #repairIfNeeded(signal: AbortSignal): Promise<void> {

@@ -34,6 +34,11 @@ export class WantedBlocks {
     return this.#unavailable
   }
 
+  /** All blocks in the queue. */
+  get ids(): BlockId[] {
+    return [...this.#heads.keys(), ...this.#links.keys(), ...this.#expected.keys(), ...this.#unavailable]
+  }
+
   /** True if the range being received has more wanted blocks. */
   get isRangeExpected(): boolean {
     return this.#expected.size > 0

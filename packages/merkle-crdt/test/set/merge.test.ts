@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import type { Delta } from '../../src/blocks/delta.ts'
-import { mergeDelta } from '../../src/set/merge.ts'
+import type { Delta, Tombstone } from '../../src/blocks/delta.ts'
+import { additionsIn, mergeDelta } from '../../src/set/merge.ts'
 import type { History, Merge, SetView, Winner } from '../../src/set/merge.ts'
 
 /** An in-memory set for applying merges. */
@@ -39,12 +39,12 @@ class MemorySet implements SetView {
     return keys.map((key) => this.#of(key))
   }
 
-  async areTombstoned(keys: readonly string[], id: string): Promise<boolean[]> {
-    return keys.map((key) => this.#of(key).tombstones.has(id))
+  async areTombstoned(additions: readonly Tombstone[]): Promise<boolean[]> {
+    return additions.map(({ key, id }) => this.#of(key).tombstones.has(id))
   }
 
-  async delta(id: string): Promise<Delta> {
-    return this.#deltas.get(id)!
+  async additions(id: string, keys: readonly string[]): Promise<Map<string, Winner>> {
+    return additionsIn(this.#deltas.get(id)!, keys)
   }
 
   #of(key: string): { elements: Set<string>; tombstones: Set<string> } {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Write } from '@ipfs-cluster/datastore'
-import { PipelinedWriter } from '../../src/set/pipelined-writer.ts'
+import { PipelinedWriter } from '../../src/set/bulk/pipelined-writer.ts'
 
 const NONE: Write[] = []
 

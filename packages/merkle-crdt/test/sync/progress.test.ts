@@ -14,7 +14,7 @@ function setUp(): {
   pass: (ms: number) => void
 } {
   const { logger, lines } = memoryLogger()
-  const replica = { missing: new Set<string>(), heads: new Heads(), size: 7, mustRepair: false }
+  const replica = { missing: new Set<string>(), heads: new Heads(), size: 7, mustRepair: false, isJoining: false }
   let now = 0
   const unavailable = { count: 0 }
   const log = logger.forComponent('crdt')

@@ -1,5 +1,5 @@
 import type { Write } from '@ipfs-cluster/datastore'
-import type { Delta, Merge, SetView } from '@ipfs-cluster/merkle-crdt'
+import type { Delta, Element, Merge, SetView } from '@ipfs-cluster/merkle-crdt'
 import { covers, isRevision, revisionOf } from './revision.ts'
 
 const EMPTY = new Uint8Array(0)
@@ -79,6 +79,17 @@ export class ContestedKeys {
       if (other === undefined || !covers(revisionOf(winner), revisionOf(other))) return this.markRival(key)
       return winners.has(key) || isRevision(other) ? [] : { type: 'del', key: this.#orphan(key) }
     })
+  }
+
+  /**
+   * Marks for entries that a history base has changed. A base does not show which changes were concurrent.
+   *
+   * @param isPartial - true if the original of a revision can be missing
+   */
+  writesForJoin(entries: readonly Element[], isPartial: boolean): Write[] {
+    return entries
+      .filter(({ value }) => isRevision(value))
+      .map(({ key }) => (isPartial ? { type: 'put', key: this.#orphan(key), value: EMPTY } : this.markRival(key)))
   }
 
   /** Mark of a revision that was merged while its original is absent. */

@@ -33,7 +33,10 @@ import { liveValues, Reconciler } from './reconciler.ts'
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
   restore: 'restore a backup with "ipfs-cluster-service state import"',
-  unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them'
+  unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them',
+  pruned:
+    'the datastore no longer has the full history, so the Go release cannot open it. ' +
+    'To switch back, use "ipfs-cluster-service state export" and "state import"'
 }
 
 /** CRDT consensus: the pinset is a replicated set, in which the key of a pin is its CID. */
@@ -286,7 +289,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
    *
    * @returns number of imported changes
    */
-  async importStore(store: Pick<DatastoreReader, 'entries'>, options: AbortOptions = {}): Promise<number> {
+  async importStore(store: DatastoreReader, options: AbortOptions = {}): Promise<number> {
     const count = await this.set.importStore(store, options)
     await copyOwnEntries(store, this.#components.datastore, this.set.keys, this.#journalPrefix)
     return count
@@ -305,11 +308,19 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   #makeSet(pins: PinIndex): MerkleCrdt {
     const { datastore, logger, metrics, broadcaster, deltas, hooks } = this.#components
     const merges = metrics?.registerCounter('ipfscluster_crdt_merged_total')
-    const { datastoreNamespace, rebroadcastInterval, repairInterval } = this.#init
+    const {
+      datastoreNamespace,
+      rebroadcastInterval,
+      repairInterval,
+      history = Infinity,
+      followerMode = false
+    } = this.#init
     const contested = this.#contested
     return merkleCrdt({
       isTrusted: (peer) => this.isTrusted(peer),
       texts: LOG_TEXTS,
+      history,
+      isFollower: followerMode,
       ...(datastoreNamespace !== undefined && { namespace: datastoreNamespace }),
       ...(rebroadcastInterval !== undefined && { rebroadcastInterval }),
       ...(repairInterval !== undefined && { repairInterval })
@@ -322,6 +333,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
           merges?.increment()
           return contested.writesFor(delta, merge, before)
         },
+        onJoin: (entries, isPartial) => contested.writesForJoin(entries, isPartial),
+        onDamage: (reason) => this.#components.onDamage?.(reason),
         onCommit: (effects) => this.#onCommit(effects),
         onHeads: (heads) => this.#firstSync?.onHeads(heads)
       },

@@ -38,6 +38,12 @@ export interface CrdtInit {
    */
   rebroadcastInterval?: number
   /**
+   * Milliseconds for which old changes are kept; `Infinity` keeps all of them, so that Go peers can join.
+   *
+   * @default Infinity
+   */
+  history?: number
+  /**
    * Peers with a live metric of this name are members of the cluster.
    *
    * @default 'ping'
@@ -77,4 +83,6 @@ export interface CrdtComponents {
   broadcaster?: Broadcaster
   /** Absent: blocks of other peers are unavailable. */
   deltas?: DeltaSource
+  /** Called if the history base is damaged, so that the datastore must be rebuilt. */
+  onDamage?: (reason: string) => void
 }

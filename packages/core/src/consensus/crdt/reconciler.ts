@@ -142,11 +142,7 @@ export async function liveValues(keys: readonly string[], set: SetView): Promise
   const live = new Map(keys.map((key): [string, Winner[]] => [key, []]))
   // By block, since one may contain thousands of the keys.
   for (const [id, added] of addedBy) {
-    const { elements, priority } = await set.delta(id)
-    for (const [key, value] of new Map(elements.map((element) => [element.key, element.value]))) {
-      // Copied, because a subarray would keep the whole block in memory.
-      if (added.has(key)) live.get(key)?.push({ value: Buffer.from(value), priority })
-    }
+    for (const [key, addition] of await set.additions(id, [...added])) live.get(key)?.push(addition)
   }
   return live
 }

@@ -1,8 +1,8 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { decodeDelta, encodeDelta } from '../blocks/delta.ts'
-import type { Element } from '../blocks/delta.ts'
-import type { CrdtKeys } from './keys.ts'
+import { decodeDelta, encodeDelta } from '../../blocks/delta.ts'
+import type { Element } from '../../blocks/delta.ts'
+import type { CrdtKeys } from '../keys.ts'
 import { PipelinedWriter } from './pipelined-writer.ts'
 
 /** Digits of a number in a key, so that keys sort numerically. */

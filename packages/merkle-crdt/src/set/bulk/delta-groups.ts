@@ -1,6 +1,6 @@
-import { encodedSize } from '../blocks/delta.ts'
-import type { Element } from '../blocks/delta.ts'
-import { MAX_LOADED_DELTA_SIZE } from '../defaults.ts'
+import { encodedSize } from '../../blocks/delta.ts'
+import type { Element } from '../../blocks/delta.ts'
+import { MAX_LOADED_DELTA_SIZE } from '../../defaults.ts'
 
 /** Groups entries, each group for one delta. */
 export async function* deltaGroups(batches: AsyncIterable<readonly Element[]>): AsyncGenerator<readonly Element[]> {
