@@ -2,6 +2,7 @@ import { duration, int, text, trustedPeers } from '../schema/kinds.ts'
 import { group, option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
+import { historyOption } from './history.ts'
 
 export type CrdtConfig = ConfigOf<typeof crdtSection>
 
@@ -62,6 +63,12 @@ export const crdtSection = section({
         'How often an idle peer announces its latest changes (the CRDT heads) again, so that other peers can catch ' +
         'up.'
     }),
+    history: historyOption(
+      'crdt.history',
+      'How long the peer keeps old changes to the pinset and the records. Deleting them saves disk space and does not ' +
+        'affect the pins, but Go peers can join only through a peer that keeps `all`. For `ipfs-cluster-follow`, the ' +
+        'default is `168h`. The Go release does not have this option.'
+    ),
     peerset_metric: option(text, {
       default: 'ping',
       written: 'changed',

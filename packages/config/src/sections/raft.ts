@@ -2,6 +2,7 @@ import { duration, int, lenientPeers, path, positiveDuration, text, uint } from 
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
+import { historyOption } from './history.ts'
 
 export type RaftConfig = ConfigOf<typeof raftSection>
 
@@ -89,6 +90,11 @@ export const raftSection = section({
       default: 500,
       unreadable: 'default',
       doc: 'How long a leader can be out of contact with a quorum before it steps down.'
-    })
+    }),
+    records_history: historyOption(
+      'raft.records_history',
+      'How long the peer keeps old changes to users, tokens and other records, which are not in the Raft log. The Go ' +
+        'release does not have this option.'
+    )
   }
 })

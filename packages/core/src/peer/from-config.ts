@@ -51,6 +51,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
       unpinAfter: config.access?.unpinAfter
     },
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
+    recordsHistory: config.consensus.raft?.recordsHistory,
     datastore: { location: place.location },
     crdt: { ...crdt, trustedPeers: trustedPeers === '*' ? ['*'] : trustedPeers, awaitPinset: place.awaitPinset },
     ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),

@@ -28,6 +28,12 @@ export interface PeerInit {
    * the peer does not detect lost revocations.
    */
   recordsLocation?: string
+  /**
+   * Milliseconds for which old changes to the records are kept; `Infinity` keeps all of them.
+   *
+   * @default `crdt.history`
+   */
+  recordsHistory?: number | undefined
   /** Absent: changes and refusals are not audited. */
   audit?: AuditLog | undefined
   crdt?: CrdtInit

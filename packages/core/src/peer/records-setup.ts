@@ -34,7 +34,7 @@ interface RecordsSetup {
 
 /** Creates the replica of the records. A follower gets an empty replica. */
 export function recordsSetup(
-  { cluster, connections, crdt, overrides, recordsLocation: location, logger = nullLogger }: PeerInit,
+  { cluster, connections, crdt, overrides, recordsHistory, recordsLocation: location, logger = nullLogger }: PeerInit,
   { datastore: shared, network, isTrusted, checkWritable }: RecordsSetupComponents
 ): RecordsSetup {
   if (cluster.followerMode === true) {
@@ -47,11 +47,12 @@ export function recordsSetup(
     topic: network.pubsub.topic(recordsTopic(connections?.clusterName ?? ''))
   }
   const gracePeriod = cluster.unpinAfter ?? DEFAULT_GRACE_PERIOD
+  const history = recordsHistory ?? crdt?.history
   if (location === undefined || overrides?.datastore !== undefined) {
-    return { records: new Records({ datastore: shared, logger, peers, gracePeriod }), store: {} }
+    return { records: new Records({ datastore: shared, logger, peers, gracePeriod, history }), store: {} }
   }
   const interval = crdt?.repairInterval ?? DEFAULT_REPAIR_INTERVAL
-  return inOwnDatabase(location, interval, { logger, peers, gracePeriod })
+  return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history })
 }
 
 /** @param interval - milliseconds between two checks of the files; 0: never */

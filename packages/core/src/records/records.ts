@@ -40,6 +40,8 @@ export interface RecordsComponents {
   checkWritable?: () => void
   /** See {@link RecordIndex.gracePeriod}. @default 0 */
   gracePeriod?: number
+  /** Milliseconds for which old changes are kept. @default Infinity */
+  history?: number | undefined
 }
 
 /** A range of record IDs. */
@@ -61,7 +63,7 @@ export class Records implements Startable {
   #isDamaged = false
 
   constructor(components: RecordsComponents) {
-    const { datastore, peers } = components
+    const { datastore, peers, history = Infinity } = components
     const log = components.logger.forComponent('records')
     // Until they are in use, the records hold only sizes, whose replication needs no attention from an operator.
     const at = (level: keyof Logger) => (message: string) => log[this.isInUse ? level : 'debug'](message)
@@ -77,6 +79,7 @@ export class Records implements Startable {
     this.#set = merkleCrdt({
       namespace: KEYS.namespace,
       isTrusted: (peer) => peers?.isTrusted(peer) === true,
+      history,
       detectsLoss: false,
       texts: {
         entries: 'records',

@@ -10,6 +10,9 @@ import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/c
 import type { FollowerDirectory } from '../directory.ts'
 import { baseConfig } from '../settings.ts'
 
+/** Milliseconds for which a follower keeps old changes by default. */
+const DEFAULT_HISTORY = 7 * 24 * 3_600_000
+
 /**
  * Parses a configuration that is published for followers.
  *
@@ -52,8 +55,14 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${directory.socket}`] }
   const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
   const api = { ...(own && { restapi: own }) }
+  const { crdt } = template.consensus
+  // `all` makes the publisher an archive for Go peers, which do not depend on followers.
+  const consensus = crdt?.history === Infinity ? { crdt: { ...crdt, history: DEFAULT_HISTORY } } : template.consensus
   // The limits and access settings of the publisher describe another machine.
-  const config = applyEnvironment({ ...template, cluster, api, limits, access: undefined, ipfsNode: undefined }, env)
+  const config = applyEnvironment(
+    { ...template, cluster, consensus, api, limits, access: undefined, ipfsNode: undefined },
+    env
+  )
   config.cluster.followerMode = true
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false
