@@ -7,7 +7,7 @@ import type { BaseOffer, HistoryReport } from '../sync/interface.ts'
 import type { HistoryPeers } from './history-peers.ts'
 
 /** Milliseconds for which a replica waits for a block that a provider has deleted, because another peer may have it. */
-const PATIENCE = { compacting: 400, archive: 15_000 }
+const BLOCK_TIMEOUT = { compacting: 400, archive: 15_000 }
 
 /** Approximate bytes of a base that are joined per millisecond. */
 const JOIN_RATE = 2000
@@ -46,8 +46,8 @@ export class BaseFinder {
   /** Call it repeatedly. It asks other peers with backoff. */
   async find({ wanted, isFirst }: SlowSync, signal: AbortSignal): Promise<BaseOffer | undefined> {
     const now = performance.now()
-    const patience = this.#keepsAll ? PATIENCE.archive : PATIENCE.compacting
-    const isOverdue = (id: BlockId): boolean => (wanted.get(id) ?? 0) >= patience
+    const timeout = this.#keepsAll ? BLOCK_TIMEOUT.archive : BLOCK_TIMEOUT.compacting
+    const isOverdue = (id: BlockId): boolean => (wanted.get(id) ?? 0) >= timeout
     const ids = [...wanted.keys()].filter((id) => !this.#keepsAll || isOverdue(id))
     const available = this.#peers.providers.filter((peer) => (this.#cooldowns.get(peer)?.until ?? 0) <= now)
     if (ids.length === 0 || available.length === 0 || now < this.#nextRound) return undefined
