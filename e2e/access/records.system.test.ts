@@ -141,3 +141,23 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   })
   expect(await login(restored, revoked)).toBe(401)
 })
+
+it('gives a new peer the tokens, revocations and pins from compacted histories', async () => {
+  await using cluster = new TestCluster({ env: { ...env, CLUSTER_CRDT_HISTORY: '1h' } })
+  const first = await cluster.add()
+  const [owner, revoked] = [await addUser(first, 'owner'), await addUser(first, 'revoked')]
+  await send(first, owner.auth, `POST /pins/${CID}`)
+  await send(first, ROOT, revoked.revoke)
+  await first.stop()
+  expect((await first.service(['state', 'compact', '--force'])).stdout).toMatch(/^pinset: [1-9].*\nrecords: [1-9]/)
+  first.env.CLUSTER_CRDT_HISTORY = 'all'
+  await first.start()
+
+  const second = await cluster.add()
+  await until(async () => (await login(second, owner)) === 200 && (await ipfsPins(second.ipfsRpc)).includes(CID))
+  expect(await login(second, revoked)).toBe(401)
+  const pruned = { keep: '1h0m0s', pruned: true }
+  const { history } = JSON.parse((await send(second, ROOT, 'GET /sync')).text)
+  expect(history).toMatchObject({ pinset: pruned, records: pruned })
+  await until(async () => (await send(second, ROOT, 'GET /health/checks')).text.includes('old changes are missing'))
+})

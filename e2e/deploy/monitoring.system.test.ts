@@ -61,6 +61,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
   IpfsClusterNotReady: { series: { ipfscluster_ready: '1x10 0x900' }, since: 11 },
   IpfsClusterRecordsIncomplete: { series: { ipfscluster_records_incomplete: '0x10 1x900' }, since: 11 },
+  IpfsClusterHistoryUnavailable: { series: { 'ipfscluster_history_fault{fault="join"}': '0x10 1x900' }, since: 11 },
   IpfsClusterSlowDisk: {
     series: {
       'ipfscluster_datastore_commit_duration_seconds_bucket{le="0.5"}': '0x900',

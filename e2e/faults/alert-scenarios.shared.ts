@@ -57,6 +57,7 @@ export const ALERT_SCENARIOS: readonly AlertScenario[] = [
   { fault: 'a growing IPFS repository', alerts: ['StorageFullSoon'], setUp: growingRepository },
   { fault: 'a full disk', alerts: ['StorageFull', 'DatastoreDiskLow'], setUp: fullDisk },
   { fault: 'deleted records', alerts: ['RecordsIncomplete'], setUp: deletedRecords },
+  { fault: 'a damaged history base', alerts: ['HistoryUnavailable'], setUp: damagedBase },
   { fault: 'a slow disk', alerts: ['SlowDisk'], setUp: slowDisk },
   { fault: 'a low file descriptor limit', alerts: ['FewFileDescriptors'], setUp: lowFileLimit },
   { fault: 'CPU starvation', alerts: ['EventLoopBlocked'], setUp: cpuStarvation },
@@ -81,6 +82,24 @@ async function deletedRecords(testbed: AlertTestbed): Promise<Fault> {
       await peer.kill()
       rmSync(join(peer.directory, 'peer/records'), { recursive: true })
       await peer.start()
+    },
+    clear: () => fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
+  }
+}
+
+async function damagedBase(testbed: AlertTestbed): Promise<Fault> {
+  const { peer } = await testbed.addPeer({ CLUSTER_CRDT_HISTORY: '1h' })
+  await pin(peer, rawCid('compacted'))
+  return {
+    inject: async () => {
+      await peer.stop()
+      await peer.service(['state', 'compact', '--force'])
+      await peer.service(['state', 'crdt', 'mark-dirty'])
+      const datastore = levelDatastore({ location: join(peer.directory, 'peer/leveldb') })
+      await datastore.open()
+      await datastore.deleteRange({ prefix: '/ts/crdt/c/base/0/r/h/' })
+      await datastore.close()
+      await peer.start('rest')
     },
     clear: () => fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
   }

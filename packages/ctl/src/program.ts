@@ -275,12 +275,17 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     {
       name: 'state',
       isAddition: true,
-      summary: 'Back up the pinset of a running peer, or skip lost changes',
+      summary: 'Back up the pinset of a running peer, or manage its history',
       commands: [
         {
           name: 'export',
           isAddition: true,
           load: async () => (await import('./commands/state/export.ts')).StateExportCommand
+        },
+        {
+          name: 'history',
+          isAddition: true,
+          load: async () => (await import('./commands/state/history.ts')).StateHistoryCommand
         },
         {
           name: 'accept-loss',

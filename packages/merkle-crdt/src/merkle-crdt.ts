@@ -105,6 +105,11 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.isComplete
   }
 
+  /** True while the base of another replica is being fetched or applied. Its additions precede its removals. */
+  get isJoining(): boolean {
+    return this.#replica.isJoining
+  }
+
   /** True if the store is marked as possibly lacking blocks below the heads. */
   get isDirty(): boolean {
     return this.#replica.isDirty

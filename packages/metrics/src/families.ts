@@ -260,6 +260,26 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       consensus: 'crdt',
       help: 'Number of known changes that this peer has not fetched yet.'
     },
+    ipfscluster_history_pruned: {
+      type: 'gauge',
+      labels: ['set'],
+      help: '1 if this peer lacks old changes to the set (pinset or records) because of history compaction, otherwise 0.'
+    },
+    ipfscluster_history_base_changes: {
+      type: 'gauge',
+      labels: ['set'],
+      help: 'Number of old changes that the history base of the set summarizes.'
+    },
+    ipfscluster_history_base_bytes: {
+      type: 'gauge',
+      labels: ['set'],
+      help: 'Approximate size of the history base of the set.'
+    },
+    ipfscluster_history_fault: {
+      type: 'gauge',
+      labels: ['fault'],
+      help: '1 if the history check fails with this fault: stranded, join, salvaged, compaction, held or pruned.'
+    },
     ipfscluster_raft_leader: { type: 'gauge', consensus: 'raft', help: '1 if this peer is the leader, otherwise 0.' },
     ipfscluster_raft_has_leader: {
       type: 'gauge',

@@ -82,7 +82,12 @@ export const program: Program<Globals> = {
         },
         { name: 'export', load: async () => (await import('./commands/state/export.ts')).StateExport },
         { name: 'import', load: async () => (await import('./commands/state/import.ts')).StateImport },
-        { name: 'cleanup', load: async () => (await import('./commands/state/cleanup.ts')).StateCleanup }
+        { name: 'cleanup', load: async () => (await import('./commands/state/cleanup.ts')).StateCleanup },
+        {
+          name: 'compact',
+          isAddition: true,
+          load: async () => (await import('./commands/state/compact.ts')).StateCompact
+        }
       ]
     },
     {

@@ -360,3 +360,27 @@ describe('a peer with the Raft consensus', () => {
     expect(refused).toMatchObject({ status: 1, stderr: expect.stringContaining('initialized with raft consensus') })
   })
 })
+
+it('state compact deletes changes only with a duration and consent, and the other commands still work', async () => {
+  const directory = join(root, 'compact')
+  const state = (...argv: string[]): Promise<Outcome> => runWith('n\n', '-c', directory, 'state', ...argv)
+  const isPruned = async (): Promise<boolean> => (await state('crdt', 'info')).stdout.includes('Pruned: true')
+  await run('-c', directory, 'init')
+  await state('import', '-f', join(root, 'fix/pins.json'))
+  const { stdout: pins } = await state('export')
+  expect((await state('compact')).stdout).toBe('pinset: 1 changes added to the base, 0 deleted\n')
+  await edit('compact', ({ consensus }) => Object.assign(consensus!['crdt']!, { history: '1h' }))
+  expect((await state('compact')).stderr).toContain('nothing was changed')
+  expect(await isPruned()).toBe(false)
+
+  expect((await state('compact', '-f')).stdout).toContain('1 deleted')
+  expect(await isPruned()).toBe(true)
+  expect((await state('export')).stdout).toBe(pins)
+  expect(await state('crdt', 'dot')).toMatchObject({ status: 0, stderr: expect.stringContaining('omits') })
+
+  await state('import', '-f', join(root, 'fix/pins.json'))
+  expect([await isPruned(), (await state('export')).stdout]).toEqual([false, pins])
+  await state('compact', '-f')
+  await state('cleanup', '-f')
+  expect([await isPruned(), (await state('export')).stdout]).toEqual([false, ''])
+})

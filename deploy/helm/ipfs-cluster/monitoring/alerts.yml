@@ -172,6 +172,14 @@ groups:
           summary: '{{ $labels.instance }} rejects all tokens, because its records are incomplete'
           action: 'Check the disk of the peer, and start the peers that are down.'
           runbook: docs/how-to/runbook.md#ipfsclusterrecordsincomplete
+      - alert: IpfsClusterHistoryUnavailable
+        expr: ipfscluster_history_fault{fault=~"stranded|join|salvaged"} == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} reports that old changes are unavailable ({{ $labels.fault }})'
+          action: 'Run "ipfs-cluster-ctl state history" on the peer, and start the peers that are down.'
+          runbook: docs/how-to/runbook.md#ipfsclusterhistoryunavailable
       - alert: IpfsClusterSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ipfscluster_datastore_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

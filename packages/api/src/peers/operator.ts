@@ -7,6 +7,7 @@ import { Pin } from '../pins/pin.ts'
 import { SizeTotal } from '../pins/size.ts'
 import { ErrorBody } from '../responses.ts'
 import { PolicyCompliance } from '../policies/compliance.ts'
+import { Histories } from './history.ts'
 
 const schedulingKind = word('maintenance', 'cordon', 'drain', 'lost')
 
@@ -196,6 +197,8 @@ export const SyncProgressInfo = struct('SyncProgress', {
   unavailable: field('unavailable', integer),
   /** Number of changes merged per second. */
   rate: field('rate', float),
+  /** State of history compaction. Omitted if the peer cannot read it. */
+  history: optional('history', absentable(Histories)),
   /** Time when the Raft cluster lost its leader. Omitted if there is a leader. */
   noLeaderSince: optional('no_leader_since', absentable(time)),
   /** Unreachable members whose absence prevents a leader election. Omitted if there is a leader. */

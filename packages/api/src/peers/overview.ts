@@ -106,6 +106,8 @@ export const PeerOverview = struct('PeerOverview', {
   bucketBacklog: optional('bucket_backlog', absentable(integer)),
   /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged` or `conflict`. */
   bucketFault: optional('bucket_fault', absentable(text)),
+  /** Why the `history` health check fails: `stranded`, `join`, `salvaged`, `compaction`, `held` or `pruned`. */
+  historyFaults: optional('history_faults', absentable(list(text))),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', text),
   /** IDs of the members that the peer does not trust. */

@@ -182,13 +182,14 @@ export class Tokens {
         () => {}
       )
     }
+    if (this.#hasCaughtUp && this.#records.isJoining) await this.#records.waitUntilComplete({ signal })
     if (await this.#records.hasLoss()) {
       throw new ClusterError(
         'ERR_RECORDS_INCOMPLETE',
         'cannot verify the token: this peer has lost records, which may include revocations. Use another peer, or contact an administrator'
       )
     }
-    if (this.#hasCaughtUp && !this.#records.isStalled) return
+    if (this.#hasCaughtUp && !this.#records.isStalled && !this.#records.isJoining) return
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',
       'cannot verify the token: this peer has not merged the latest changes to users and tokens. Retry, or use another peer'

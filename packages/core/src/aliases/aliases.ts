@@ -179,7 +179,7 @@ export class Aliases {
    */
   async checkUnpin(cid: CID): Promise<void> {
     const { records, requests, table } = this.#components
-    if (!records.isInUse) return
+    if (!records.tracksRequests) return
     for (const { id, alias } of await requests.find(CLUSTER_OWNER, pinKey(cid))) {
       if (alias === undefined || table.history(alias.name).current?.id !== id) continue
       throw new ClusterError(

@@ -1,6 +1,6 @@
 import type { PeerId, Pin, Time } from '@ipfs-cluster/api'
 import type { Write } from '@ipfs-cluster/datastore'
-import type { ChangeOptions, SyncProgress } from '@ipfs-cluster/merkle-crdt'
+import type { ChangeOptions, HistoryStatus, SyncProgress } from '@ipfs-cluster/merkle-crdt'
 import type { Outage } from '@ipfs-cluster/raft'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -71,6 +71,9 @@ export interface Consensus extends Startable {
    * lower bound: a peer that has merged the changes of others since need not have announced that.
    */
   announcedHeights?(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
+
+  /** State of history compaction; absent where the pinset is not a CRDT. */
+  historyStatus?(): Promise<HistoryStatus>
 
   /** The peer that orders the log and runs tasks that one peer does for all; absent where there is none. */
   readonly leader?: PeerId | undefined

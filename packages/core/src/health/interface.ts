@@ -46,6 +46,8 @@ export interface PeerState {
   readonly queuedSince?: Time | undefined
   /** True if the peer knows of changes that it has not merged. */
   readonly lacksChanges?: boolean | undefined
+  /** See `PeerOverview.historyFaults`. */
+  readonly historyFaults?: readonly string[] | undefined
   /** True if webhook deliveries keep failing, or events were dropped recently. */
   readonly hasFailingWebhooks?: boolean | undefined
   /** True if the peer is a Raft member that does not replicate the log. */

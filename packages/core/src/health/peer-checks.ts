@@ -1,6 +1,7 @@
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import { LOSS_ADVICE } from '../records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
+import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
 import type { Check, PeerState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
@@ -16,7 +17,7 @@ const MAX_WAIT = 6 * 60 * MINUTE
 
 /** A check that a peer makes of itself. */
 interface PeerCheck extends Pick<Check, 'detail'> {
-  readonly severity: Problem['state']
+  readonly severity: Problem['state'] | ((peers: readonly PeerOverview[]) => Problem['state'])
   /**
    * Milliseconds for which the problem has to last.
    *
@@ -168,6 +169,13 @@ export const PEER_CHECKS = {
     advice: () =>
       'start the peers that are down. If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
   },
+  history: {
+    severity: (peers) => (hasCriticalHistoryFault(peers) ? 'critical' : 'warning'),
+    ok: 'history compaction has no problems',
+    isFailing: ({ historyFaults = [] }) => historyFaults.length > 0,
+    text: (_names, peers) => describeHistoryFaults('text', peers),
+    advice: (_names, peers) => describeHistoryFaults('advice', peers)
+  },
   pins: {
     severity: 'warning',
     ok: 'no pins are failing',
@@ -275,7 +283,7 @@ export const peerChecks: readonly Check[] = Array.from(
       const isUnknown = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
       if (failing.length === 0) return isUnknown ? 'unknown' : undefined
       return {
-        state: severity,
+        state: typeof severity === 'string' ? severity : severity(failing),
         text: text(names, failing),
         advice: advice(names, failing),
         peers: failing.map(({ id }) => id)

@@ -155,6 +155,13 @@ export class KnownMembers implements Startable {
     return !this.#isOnline(peer) && !this.isForgotten(peer, since)
   }
 
+  /** True if a peer is online or expected to return. Right after the start, that cannot be ruled out for any peer. */
+  isMember(peer: PeerId): boolean {
+    if (this.#now() < this.#startedAt + this.#settleTime || this.#isOnline(peer)) return true
+    const member = this.#known.get(peer)
+    return this.#components.peerset?.().includes(peer) ?? (member !== undefined && !this.#isForgotten(member))
+  }
+
   #isOnline(peer: PeerId): boolean {
     return this.#components.metrics.latest('ping').some((metric) => metric.peer === peer)
   }

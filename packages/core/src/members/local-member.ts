@@ -49,7 +49,7 @@ export interface LocalMemberComponents {
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   diskUsage?: () => Promise<DiskUsage>
-  /** Facts for the health checks of the APIs and the records. */
+  /** Facts for the health checks of the APIs, the records and the history. */
   accessState?: () => Promise<PeerState>
   /** See {@link PeerReport.apiUrl}. */
   apiUrl?: () => string | undefined
@@ -216,6 +216,7 @@ export class LocalMember implements Member, LocalPeer {
       lacksChanges: progress !== undefined && progress.missing > 0,
       ...access
     })
+    const historyFaults = [...(access?.historyFaults ?? [])]
     const openApis = [...(access?.openApis ?? [])]
     return {
       ...totals,
@@ -226,6 +227,7 @@ export class LocalMember implements Member, LocalPeer {
       problems,
       apiUrl: this.#components.apiUrl?.(),
       stalled: stalled?.slice(),
+      ...(historyFaults.length > 0 && { historyFaults }),
       ...(openApis.length > 0 && { openApis })
     }
   }

@@ -3,7 +3,7 @@ import type { Id, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { API_NAMES, failedChecks, isGoPeer, BUCKET_FAULTS, knownProblems } from '../health/index.ts'
+import { API_NAMES, failedChecks, isGoPeer, BUCKET_FAULTS, HISTORY_FAULTS, knownProblems } from '../health/index.ts'
 import type { Member } from './member.ts'
 import type { PeerReport } from './peer-report.ts'
 
@@ -76,7 +76,16 @@ export async function ownReply(
 }
 
 function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
-  const { ipfsAgent = '', repoStat, problems = {}, bucketFault, openApis, stalled: _stalled, ...facts } = report
+  const {
+    ipfsAgent = '',
+    repoStat,
+    problems = {},
+    bucketFault,
+    historyFaults,
+    openApis,
+    stalled: _stalled,
+    ...facts
+  } = report
   return {
     ...peer,
     ...facts,
@@ -84,6 +93,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     ipfsAgent,
     problems: knownProblems(problems),
     ...(BUCKET_FAULTS.has(bucketFault) && { bucketFault }),
+    ...(historyFaults && { historyFaults: HISTORY_FAULTS.filter((name) => historyFaults.includes(name)) }),
     ...(openApis && { openApis: API_NAMES.filter((name) => openApis.includes(name)) })
   }
 }

@@ -17,6 +17,7 @@ import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
+import { readHistories } from './histories.ts'
 import { webhooksView } from './views/webhooks-view.ts'
 
 /**
@@ -219,6 +220,7 @@ function consensusView({ consensus, records }: UseCases, { call }: Gate): Cluste
       return consensus.progress
     },
     announcedHeights: consensus.announcedHeights?.bind(consensus),
+    histories: () => readHistories({ consensus, records }),
     giveUpUnavailable: () =>
       call({ kind: 'give-up-sync' }, undefined, async () => {
         await consensus.giveUpUnavailable?.()

@@ -27,6 +27,8 @@ export interface ConsensusComponents {
   connections?: Connections
   /** Peers with a live metric of a name. */
   members: (metric: string) => readonly PeerId[]
+  /** True if a peer is online or expected to return, so that old changes are kept for it. */
+  isMember: (peer: PeerId) => boolean
 }
 
 /** A consensus, and what the peer runs for it. */
@@ -55,7 +57,7 @@ export interface DatastoreFiles {
 /** The CRDT consensus. It rebuilds damaged files of the datastore. */
 export function crdtSetup(
   init: { crdt: CrdtInit; clusterName: string; files: DatastoreFiles | undefined },
-  { peerId, logger, metrics, hooks, datastore, connections, members }: ConsensusComponents
+  { peerId, logger, metrics, hooks, datastore, connections, members, isMember }: ConsensusComponents
 ): ConsensusSetup {
   const makeReplica = crdt(init.crdt)
   // The exchange serves the delta blocks of the consensus, which fetches those of other peers through it.
@@ -67,6 +69,7 @@ export function crdtSetup(
     metrics,
     hooks,
     members: { members },
+    isMember,
     ...(init.files && { onDamage: (reason) => recovery.onDamage(reason) }),
     ...(connections && deltas && { deltas, broadcaster: connections.network.pubsub.topic(crdtTopic(init.clusterName)) })
   }

@@ -9,6 +9,7 @@ import type { DenialsInit } from '../denials/index.ts'
 import { API_NAMES } from '../health/index.ts'
 import type { OpenApi } from '../health/index.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
+import { RECORDS_DIRECTORY } from '../records/index.ts'
 import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
 import type { PeerInit } from './init.ts'
 
@@ -32,9 +33,6 @@ const NO_DELAY = 1
 
 /** Default name of the peerstore file. */
 const PEERSTORE = 'peerstore'
-
-/** Separate from the datastore, so that cleaning, importing or rebuilding the pinset keeps the records. */
-const RECORDS_DIRECTORY = 'records'
 
 /** Converts service.json to the settings of a peer. */
 export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): PeerInit {

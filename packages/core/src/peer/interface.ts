@@ -2,6 +2,7 @@ import type {
   AddedOutput,
   AddParams,
   GlobalPinInfo,
+  Histories,
   PeerId,
   Pin,
   PinChanges,
@@ -69,7 +70,10 @@ export interface Cluster {
   /** Status, check and repair of erasure-coded items. */
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
-  readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'>
+  readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'> & {
+    /** State of history compaction on this peer; undefined if it cannot be read. */
+    histories?(): Promise<Histories | undefined>
+  }
   /** Aliases and their versions. */
   readonly aliases: ClusterAliases
   /** Placement policies. */

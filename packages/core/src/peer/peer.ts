@@ -76,6 +76,7 @@ export function createPeer(init: PeerInit): Peer {
     logger.forComponent('cluster').error(`an event listener failed: ${messageOf(err)}`)
   )
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const isMember = (peer: PeerId): boolean => known.isMember(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
   if (overrides.network !== undefined && init.connections === undefined) {
     throw new ClusterError(
@@ -111,6 +112,7 @@ export function createPeer(init: PeerInit): Peer {
       outbox: (changes) => tracker.outbox(changes).concat(followerMode ? [] : publisher.pins.outbox(changes))
     },
     members: (metric) => metrics.latest(metric).map(({ peer }) => peer),
+    isMember,
     ...(connections && { connections })
   })
   const { consensus, store = datastore, helpers = [], peerset, services = [], onStartFailure } = consensusSetup
@@ -119,6 +121,7 @@ export function createPeer(init: PeerInit): Peer {
     datastore,
     network: connections?.network,
     isTrusted,
+    isMember,
     checkWritable
   })
   const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({

@@ -1,11 +1,12 @@
-import { resolve } from 'node:path'
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
 import { FileMark, findDamage, levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { PeerId } from '@ipfs-cluster/api'
 import { DEFAULT_REPAIR_INTERVAL } from '@ipfs-cluster/merkle-crdt'
 import { messageOf, nullLogger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
-import { replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
+import { moveAside, replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
 import { CHECK_SHARE } from '../consensus/crdt/defaults.ts'
 import type { Network } from '../network/index.ts'
 import { MARK_SIZE, Records, recordsTopic } from '../records/index.ts'
@@ -18,11 +19,15 @@ const BUFFERS = { cacheSize: 8 * 2 ** 20, writeBufferSize: 2 * 2 ** 20 }
 
 const RECOVERY = 'Fetching the records from other peers'
 
+/** File that makes the next start discard the database. It is inside, so that it cannot affect a restored directory. */
+const DAMAGE_FILE = 'DAMAGED'
+
 interface RecordsSetupComponents {
   /** The datastore of the pinset. */
   datastore: Datastore
   network: Network | undefined
   isTrusted: (peer: PeerId) => boolean
+  isMember: (peer: PeerId) => boolean
   checkWritable: () => void
 }
 
@@ -35,7 +40,7 @@ interface RecordsSetup {
 /** Creates the replica of the records. A follower gets an empty replica. */
 export function recordsSetup(
   { cluster, connections, crdt, overrides, recordsHistory, recordsLocation: location, logger = nullLogger }: PeerInit,
-  { datastore: shared, network, isTrusted, checkWritable }: RecordsSetupComponents
+  { datastore: shared, network, isTrusted, isMember, checkWritable }: RecordsSetupComponents
 ): RecordsSetup {
   if (cluster.followerMode === true) {
     const datastore = memoryDatastore()
@@ -49,10 +54,10 @@ export function recordsSetup(
   const gracePeriod = cluster.unpinAfter ?? DEFAULT_GRACE_PERIOD
   const history = recordsHistory ?? crdt?.history
   if (location === undefined || overrides?.datastore !== undefined) {
-    return { records: new Records({ datastore: shared, logger, peers, gracePeriod, history }), store: {} }
+    return { records: new Records({ datastore: shared, logger, peers, gracePeriod, history, isMember }), store: {} }
   }
   const interval = crdt?.repairInterval ?? DEFAULT_REPAIR_INTERVAL
-  return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history })
+  return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history, isMember })
 }
 
 /** @param interval - milliseconds between two checks of the files; 0: never */
@@ -71,7 +76,28 @@ function inOwnDatabase(
   }
   const datastore = levelDatastore({ location, onDamage: ({ message }) => onDamage(message), ...BUFFERS })
   const mark = new FileMark(`${resolve(location)}.heads`, MARK_SIZE)
-  const records = new Records({ ...components, datastore, mark })
+  const damageFile = join(location, DAMAGE_FILE)
+  let marking: Promise<void> | undefined
+  const discard = async (reason: string): Promise<void> => {
+    await moveAside(location, log, `${reason}. ${RECOVERY}`)
+    await rm(damageFile, { force: true })
+  }
+  const records = new Records({
+    ...components,
+    datastore,
+    mark,
+    onBaseDamage: (reason) => {
+      onDamage(reason)
+      marking = writeFile(damageFile, reason, { flush: true }).catch((err: unknown) =>
+        log.error(`could not mark the records as damaged: ${messageOf(err)}. Delete ${location} before the next start`)
+      )
+    },
+    discardStore: async (reason) => {
+      await datastore.close()
+      await discard(reason)
+      await datastore.open()
+    }
+  })
   // LevelDB reads damaged bytes as data.
   const check = new RepeatingTask({
     interval,
@@ -84,13 +110,18 @@ function inOwnDatabase(
   })
   const store: Startable = {
     // The intact part of a damaged store is not used, because it could have a token without its revocation.
-    ...replacedIfDamaged(datastore, location, log, RECOVERY),
+    start: async (options) => {
+      const reason = await readFile(damageFile, 'utf8').catch(() => undefined)
+      if (reason !== undefined) await discard(reason)
+      await replacedIfDamaged(datastore, location, log, RECOVERY).start?.(options)
+    },
     afterStart: () => {
       isInUse = true
       if (interval > 0) check.start()
     },
     stop: async () => {
       await check.stop()
+      await marking
       isInUse = false
       mark.close()
       await datastore.close()

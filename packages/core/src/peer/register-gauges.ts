@@ -5,6 +5,8 @@ import type { CalculateMetric } from '@libp2p/interface'
 import type { PinTracker } from '../pintracker/index.ts'
 import { coverageOf, reportedShares } from '../volunteer/index.ts'
 import { aliasProblem } from '../health/alias-check.ts'
+import { findHistoryFaults, HISTORY_FAULTS } from '../health/index.ts'
+import { readHistories } from './histories.ts'
 import type { UseCases } from './use-cases.ts'
 import { parsePing, peernameOf } from '../members/metrics.ts'
 
@@ -89,6 +91,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   registerPolicyMetrics(metrics, useCases)
   registerWebhookMetrics(metrics, useCases)
   registerAliasMetrics(metrics, useCases)
+  registerHistoryMetrics(metrics, useCases)
   gauge('records', () => useCases.records.size)
   gauge('records_incomplete', async () => Number(useCases.records.isStalled || (await useCases.records.hasLoss())))
   gauges('users', async () => {
@@ -157,6 +160,27 @@ function registerPolicyMetrics(metrics: Metrics, { policySurvey, transitions }: 
       }
     })
   }
+}
+
+function registerHistoryMetrics(metrics: Metrics, useCases: UseCases): void {
+  for (const [name, key] of [
+    ['pruned', 'pruned'],
+    ['base_changes', 'baseChanges'],
+    ['base_bytes', 'baseBytes']
+  ] as const) {
+    metrics.registerMetricGroup(`ipfscluster_history_${name}`, {
+      async calculate() {
+        const { pinset, records } = (await readHistories(useCases)) ?? {}
+        return { ...(pinset && { pinset: Number(pinset[key]) }), ...(records && { records: Number(records[key]) }) }
+      }
+    })
+  }
+  metrics.registerMetricGroup('ipfscluster_history_fault', {
+    async calculate() {
+      const faults = findHistoryFaults(await readHistories(useCases))
+      return Object.fromEntries(HISTORY_FAULTS.map((fault) => [fault, Number(faults.includes(fault))]))
+    }
+  })
 }
 
 function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void {

@@ -39,6 +39,7 @@ import type { Member } from '../members/member.ts'
 import { Members } from '../members/members.ts'
 import { labelOf, livePeers, peernameOf, withoutRemovedPeers } from '../members/metrics.ts'
 import { Pinning } from '../pinning/pinning.ts'
+import { readHistories } from './histories.ts'
 import { Readiness } from './readiness.ts'
 import { RemovalWatch } from '../members/removal-watch.ts'
 import { repairComponents } from './repair-components.ts'
@@ -54,6 +55,7 @@ import { Policies, PolicySurvey } from '../policies/index.ts'
 import { Transitions } from '../transitions/index.ts'
 import { applyPolicies } from '../allocator/apply-policies.ts'
 import { Denials } from '../denials/index.ts'
+import { findHistoryFaults } from '../health/index.ts'
 import { remoteWebhookPeer, Webhooks } from '../webhooks/index.ts'
 
 /** The use cases of a peer, without admission control. Only `peer` uses them directly. */
@@ -204,6 +206,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     hasDenylistProblem: denials.hasProblem,
     hasStalledRecords: records.isStalled,
     hasFailingWebhooks: webhooks.hasProblems,
+    historyFaults: findHistoryFaults(await readHistories({ consensus, records })),
     hasLostRecords: await records.hasLoss().catch(() => true)
   })
   const readiness = new Readiness(common)

@@ -87,7 +87,8 @@ export class Policies {
     if (name === undefined) return undefined
     if (!this.#stored.has(name)) await this.#records.caughtUp(options)
     const policy = this.find(name)
-    if (policy === undefined && (this.isEnabled || this.#records.isStalled)) throw unknownPolicy(name)
+    if (policy === undefined && (this.isEnabled || this.#records.isStalled || this.#records.isJoining))
+      throw unknownPolicy(name)
     return policy
   }
 

@@ -12,7 +12,7 @@ export const LOSS_ADVICE: string =
   'start the peers that are down. If no peer has the records, import a backup, repeat later revocations, ' +
   'and accept the loss with "ipfs-cluster-ctl state accept-loss"'
 
-type WatchedSet = Pick<MerkleCrdt, 'heads' | 'isComplete' | 'filterMerged'>
+type WatchedSet = Pick<MerkleCrdt, 'heads' | 'isComplete' | 'isJoining' | 'filterMerged'>
 
 /**
  * Detects lost records by keeping their heads outside the database directory. A database that was truncated, deleted or
@@ -32,7 +32,10 @@ export class LossWatch {
 
   /** Compares the open set with the mark. @returns true if changes are lost */
   async detect(): Promise<boolean> {
-    this.#lost = await this.#unmerged(this.#mark?.read()?.split(' ') ?? [])
+    // The heads of a base count as merged only at the end of its join, which resumes from the store.
+    const staged = new Set(this.#set.isJoining ? this.#set.heads.map(blockIdOf) : [])
+    const marked = this.#mark?.read()?.split(' ') ?? []
+    this.#lost = await this.#unmerged(marked.filter((id) => !staged.has(id)))
     if (this.#lost.length === 0) return false
     this.#log.error(`this peer has lost records, and rejects all tokens until it has fetched them: ${LOSS_ADVICE}`)
     return true

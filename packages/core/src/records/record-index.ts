@@ -156,8 +156,12 @@ export class RecordIndex {
     return this.#datastore.delete(key)
   }
 
-  /** See `SetIndex.writesFor`. */
-  async writesFor(changes: readonly ValueChange[]): Promise<Write[]> {
+  /**
+   * See `SetIndex.writesFor`.
+   *
+   * @param areOld - true if the changes come from a history base, so that their removals start no grace period
+   */
+  async writesFor(changes: readonly ValueChange[], areOld = false): Promise<Write[]> {
     const writes: Write[] = []
     const growth = new UsageGrowth()
     const cids = new Map<string, CidChange>()
@@ -189,7 +193,7 @@ export class RecordIndex {
       ...writes,
       ...(await this.#ownerWrites(cids, growth)),
       ...(await this.#usageWrites(growth)),
-      ...(await this.#removalWrites(growth)),
+      ...(areOld ? [] : await this.#removalWrites(growth)),
       ...(await this.#totalWrites(cids))
     ]
   }

@@ -1,9 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { isDamage } from '@ipfs-cluster/datastore'
 import type { Datastore, HighWaterMark, KeyRange } from '@ipfs-cluster/datastore'
 import { CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
-import type { Broadcaster, Change, DeltaExchange, Element, MerkleCrdt, ValueChange } from '@ipfs-cluster/merkle-crdt'
+import type {
+  Broadcaster,
+  Change,
+  CompactionResult,
+  DeltaExchange,
+  Element,
+  HistoryStatus,
+  MerkleCrdt,
+  ValueChange
+} from '@ipfs-cluster/merkle-crdt'
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -14,6 +24,9 @@ import { RecordIndex } from './record-index.ts'
 
 /** Protocol over which trusted peers exchange the records. */
 export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
+
+/** Separate from the datastore, so that cleaning, importing or rebuilding the pinset keeps the records. */
+export const RECORDS_DIRECTORY = 'records'
 
 /** Records that a listing decodes at once. A page of 100 needs far fewer than the datastore returns. */
 export const RECORD_BATCH_SIZE = 128
@@ -42,6 +55,12 @@ export interface RecordsComponents {
   gracePeriod?: number
   /** Milliseconds for which old changes are kept. @default Infinity */
   history?: number | undefined
+  /** True if a peer is online or expected to return, so that old changes are kept for it. Absent: every peer is. */
+  isMember?: (peer: PeerId) => boolean
+  /** Called if the history base is damaged, which the checksums of the datastore need not show. */
+  onBaseDamage?: (reason: string) => void
+  /** Replaces the open datastore by an empty one. Absent: damage that is found at the start fails the start. */
+  discardStore?: (reason: string) => Promise<void>
 }
 
 /** A range of record IDs. */
@@ -57,6 +76,7 @@ export class Records implements Startable {
   readonly #deltas: DeltaExchange | undefined
   readonly #loss: LossWatch
   #committing: readonly ValueChange[] = []
+  #isInUse = false
   #hasUsers = false
   #hasRequests = false
   #hasDenials = false
@@ -79,6 +99,7 @@ export class Records implements Startable {
     this.#set = merkleCrdt({
       namespace: KEYS.namespace,
       isTrusted: (peer) => peers?.isTrusted(peer) === true,
+      isMember: (peer) => components.isMember?.(peer) ?? true,
       history,
       detectsLoss: false,
       texts: {
@@ -94,19 +115,26 @@ export class Records implements Startable {
       index: {
         version: 1,
         includes: () => true,
-        writesFor: (changes) => this.index.writesFor((this.#committing = changes)),
+        writesFor: (changes) => this.index.writesFor((this.#committing = changes), this.isJoining),
         rebuild: (entries) => this.index.rebuild(entries),
         bulk: () => {
           throw new ClusterError('ERR_NOT_SUPPORTED', 'the records cannot be replaced as a whole')
         }
       },
       hooks: {
+        onDamage: (reason) => {
+          this.onDamage()
+          components.onBaseDamage?.(reason)
+        },
         onCommit: () => {
           this.#hasUsers ||= this.#committing.some(({ key }) => key.startsWith(USERS.prefix))
           this.#hasRequests ||= this.#committing.some(({ key }) => key.startsWith(REQUESTS.prefix))
           this.#hasDenials ||= this.#committing.some(({ key }) => key.startsWith(DENIALS.prefix))
           // Peers measure lost sizes again, so that loss must not lock users out.
-          if (this.isInUse && this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) this.#loss.record()
+          if (this.#committing.some(({ key }) => !key.startsWith(SIZES.prefix))) {
+            this.#isInUse = true
+            this.#loss.record()
+          }
           for (const change of this.#committing) this.events.emit('change', change)
           this.#committing = []
         }
@@ -120,14 +148,19 @@ export class Records implements Startable {
     return this.#set.size
   }
 
-  /** True once a user, an alias or a denial was added. Until then, a peer can skip all work for pin requests. */
+  /** True once there is a record other than a size, so that a loss matters. */
   get isInUse(): boolean {
+    return this.#isInUse
+  }
+
+  /** True once a user, an alias or a denial was added. Until then, a peer can skip all work for pin requests. */
+  get tracksRequests(): boolean {
     return this.#hasUsers || this.#hasRequests || this.#hasDenials
   }
 
-  /** True once a user was added. */
+  /** True once a user was added, and while lost records may include one. */
   get hasUsers(): boolean {
-    return this.#hasUsers
+    return this.#hasUsers || this.#loss.hadLoss
   }
 
   /** False if no CID is denied, so that a peer can skip the lookups. */
@@ -140,6 +173,11 @@ export class Records implements Startable {
     return this.#set.isComplete && !this.isStalled
   }
 
+  /** True while the base of another peer is joined. A token can then be present before its revocation. */
+  get isJoining(): boolean {
+    return this.#set.isJoining
+  }
+
   /** True if missing changes can be neither fetched nor stored, or if the store is damaged. */
   get isStalled(): boolean {
     const { state, missing, unavailable } = this.#set.progress
@@ -148,14 +186,15 @@ export class Records implements Startable {
   }
 
   async start(): Promise<void> {
-    await this.#set.start()
-    const { datastore } = this.#components
-    const users = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + USERS.prefix, limit: 1 }))
-    this.#hasUsers = (await this.#loss.detect()) || users.flat().length > 0
+    await this.#open()
     this.#isDamaged = false
-    this.#hasRequests ||= await this.index.hasRequests()
-    const denials = await Array.fromAsync(datastore.keys({ prefix: KEYS.current + DENIALS.prefix, limit: 1 }))
-    this.#hasDenials ||= denials.flat().length > 0
+    const hasLoss = await this.#loss.detect()
+    this.#hasUsers = await this.#hasAny({ prefix: KEYS.current + USERS.prefix })
+    this.#hasRequests ||= hasLoss || (await this.index.hasRequests())
+    this.#hasDenials ||= await this.#hasAny({ prefix: KEYS.current + DENIALS.prefix })
+    const sizes = KEYS.current + SIZES.prefix
+    this.#isInUse ||=
+      this.tracksRequests || (await this.#hasAny({ lt: sizes })) || (await this.#hasAny({ gt: `${sizes}~` }))
     if (this.isInUse) this.#loss.record()
     await this.#deltas?.start?.()
   }
@@ -219,6 +258,16 @@ export class Records implements Startable {
     this.#loss.accept()
   }
 
+  /** See `MerkleCrdt.historyStatus`. */
+  historyStatus(): Promise<HistoryStatus> {
+    return this.#set.historyStatus()
+  }
+
+  /** See `MerkleCrdt.compact`. */
+  compact(options?: AbortOptions): Promise<CompactionResult> {
+    return this.#set.compact(options)
+  }
+
   /** Returns undefined for an absent or malformed record. */
   async get<T>(kind: RecordKind<T>, id: string, options?: AbortOptions): Promise<T | undefined> {
     return kind.decode(kind.prefix + id, await this.#set.get(kind.prefix + id, options))
@@ -273,5 +322,22 @@ export class Records implements Startable {
   async change(changes: readonly Change[]): Promise<void> {
     this.#components.checkWritable?.()
     await Promise.all(changes.map((change) => this.#set.change(change)))
+  }
+
+  async #open(): Promise<void> {
+    const { discardStore } = this.#components
+    try {
+      await this.#set.start()
+    } catch (err) {
+      if (!isDamage(err) || discardStore === undefined) throw err
+      await discardStore(messageOf(err))
+      await this.#set.start()
+    }
+  }
+
+  /** True if a record has a datastore key in the range. */
+  async #hasAny(range: KeyRange): Promise<boolean> {
+    const keys = await Array.fromAsync(this.#components.datastore.keys({ prefix: KEYS.current, ...range, limit: 1 }))
+    return keys.flat().length > 0
   }
 }

@@ -235,7 +235,7 @@ export class PinRequests {
 
   /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
   async failAll(cid: CID, failure: string): Promise<void> {
-    if (!this.#records.isInUse) return
+    if (!this.#records.tracksRequests) return
     for await (const request of this.ofOwners(pinKey(cid)))
       await this.update(request, (current) => ({ ...current, failure }))
   }

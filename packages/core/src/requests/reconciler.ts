@@ -67,7 +67,7 @@ export class RequestReconciler {
         interval,
         isScan,
         run: async (signal) => {
-          if (components.records.isInUse && (await this.#isUpToDate({ signal }))) await run({ signal })
+          if (components.records.tracksRequests && (await this.#isUpToDate({ signal }))) await run({ signal })
         },
         onError: (err) => components.log.warn(`could not apply pin requests to the pinset, retrying: ${messageOf(err)}`)
       })
@@ -80,7 +80,8 @@ export class RequestReconciler {
   start(): void {
     const { events, records } = this.#components
     const onChange = (cid: CID, isExpiring: boolean): void => {
-      if (records.isInUse && this.#changedPins.size < MAX_CHANGED_PINS) this.#changedPins.set(pinKey(cid), isExpiring)
+      if (records.tracksRequests && this.#changedPins.size < MAX_CHANGED_PINS)
+        this.#changedPins.set(pinKey(cid), isExpiring)
     }
     this.#subscriptions = [
       events.on('pin:put', ({ pin }) => void (isRequested(pin) && onChange(pin.cid, !neverExpires(pin)))),
@@ -101,7 +102,7 @@ export class RequestReconciler {
    */
   async retain(pin: Pin, options: AbortOptions): Promise<boolean> {
     const { records, pinning } = this.#components
-    if (!records.isInUse && !isRequested(pin)) return false
+    if (!records.tracksRequests && !isRequested(pin)) return false
     if (
       isRequested(pin) &&
       (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, Time.now(), options)))
@@ -120,11 +121,11 @@ export class RequestReconciler {
    */
   async retire(cid: CID, options: AbortOptions): Promise<boolean> {
     const { records, requests, consensus, pinning } = this.#components
-    if (records.isInUse && !(await this.#isUpToDate(options)))
+    if (records.tracksRequests && !(await this.#isUpToDate(options)))
       throw new Error('this peer has not merged the latest pin requests')
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      const hasOwners = records.isInUse && (await records.index.owners(key)).length > 0
+      const hasOwners = records.tracksRequests && (await records.index.owners(key)).length > 0
       const pin = hasOwners ? await consensus.state.get(cid, options) : undefined
       await (pin === undefined ? pinning.unpin(cid, options) : this.#handOver(pin, options))
       return pin !== undefined

@@ -64,7 +64,7 @@ export class RequestMeasurer {
 
   async #nextPage(options: AbortOptions): Promise<void> {
     const { records } = this.#components
-    if (!records.isInUse || !records.isComplete) return
+    if (!records.tracksRequests || !records.isComplete) return
     const keys = await records.index.unsized(this.#cursor, PAGE_SIZE)
     this.#cursor = keys[PAGE_SIZE - 1]
     for (const key of keys) {

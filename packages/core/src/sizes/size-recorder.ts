@@ -45,7 +45,7 @@ export class SizeRecorder {
   readonly #tasks: readonly RepeatingTask[]
   readonly #onError = (err: unknown): void => {
     const { log, records } = this.#components
-    log[records.isInUse ? 'warn' : 'debug'](`could not record the sizes of pins: ${messageOf(err)}`)
+    log[records.tracksRequests ? 'warn' : 'debug'](`could not record the sizes of pins: ${messageOf(err)}`)
   }
   #subscriptions: (() => void)[] = []
 
@@ -120,7 +120,7 @@ export class SizeRecorder {
     const keys = batch.map(([key]) => key)
     const [recorded, requested, unpinned] = await Promise.all([
       records.getMany(SIZES, keys),
-      records.isInUse ? records.index.filterRequested(keys) : new Set(),
+      records.tracksRequests ? records.index.filterRequested(keys) : new Set(),
       this.#filterUnpinned(batch.filter(([, { isInDoubt }]) => isInDoubt).map(([key]) => key))
     ])
     const changes: Change[] = []

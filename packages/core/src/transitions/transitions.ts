@@ -84,7 +84,7 @@ export class Transitions {
     const { policies, consensus, records, log } = this.#components
     if (!policies.isEnabled) return
     await Promise.all([records.caughtUp(options), consensus.caughtUp?.(options)])
-    if (records.isStalled || (consensus.progress?.missing ?? 0) > 0) return
+    if (records.isStalled || records.isJoining || (consensus.progress?.missing ?? 0) > 0) return
     this.#accrueBudgets()
     await this.#shardPolicies.reconcile(options)
     const failures: string[] = []

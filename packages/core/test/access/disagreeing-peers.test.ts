@@ -47,3 +47,9 @@ it.each([
   await tokens.create('ci', {})
   expect((await tokens.list('ci')).some((token) => token.id === id)).toBe(isKept)
 })
+
+it('rejects tokens while a history base is partly applied', async () => {
+  const { records, tokens } = await replica()
+  jest.spyOn(records, 'isJoining', 'get').mockReturnValue(true)
+  await expect(tokens.checkRecords()).rejects.toMatchObject({ code: 'ERR_RECORDS_INCOMPLETE' })
+})

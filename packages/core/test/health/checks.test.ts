@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { Time } from '@ipfs-cluster/api'
+import { HistoryInfo, Time } from '@ipfs-cluster/api'
 import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
-import { healthChecks, nextSteps } from '../../src/health/index.ts'
+import { findHistoryFaults, healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 import { PEER_CHECKS } from '../../src/health/peer-checks.ts'
 
@@ -334,4 +334,34 @@ describe('healthChecks', () => {
 
 it('names the checks with at most 9 characters, the column width of ctl and doctor', () => {
   expect(Object.keys(PEER_CHECKS).filter((name) => name.length > 9)).toEqual([])
+})
+
+describe('the history check', () => {
+  const healthy = { ...HistoryInfo.zero(), keep: '1h0m0s', pruned: true }
+  const checkOf = (...faults: string[][]): HealthCheck | undefined => {
+    const peers = faults.map((historyFaults, n) => peer(`node${n}`, { historyFaults, problems: { history: since } }))
+    return healthChecks(state(peers)).find(({ name }) => name === 'history')
+  }
+
+  it.each<[Partial<HistoryInfo>, string, string]>([
+    [{ stranded: ['go'] }, 'critical', 'Go peers'],
+    [{ joinError: 'reset' }, 'critical', 'cannot catch up'],
+    [{ salvaged: 1 }, 'critical', 'damaged'],
+    [{ compactionError: 'full' }, 'warning', 'compaction is failing'],
+    [{ heldFor: ['go'] }, 'warning', 'cannot delete'],
+    [{ keep: 'all' }, 'warning', 'old changes are missing']
+  ])('reports %j as %s', (change, severity, text) => {
+    const faults = findHistoryFaults({ pinset: { ...healthy, ...change }, records: healthy })
+    expect(checkOf(faults)).toMatchObject({ state: severity, text: expect.stringContaining(text) })
+  })
+
+  it('covers the records, and a history that cannot be read', () => {
+    expect(findHistoryFaults({ pinset: healthy, records: { ...healthy, keep: 'all' } })).toEqual([])
+    expect(findHistoryFaults({ records: { ...healthy, joinError: 'reset' } })).toEqual(['join'])
+    expect(findHistoryFaults(undefined)).toEqual(['compaction'])
+  })
+
+  it('names the most urgent fault first', () => {
+    expect(checkOf(['held'], ['join', 'held'])?.text).toMatch(/^node1 cannot catch up.*; node0 cannot delete/)
+  })
 })

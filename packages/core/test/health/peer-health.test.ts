@@ -19,6 +19,7 @@ describe('the checks of a peer', () => {
     [['disk', 'pins', 'api'], { diskFree: 1e9, failed: 1, openApis: ['restapi'] }],
     [['discovery'], { isIsolated: true }],
     [['blocks'], { damaged: 1 }],
+    [['history'], { historyFaults: ['held'] }],
     [['wildcard', 'records', 'tokens'], { hasOpenRecords: true, hasStalledRecords: true, hasLostRecords: true }],
     [['queue'], { queuedSince: new Time(START / 1000 - 7 * 3600) }],
     [[], { queuedSince: new Time(START / 1000 - 5 * 3600) }]

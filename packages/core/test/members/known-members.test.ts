@@ -176,3 +176,19 @@ describe('KnownMembers', () => {
     }
   )
 })
+
+it('counts a peer as a member while it is down, also after a restart, until it has left', async () => {
+  const [cluster, datastore] = [new Cluster(), await store()]
+  cluster.names.set(PEER, 'archive')
+  const first = await cluster.start(datastore)
+  await until(isStored(datastore, 'archive'))
+  await first.stop()
+  cluster.names.clear()
+  const members = await cluster.start(datastore, 1000)
+  await members.stop()
+  expect([members.isMember(PEER), members.isMember(OTHER_PEER)]).toEqual([true, true])
+  cluster.time += DAY
+  expect([members.isMember(PEER), members.isMember(OTHER_PEER)]).toEqual([true, false])
+  cluster.left.add(PEER)
+  expect(members.isMember(PEER)).toBe(false)
+})

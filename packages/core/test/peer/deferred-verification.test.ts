@@ -25,7 +25,14 @@ it('rebuilds a datastore with a damaged old table after the start, even without 
   await utimes(table, 1, 1)
   const { store, consensus } = crdtSetup(
     { crdt: { repairInterval: 0 }, clusterName: 'test', files: { datastore, location } },
-    { peerId: PEER, logger: nullLogger, datastore, members: () => [], hooks: { onPut: () => {}, onDelete: () => {} } }
+    {
+      peerId: PEER,
+      logger: nullLogger,
+      datastore,
+      members: () => [],
+      isMember: () => true,
+      hooks: { onPut: () => {}, onDelete: () => {} }
+    }
   )
   try {
     await startAll([store!, consensus])

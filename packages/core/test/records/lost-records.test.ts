@@ -1,11 +1,14 @@
 import { cpSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { nullLogger } from '@ipfs-cluster/runtime'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { createPeer } from '../../src/peer/index.ts'
 import type { IdentityGrant, Peer, PeerInit } from '../../src/peer/index.ts'
+import { POLICIES, Records, SIZES, WEBHOOKS } from '../../src/records/index.ts'
 
 const INCOMPLETE = { code: 'ERR_RECORDS_INCOMPLETE' }
 
@@ -126,4 +129,45 @@ it('reports no loss if the records share the database of the pinset', async () =
   await restart(undefined, { recordsLocation: undefined })
   expect(errors.join()).not.toContain('lost')
   expect(await peer.cluster.access.authenticate(token)).toMatchObject({ role: 'user' })
+})
+
+/** Works on the records of the stopped peer. */
+async function offline(work: (records: Records, datastore: Datastore) => Promise<void>): Promise<void> {
+  await peer.stop()
+  const datastore = levelDatastore({ location })
+  const records = new Records({ datastore, logger: nullLogger, history: 3_600_000 })
+  await startAll([datastore, records])
+  await work(records, datastore).finally(() => stopAll([datastore, records]))
+}
+
+it.each([
+  [POLICIES.prefix, 'critical'],
+  [WEBHOOKS.prefix, 'critical'],
+  [SIZES.prefix, 'ok']
+])('reports the loss of only %s records as %s', async (prefix, state) => {
+  await start()
+  await offline((records) => records.change([{ type: 'put', key: `${prefix}A`, value: Uint8Array.of(1) }]))
+  await start()
+  await restart(remove)
+  expect(await stateOf('tokens')).toBe(state)
+})
+
+it.each(['root', 'base/0/r/a/'])('moves a pruned database aside if its history base lacks %s', async (part) => {
+  await start()
+  const { token } = await logIn('alice')
+  await offline(async (records, datastore) => {
+    await records.compact()
+    await datastore.deleteRange({ prefix: `/ts/crdt/records/${part}` })
+    // The dirty flag starts a check of the store.
+    await datastore.put('/records/d', new Uint8Array(0))
+  })
+  await start()
+  if (part !== 'root') {
+    await until(async () => (await stateOf('records')) === 'critical')
+    await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
+    await restart()
+  }
+  expect([await stateOf('records'), await stateOf('tokens')]).toEqual(['ok', 'critical'])
+  await restart()
+  expect(globSync(`${location}.damaged-*`)).toHaveLength(1)
 })

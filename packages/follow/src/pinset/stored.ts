@@ -2,7 +2,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import { findDatastore } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
 import { baseConfig } from '../settings.ts'
@@ -35,8 +35,9 @@ export async function* storedPinset(location: string, peerId: string): AsyncGene
   const hooks = { onPut: () => {}, onDelete: () => {} }
   const consensus = crdt()({ peerId, datastore, hooks, logger: nullLogger })
   const components: Startable[] = [datastore, consensus]
-  await startAll(components)
   try {
+    // Without `afterStart`, which would resume a join and drop the unpin operations that result from it.
+    for (const component of components) await component.start?.()
     yield* consensus.state.list()
   } finally {
     await stopAll(components)

@@ -109,3 +109,12 @@ describe('a published configuration', () => {
     ])
   })
 })
+
+it.each([
+  [Infinity, {}, 168 * 3_600_000],
+  [5000, {}, 5000],
+  [5000, { CLUSTER_CRDT_HISTORY: 'all' }, Infinity]
+])('with the published history %d and the environment %j, keeps changes for %d ms', (history, env, expected) => {
+  const published = template(({ consensus }) => void (consensus.crdt!.history = history))
+  expect(followerConfig(published, { directory, env }).consensus.crdt?.history).toBe(expected)
+})

@@ -37,6 +37,10 @@ const MIB = 1024 * 1024
 /** Options of the datastore for `isBulkWrite`. The batches of an import are short-lived, so few wait for a full collection. */
 const BULK_WRITE = { writeBufferSize: 64 * MIB, maxNativeGarbage: 128 * MIB }
 
+const UNFINISHED_JOIN =
+  'the pinset can lack pins or contain removed ones, because the peer was stopped while it was catching up. ' +
+  'Start the peer to let it finish'
+
 // Hooks are not needed: the peer compares its whole pinset with its IPFS node when it starts.
 const NO_HOOKS = { onPut: (): void => {}, onDelete: (): void => {} }
 
@@ -48,7 +52,11 @@ export async function openStoppedPeer(
 ): Promise<StoppedPeer> {
   if (consensusOf(loaded.config) === 'raft') return openStoppedRaft(loaded, logger, options)
   const { consensus, datastore, ...peer } = await openStoppedCrdt(loaded, logger, options)
-  return { ...peer, consensus, datastore, open: () => consensus.start() }
+  const open = async (): Promise<void> => {
+    await consensus.start()
+    if (consensus.set.isJoining) logger.forComponent('service').warn(UNFINISHED_JOIN)
+  }
+  return { ...peer, consensus, datastore, open }
 }
 
 /** Like {@link openStoppedPeer}, for a peer with the CRDT consensus. */
@@ -59,8 +67,8 @@ export async function openStoppedCrdt(
 ): Promise<Omit<StoppedPeer, 'open'> & { readonly consensus: CrdtConsensus }> {
   const { datastore, confirm } = await openDatastore(loaded, logger, options)
   const { config, identity } = loaded
-  const { datastoreNamespace } = config.consensus.crdt ?? {}
-  const consensus = crdt(datastoreNamespace === undefined ? {} : { datastoreNamespace })({
+  const { datastoreNamespace, history } = config.consensus.crdt ?? {}
+  const consensus = crdt({ datastoreNamespace, history, followerMode: config.cluster.followerMode })({
     peerId: identity.id,
     datastore,
     logger,

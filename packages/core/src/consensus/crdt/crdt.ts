@@ -4,6 +4,7 @@ import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import { CrdtKeys, DEFAULT_NAMESPACE, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import type {
   Effect,
+  HistoryStatus,
   LogTexts,
   MerkleCrdt,
   ReplaceOptions,
@@ -134,6 +135,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   announcedHeights(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>> {
     return this.set.announcedHeights(options)
+  }
+
+  historyStatus(): Promise<HistoryStatus> {
+    return this.set.historyStatus()
   }
 
   async giveUpUnavailable(): Promise<void> {
@@ -318,6 +323,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     const contested = this.#contested
     return merkleCrdt({
       isTrusted: (peer) => this.isTrusted(peer),
+      isMember: (peer) => this.#components.isMember?.(peer) ?? true,
       texts: LOG_TEXTS,
       history,
       isFollower: followerMode,

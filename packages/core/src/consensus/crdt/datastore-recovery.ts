@@ -207,14 +207,19 @@ export function replacedIfDamaged(datastore: Datastore, location: string, log: L
         await datastore.open(options)
       } catch (err) {
         if (!isDamage(err)) throw err
-        const aside = asideLocation(location)
-        await moveFiles(location, aside)
-        log.error(`${messageOf(err)}. ${recovery}. Check the disk, then delete ${aside}`)
+        await moveAside(location, log, `${messageOf(err)}. ${recovery}`)
         await datastore.open(options)
       }
     },
     stop: () => datastore.close()
   }
+}
+
+/** Moves the files of a closed, damaged datastore to a new directory, and logs that directory after the message. */
+export async function moveAside(location: string, log: Logger, message: string): Promise<void> {
+  const aside = asideLocation(location)
+  await moveFiles(location, aside)
+  log.error(`${message}. Check the disk, then delete ${aside}`)
 }
 
 function asideLocation(location: string): string {

@@ -20,7 +20,7 @@ export { EVERYBODY } from './defaults.ts'
 export type { CrdtConsensus } from './crdt.ts'
 export type * from './interface.ts'
 export { crdtTopic } from './topic.ts'
-export type { StoredChange } from '@ipfs-cluster/merkle-crdt'
+export type { CompactionResult, StoredChange } from '@ipfs-cluster/merkle-crdt'
 
 /** The CRDT consensus. */
 export function crdt(init: CrdtInit = {}): (components: CrdtComponents) => CrdtConsensus {

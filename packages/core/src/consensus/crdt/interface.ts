@@ -79,6 +79,8 @@ export interface CrdtComponents {
   metrics?: Metrics | undefined
   /** Absent: this peer is the only member. */
   members?: Members
+  /** True if a peer is online or expected to return, so that old changes are kept for it. Absent: every peer is. */
+  isMember?: (peer: PeerId) => boolean
   /** The topic named `crdtTopic`. Absent: changes are neither announced nor received. */
   broadcaster?: Broadcaster
   /** Absent: blocks of other peers are unavailable. */

@@ -73,10 +73,12 @@ export const stateRoutes: readonly Route<Cluster>[] = [
   })
 ]
 
-function syncProgress(cluster: Cluster): Reply {
+async function syncProgress(cluster: Cluster): Promise<Reply> {
+  const history = await cluster.consensus.histories?.()
   const { outage, progress } = cluster.consensus
   const info: SyncProgressInfo = {
     ...(progress ?? IN_SYNC),
+    history,
     ...(outage && { noLeaderSince: Time.fromDate(new Date(outage.since)), missingPeers: [...outage.missing] })
   }
   return document(SyncProgressInfo.toText(info))

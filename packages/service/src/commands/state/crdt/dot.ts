@@ -21,9 +21,10 @@ produces a large file.
     await this.whileLocked(async () => {
       const loaded = await this.load()
       await using output = await during('creating output file', () => openOutput(flags.file, this.context.stdout))
-      await this.withCrdt('generating graph', loaded, (consensus) =>
-        output.write(dotGraph(consensus.heads, consensus.changes()))
-      )
+      await this.withCrdt('generating graph', loaded, async (consensus) => {
+        await output.write(dotGraph(consensus.heads, consensus.changes()))
+        if ((await consensus.historyStatus()).isPruned) this.info('the graph omits the changes that compaction deleted')
+      })
     })
   }
 }
