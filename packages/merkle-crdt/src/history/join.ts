@@ -151,7 +151,7 @@ async function revoke(target: HistoryTarget, tombstones: readonly Tombstone[], i
 async function activate(tx: Transaction, base: BaseReader, replica: Replica): Promise<void> {
   for (const id of await base.filterLinked(tx.heads.ids())) tx.heads.delete(id)
   tx.forgetMissing(await base.filterFolded(replica.missing))
-  const gaps = await base.gaps()
+  const gaps = (await base.gaps()).difference(replica.skipped)
   for (const id of gaps.difference(await replica.filterMerged([...gaps]))) tx.addMissing(id)
   tx.addTransition(replica.bases.endJoin())
 }

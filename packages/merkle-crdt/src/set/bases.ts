@@ -9,7 +9,7 @@ import { isPrunedVersion, versionWrite } from './version.ts'
 
 const INITIAL: Root = { slot: 0, isPruned: false, isJoining: false }
 
-/** A change of the state of {@link Bases}. */
+/** A change of state that is both stored and kept in memory. */
 export interface Transition {
   readonly writes: readonly Write[]
   /** Call it when the writes are stored. */

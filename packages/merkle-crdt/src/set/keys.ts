@@ -31,6 +31,8 @@ export class CrdtKeys {
   readonly summary: string
   /** Blocks that are linked by merged ones, but not merged. */
   readonly missing: string
+  /** Blocks whose loss was accepted. */
+  readonly skipped: string
   /** Present while all entries are being deleted. */
   readonly cleaning: string
   /** Deltas that are about to replace the whole set. */
@@ -57,6 +59,7 @@ export class CrdtKeys {
     this.own = `${OWN_PREFIX}/crdt${namespace}`
     this.summary = `${this.own}/summary`
     this.missing = `${this.own}/missing/`
+    this.skipped = `${this.own}/skipped/`
     this.cleaning = `${OWN_PREFIX}/cleaning${namespace}`
     this.staged = `${OWN_PREFIX}/staged${namespace}/`
     this.replacing = `${OWN_PREFIX}/replacing${namespace}`

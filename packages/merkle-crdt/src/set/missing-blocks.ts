@@ -50,7 +50,7 @@ async function gapsBelow(blocks: readonly DeltaBlock[], replica: Replica): Promi
   const merged = await replica.filterMerged(ids)
   const gaps = new Map<DeltaBlock, BlockId[]>()
   for (const block of blocks) {
-    const missing = block.links.filter((link) => !merged.has(link) && !replica.isMissing(link))
+    const missing = block.links.filter((id) => !merged.has(id) && !replica.isMissing(id) && !replica.skipped.has(id))
     if (missing.length > 0 && merged.has(block.id)) gaps.set(block, missing)
   }
   return gaps

@@ -89,6 +89,7 @@ export class Replica implements MergeState {
   #size = 0
   /** Few: at most as many as the DAG is wide where a sync has got to. */
   #missing = new Set<BlockId>()
+  #skipped = new Set<BlockId>()
   #isDirty = false
   #mustRepair = false
   #isFetchingBase = false
@@ -124,6 +125,11 @@ export class Replica implements MergeState {
   /** Blocks that are linked by merged blocks but not merged themselves. */
   get missing(): ReadonlySet<BlockId> {
     return this.#missing
+  }
+
+  /** Blocks whose loss was accepted. Only a new block that links one makes it missing again. */
+  get skipped(): ReadonlySet<BlockId> {
+    return this.#skipped
   }
 
   /** True if unknown blocks may be missing: a Go peer failed to fetch them, and left its mark. */
@@ -210,9 +216,14 @@ export class Replica implements MergeState {
     return this.#onMerge?.(delta, merge, before) ?? []
   }
 
-  /** Removes blocks from the list of missing ones. They are merged if they arrive nevertheless. */
+  /** Moves blocks from {@link missing} to {@link skipped}. They are merged if they arrive nevertheless. */
   async forgetMissing(ids: readonly BlockId[]): Promise<void> {
-    await this.update(async (tx) => tx.forgetMissing(ids), { sync: true })
+    const writes = ids.map((id) => presence(this.keys.skipped + id, true))
+    const skip = async (tx: Transaction): Promise<void> => {
+      tx.forgetMissing(ids)
+      tx.addTransition({ writes, apply: () => ids.forEach((id) => this.#skipped.add(id)) })
+    }
+    await this.update(skip, { sync: true })
   }
 
   /** True if the store is marked as possibly lacking blocks below the heads. */
@@ -361,19 +372,17 @@ export class Replica implements MergeState {
     const { size, isRecounted } = await loadSize(this.#datastore, this.#heads, this.keys, this.#index)
     this.#size = size
     this.#mayHaveOrphans ||= isRecounted
-    this.#missing = await this.#loadMissing()
+    this.#missing = await this.#loadIds(this.keys.missing)
+    this.#skipped = await this.#loadIds(this.keys.skipped)
     const mark = await this.#datastore.get(this.keys.dirty)
     this.#isDirty = mark !== undefined
     this.#mustRepair ||= mark?.length === 0
     this.#isStale = false
   }
 
-  async #loadMissing(): Promise<Set<BlockId>> {
-    const missing = new Set<BlockId>()
-    for await (const chunk of this.#datastore.keys({ prefix: this.keys.missing })) {
-      for (const key of chunk) missing.add(key.slice(this.keys.missing.length))
-    }
-    return missing
+  async #loadIds(prefix: string): Promise<Set<BlockId>> {
+    const keys = await Array.fromAsync(this.#datastore.keys({ prefix }))
+    return new Set(keys.flat().map((key) => key.slice(prefix.length)))
   }
 
   /**
@@ -382,7 +391,7 @@ export class Replica implements MergeState {
    */
   async #reconcile(): Promise<void> {
     const settled = await this.filterMerged([...this.#missing])
-    const heads = new Set(this.#heads.ids())
+    const heads = new Set(this.#heads.ids()).difference(this.#skipped)
     const unprocessed = heads.difference(await this.filterMerged([...heads]))
     await this.update(async (tx) => {
       tx.forgetMissing(settled)

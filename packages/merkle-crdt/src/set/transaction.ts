@@ -43,7 +43,7 @@ interface Markers {
 export class Transaction implements SetView {
   readonly heads: Heads
   readonly keys: CrdtKeys
-  /** Changes of the state of the bases, to apply after the write. */
+  /** Changes of the state in memory, to apply after the write. */
   readonly transitions: Transition[] = []
   readonly #set: SetView
   readonly #changes = new Map<string, KeyChanges>()

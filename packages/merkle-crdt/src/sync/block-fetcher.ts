@@ -128,9 +128,9 @@ export class BlockFetcher {
     this.retry()
   }
 
-  /** Fetches unavailable blocks again. */
-  retry(): void {
-    this.#wanted.retry()
+  /** Fetches unavailable blocks again, and the given ones once. */
+  retry(others?: Iterable<BlockId>): void {
+    this.#wanted.retry(others)
   }
 
   /** Stops fetching these blocks. */

@@ -100,6 +100,13 @@ export class DagSyncer {
     this.#wake()
   }
 
+  /** Requests the skipped blocks once. A peer that has them and the same heads would never announce them. */
+  async retrySkipped(): Promise<void> {
+    const { replica } = this.#init
+    this.#fetcher.retry(replica.skipped.difference(await replica.filterMerged([...replica.skipped])))
+    this.#wake()
+  }
+
   /** Shortens the pause before the next retry: a new peer may have the missing blocks. */
   retrySoon(): void {
     if (this.#retries <= 1 || this.#isStopped) return

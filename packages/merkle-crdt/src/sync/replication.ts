@@ -163,6 +163,7 @@ export class Replication {
       await findMissingBlocks(replica, datastore, { signal })
     })
     this.#dagSyncer.resume()
+    await this.#dagSyncer.retrySkipped()
     await this.#init.onChecked(signal)
   }
 

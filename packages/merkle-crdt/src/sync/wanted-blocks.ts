@@ -26,7 +26,7 @@ export class WantedBlocks {
   readonly #expected = new Map<BlockId, WantedBlock>()
   /** Least recently fetched first. */
   readonly #unavailable = new Set<BlockId>()
-  /** Unavailable blocks that may be fetched again. */
+  /** Unavailable or skipped blocks that may be fetched again. */
   #due = new Set<BlockId>()
 
   /** Missing blocks that no peer has delivered. */
@@ -95,9 +95,9 @@ export class WantedBlocks {
     }
   }
 
-  /** Makes all unavailable blocks due for another fetch. */
-  retry(): void {
-    this.#due = new Set(this.#unavailable)
+  /** Makes all unavailable blocks, and the given ones, due for another fetch. */
+  retry(others: Iterable<BlockId> = []): void {
+    this.#due = new Set([...this.#unavailable, ...this.#due, ...others])
   }
 
   /** Removes a block that has arrived or is given up. */
@@ -128,8 +128,7 @@ export class WantedBlocks {
     else if (kind === 'link') this.#links.delete(id)
     else {
       this.#due.delete(id)
-      this.#unavailable.delete(id)
-      this.#unavailable.add(id)
+      if (this.#unavailable.delete(id)) this.#unavailable.add(id)
     }
   }
 

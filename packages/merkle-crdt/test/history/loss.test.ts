@@ -1,0 +1,52 @@
+import { expect, it } from '@jest/globals'
+import { until } from '../../../runtime/test/helpers/until.ts'
+import { expectHeads } from '../../src/history/join.ts'
+import { applyForeignBlocks } from '../../src/set/apply.ts'
+import { findMissingBlocks } from '../../src/set/missing-blocks.ts'
+import { TestBlocks, testSet } from '../replicas.ts'
+import { chainOf } from '../support.ts'
+import { ModelPeer } from './model-peer.ts'
+
+const chain = chainOf(2).toSorted((a, b) => a.delta.priority - b.delta.priority)
+const [lost, top] = [chain[0]!, chain[1]!]
+
+async function lacking(others: ModelPeer[] = []): Promise<ModelPeer> {
+  const peer = new ModelPeer(`peer ${others.length}`, 'compacting', () => others)
+  await peer.restore([])
+  await peer.replica.update((tx) => applyForeignBlocks(tx, [top], peer.replica))
+  return peer
+}
+
+it('keeps a loss accepted after the periodic check, a join and a restart', async () => {
+  const provider = await lacking()
+  await provider.history.compact()
+  const peer = await lacking([provider])
+  await peer.replica.forgetMissing([lost.id])
+  await peer.restart()
+  await findMissingBlocks(peer.replica, peer.datastore)
+  expect(peer.replica.isComplete).toBe(true)
+  await peer.history.join({ peer: provider.name, blocks: [top.id] }, new AbortController().signal)
+  expect([peer.replica.bases.isPruned, peer.replica.isComplete]).toEqual([true, true])
+})
+
+it('keeps the loss of a head accepted after a restart', async () => {
+  const peer = await lacking()
+  await peer.restore([])
+  await peer.replica.update((tx) => expectHeads(tx, new Map([[lost.id, 1]]), peer.replica))
+  await peer.replica.forgetMissing([lost.id])
+  await peer.restart()
+  expect(peer.replica.isComplete).toBe(true)
+})
+
+it('still fetches a skipped block that becomes available', async () => {
+  const { replica, datastore } = await lacking()
+  await replica.forgetMissing([lost.id])
+  const deltas = new TestBlocks()
+  const running = testSet({ repairInterval: 10 }, { datastore, deltas })
+  await using _ = { [Symbol.asyncDispose]: () => running.stop() }
+  await running.start()
+  await until(async () => deltas.asked.length > 1)
+  expect(running.set.progress).toMatchObject({ missing: 0, unavailable: 0 })
+  deltas.bytes.set(lost.id, lost.bytes)
+  await until(async () => (await running.set.filterMerged([lost.id])).size === 1)
+})
