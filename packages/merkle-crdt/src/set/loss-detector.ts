@@ -13,7 +13,7 @@ export interface RecordedState {
 
 /** Options of a {@link LossDetector}. */
 export interface LossDetectorInit {
-  replica: Pick<Replica, 'size' | 'heads' | 'mustRepair' | 'filterMerged' | 'setDirty'>
+  replica: Pick<Replica, 'size' | 'heads' | 'missing' | 'skipped' | 'mustRepair' | 'filterMerged' | 'setDirty'>
   /** Absent for a store that cannot be damaged. */
   mark?: HighWaterMark | undefined
   texts: LogTexts
@@ -52,7 +52,8 @@ export class LossDetector {
    */
   record(isSynced = true): void {
     const { replica, mark } = this.#init
-    if (isSynced) this.#id = replica.heads.ids()[0]
+    // The heads of a base are heads before they are merged.
+    if (isSynced) this.#id = replica.heads.ids().find((id) => !replica.missing.has(id) && !replica.skipped.has(id))
     mark?.write([replica.size, ...(this.#id === undefined ? [] : [this.#id])].join(' '))
     if (this.#hasReportedLoss && replica.size >= this.#sizeBefore) this.#reportRecovery()
   }

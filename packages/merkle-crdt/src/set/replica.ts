@@ -253,7 +253,8 @@ export class Replica implements MergeState {
   /** Called when all missing blocks are recorded. */
   async endRepair(): Promise<void> {
     this.#mustRepair = false
-    await this.update(async () => {})
+    // Replaces Go's mark, which would request another repair at the next load.
+    await this.update(async (tx) => tx.addWrites(this.#isDirty ? [dirtyFlag(this.keys, true)] : []))
   }
 
   /** Deletes the whole set with its bookkeeping. An interrupted deletion is completed by the next {@link open}. */

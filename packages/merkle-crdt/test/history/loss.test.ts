@@ -1,7 +1,10 @@
+import { nullLogger } from '@ipfs-cluster/runtime'
 import { expect, it } from '@jest/globals'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { expectHeads } from '../../src/history/join.ts'
+import { DEFAULT_TEXTS } from '../../src/log-texts.ts'
 import { applyForeignBlocks } from '../../src/set/apply.ts'
+import { LossDetector } from '../../src/set/loss-detector.ts'
 import { findMissingBlocks } from '../../src/set/missing-blocks.ts'
 import { TestBlocks, testSet } from '../replicas.ts'
 import { chainOf } from '../support.ts'
@@ -49,4 +52,25 @@ it('still fetches a skipped block that becomes available', async () => {
   expect(running.set.progress).toMatchObject({ missing: 0, unavailable: 0 })
   deltas.bytes.set(lost.id, lost.bytes)
   await until(async () => (await running.set.filterMerged([lost.id])).size === 1)
+})
+
+it('needs no second repair after it reloads its state', async () => {
+  const { replica, datastore } = await lacking()
+  await replica.setDirty(true)
+  await findMissingBlocks(replica, datastore)
+  await replica.recover()
+  expect([replica.mustRepair, replica.isDirty]).toEqual([false, true])
+})
+
+it('reports no loss after a restart during a join', async () => {
+  const peer = await lacking()
+  await peer.restore([])
+  const { replica } = peer
+  await replica.update((tx) => expectHeads(tx, new Map([[top.id, 2]]), replica))
+  let text = ''
+  const mark = { read: () => text, write: (written: string) => void (text = written) }
+  const detector = new LossDetector({ replica, mark, texts: DEFAULT_TEXTS, log: nullLogger.forComponent('crdt') })
+  detector.record()
+  await detector.detect(detector.read()!)
+  expect(replica.mustRepair).toBe(false)
 })
