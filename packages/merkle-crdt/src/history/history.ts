@@ -9,6 +9,7 @@ import type { BlockId } from '../blocks/block-id.ts'
 import type { LocalHistory } from '../exchange/interface.ts'
 import type { Writer } from '../set/writer.ts'
 import type { BaseChunk, BaseJoiner, BaseOffer, BaseRequest, HistoryReport } from '../sync/interface.ts'
+import { StallWatch } from '../sync/stall-watch.ts'
 import { BaseFinder } from './base-finder.ts'
 import { Compactor } from './compactor.ts'
 import type { CompactorInit } from './compactor.ts'
@@ -26,6 +27,9 @@ const STRANDED_CHECK_INTERVAL = 10_000
 
 /** Milliseconds for which an interrupted transfer is kept on disk. */
 const MAX_TRANSFER_AGE = 3_600_000
+
+/** A provider must send this many bytes in this many milliseconds, because no blocks are merged during a transfer. */
+const MIN_PROGRESS = { size: 256 * 1024, time: 60_000 }
 
 /** Options of a {@link History}. */
 export interface HistoryInit extends CompactorInit {
@@ -171,16 +175,30 @@ export class History implements LocalHistory, BaseJoiner {
   }
 
   async #stage({ peer, blocks }: BaseOffer, signal: AbortSignal): Promise<void> {
-    const { replica, source, peers, texts, log } = this.#init
-    const getBase = source?.getBase?.bind(source)
-    if (getBase === undefined) return
+    const { replica, texts, log } = this.#init
     log.info(`fetching the history base of ${peer}`)
-    await receiveBase(this.#init, (request) => getBase(peer, request, { signal }))
-    if (!peers.providers.includes(peer)) throw new Error('the peer is no longer connected and trusted')
+    await receiveBase(this.#init, (request) => this.#fetch(peer, request, signal))
     if ((await replica.bases.staged.filterFolded(blocks)).size === 0) throw new Error('it lacks the missing changes')
     const wasPruned = replica.bases.isPruned
     await beginJoin(this.#init, { signal })
     if (!wasPruned && texts.pruned !== '') log.warn(texts.pruned)
+  }
+
+  async *#fetch(peer: PeerId, request: BaseRequest, signal: AbortSignal): AsyncGenerator<BaseChunk> {
+    const { source, peers } = this.#init
+    if (source?.getBase === undefined) return
+    let isSlow = false
+    let progress = 0
+    const watch = new StallWatch(MIN_PROGRESS.time, () => (isSlow = true))
+    for await (const chunk of watch.over(source.getBase(peer, request, { signal }))) {
+      if (!peers.providers.includes(peer)) throw new Error('the peer is no longer connected and trusted')
+      if (isSlow) throw new Error('the transfer is too slow')
+      yield chunk
+      progress += chunk.rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
+      if (progress < MIN_PROGRESS.size) continue
+      progress = 0
+      watch.reset()
+    }
   }
 
   async #apply(signal: AbortSignal): Promise<void> {

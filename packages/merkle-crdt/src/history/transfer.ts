@@ -7,6 +7,9 @@ import { readRoot } from '../set/bases.ts'
 import type { BaseChunk, BaseRequest } from '../sync/interface.ts'
 import type { HistoryTarget } from './join.ts'
 
+/** Characters of the longest key after which a transfer is resumed. The key must fit into a request. */
+const MAX_RESUME_KEY_LENGTH = 4096
+
 /**
  * The base of a replica as of one moment: the manifest, then the rows.
  *
@@ -37,9 +40,10 @@ export async function receiveBase(
   fetch: (request: BaseRequest) => AsyncIterable<BaseChunk>
 ): Promise<Manifest> {
   const base = bases.staged
+  let last = (await base.lastKey()) ?? ''
   const request = {
     manifest: (await datastore.get(keys.transfer)) ?? new Uint8Array(0),
-    after: (await base.lastKey()) ?? ''
+    after: last.length > MAX_RESUME_KEY_LENGTH ? '' : last
   }
   const reject = async (reason: string): Promise<never> => {
     await bases.clearStaged()
@@ -47,6 +51,7 @@ export async function receiveBase(
   }
   const begin = async (manifest: Uint8Array = new Uint8Array(0)): Promise<Manifest> => {
     if (!isResumed(request, manifest)) {
+      last = ''
       await bases.clearStaged()
       await datastore.put(keys.transfer, Buffer.from(manifest))
     }
@@ -58,9 +63,17 @@ export async function receiveBase(
     if (expected !== undefined && rows.length === 0) await reject('has an empty chunk')
     expected ??= await begin(manifest)
     if (!rows.every(isWellFormed)) await reject('has a malformed row')
+    // The manifest would count a repeated row twice, and the staged base would later appear damaged.
+    if (!rows.every(({ key }, i) => isBefore(rows[i - 1]?.key ?? last, key))) await reject('has unsorted rows')
+    last = rows.at(-1)?.key ?? last
     if ((await base.change({ insert: rows })).size > expected.size) await reject('is larger than its manifest')
   }
   return expected?.equals(await base.manifest()) === true ? expected : reject('does not match its checksum')
+}
+
+/** In the order of the datastore, which differs from that of strings. */
+function isBefore(a: string, b: string): boolean {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
 }
 
 function isResumed(request: BaseRequest, manifest: Uint8Array): boolean {

@@ -50,6 +50,19 @@ it('resumes after a restart', async () => {
   expect(await receiver.replica.bases.staged.manifest()).toMatchObject({ additions: ENTRIES, blocks: 1 })
 })
 
+it('transfers unusual keys', async () => {
+  const keys = ['', 'a/b', '\0', '\n', '\uffff', '\u{1f600}', 'k'.repeat(100_000)]
+  await addAndCompact(keys)
+  expect(await transfer()).toBe(ENTRIES + keys.length)
+})
+
+it('starts again if the last key does not fit into a request', async () => {
+  await addAndCompact(['a'.repeat(300_000)])
+  const breakAfterLong = (rows: readonly Row[], sent: number): readonly Row[] => breakAfterFirst(rows.slice(0, 1), sent)
+  await expect(transfer(breakAfterLong)).rejects.toThrow('the stream broke')
+  expect(await transfer()).toBe(ENTRIES + 1)
+})
+
 it('starts again if the base has changed', async () => {
   await expect(transfer(breakAfterFirst)).rejects.toThrow('the stream broke')
   await addAndCompact(['another'])
@@ -63,7 +76,12 @@ it.each<[string, (rows: readonly Row[]) => readonly Row[], string]>([
     ([a, b, ...rest]) => [{ ...a!, value: b!.value }, { ...b!, value: a!.value }, ...rest],
     'does not match its checksum'
   ],
-  ['repeated rows', (rows) => [...rows, ...rows, ...rows], 'is larger than its manifest'],
+  ['repeated rows', (rows) => [...rows, ...rows, ...rows], 'has unsorted rows'],
+  [
+    'enlarged values',
+    (rows) => rows.map((row) => ({ ...row, value: Buffer.alloc(1000) })),
+    'is larger than its manifest'
+  ],
   ['an unknown key', (rows) => rows.map((row) => ({ ...row, key: '../manifest' })), 'has a malformed row'],
   [
     'a value without a height',

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
 import { readFrames } from '@ipfs-cluster/p2p'
+import { Manifest } from '../../../../merkle-crdt/src/base/manifest.ts'
 import { decodeResponse, encodeRequest, EndStatus } from '../../../../merkle-crdt/src/exchange/messages.ts'
 import type { Attack } from '../attack.ts'
 import { field, framed, HUGE_NUMBERS, invalidCids, missingCid, numberField, preview, repeat } from '../bytes.ts'
@@ -23,13 +24,20 @@ export const deltasAttack: Attack = streamAttack({
   isFramed: true,
   valid: [
     encodeRequest({ kind: 'heads' }),
-    encodeRequest({ kind: 'range', wanted: [missingCid(1)], known: [missingCid(2)] })
+    encodeRequest({ kind: 'range', wanted: [missingCid(1)], known: [missingCid(2)] }),
+    encodeRequest({ kind: 'history', blocks: [missingCid(1)] }),
+    encodeRequest({ kind: 'base', manifest: new Uint8Array(20), after: 'a/' })
   ],
   malformed: [
     ...invalidCids().flatMap((cid) => [range(field(1, cid)), range(field(2, cid))]),
     encodeRequest({ kind: 'range', wanted: many, known: many }),
     encodeRequest({ kind: 'range', wanted: [...many, missingCid(600)], known: [] }),
     encodeRequest({ kind: 'range', wanted: repeatOf(missingCid(1), 512), known: repeatOf(missingCid(1), 512) }),
+    encodeRequest({ kind: 'history', blocks: many }),
+    encodeRequest({ kind: 'history', blocks: [...many, missingCid(600)] }),
+    ...['../..', '\u{10ffff}', 'k'.repeat(60_000)].map((after) =>
+      encodeRequest({ kind: 'base', manifest: new Manifest().encode(), after })
+    ),
     range(),
     repeat(range(), 10_000),
     repeat(field(1, new Uint8Array(0)), 20_000),

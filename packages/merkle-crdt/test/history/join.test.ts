@@ -1,0 +1,50 @@
+import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import { applyChanges } from '../../src/set/changes.ts'
+import type { BaseChunk } from '../../src/sync/interface.ts'
+import { ModelPeer } from './model-peer.ts'
+
+const ENTRIES = 20
+let connected: ModelPeer[] = []
+const provider = new ModelPeer('a', 'compacting', () => [])
+const joiner = new ModelPeer('b', 'compacting', () => connected)
+
+async function join(): Promise<string | undefined> {
+  await joiner.history.join({ peer: 'a', blocks: provider.replica.heads.ids() }, new AbortController().signal)
+  return (await joiner.history.status()).joinError
+}
+
+/** Makes the provider send one row at a time. */
+function beforeEachRow(act: () => void): void {
+  const send = provider.history.base.bind(provider.history)
+  provider.history.base = async function* (request, options): AsyncGenerator<BaseChunk> {
+    for await (const chunk of send(request, options)) {
+      if (chunk.manifest !== undefined) yield chunk
+      for (const row of chunk.rows) {
+        act()
+        yield { rows: [row] }
+      }
+    }
+  }
+}
+
+beforeEach(async () => {
+  connected = [provider]
+  await Promise.all([provider.restore([]), joiner.restore([])])
+  const puts = Array.from({ length: ENTRIES }, (_, i) => ({ type: 'put' as const, key: `${i}`, value: Buffer.of(i) }))
+  await provider.replica.update((tx) => applyChanges(tx, puts))
+  await provider.history.compact()
+})
+
+afterEach(() => void jest.useRealTimers())
+
+it('leaves a provider that sends too slowly', async () => {
+  jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick', 'queueMicrotask'] })
+  beforeEachRow(() => jest.advanceTimersByTime(20_000))
+  expect(await join()).toContain('too slow')
+})
+
+it('leaves a provider as soon as it is no longer trusted', async () => {
+  beforeEachRow(() => (connected = []))
+  expect(await join()).toContain('no longer connected and trusted')
+  expect(await joiner.replica.bases.staged.lastKey()).toBeUndefined()
+})
