@@ -1,3 +1,4 @@
+import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -45,6 +46,7 @@ export class History implements LocalHistory, BaseJoiner {
   readonly #lock = pLimit(1)
   /** Interrupts background work, which must not delay a join. */
   #preempt = new AbortController()
+  #isStopped = false
   #hasFailedWrite = false
   #isFirstSync = false
   #stagedAt = 0
@@ -71,12 +73,14 @@ export class History implements LocalHistory, BaseJoiner {
   }
 
   start(): void {
+    this.#isStopped = false
     this.#isFirstSync = this.#init.replica.heads.size === 0
     this.#stagedAt = performance.now()
     for (const task of this.#tasks) task.start()
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true
     this.#interrupt()
     await Promise.all(this.#tasks.map((task) => task.stop()))
     await this.#lock(() => {})
@@ -169,6 +173,8 @@ export class History implements LocalHistory, BaseJoiner {
       if (message !== this.#failedJoin?.message) log.error(`${message}. Retrying with backoff`)
       this.#failedJoin = { blocks: offer?.blocks ?? [], message }
       if (offer !== undefined) this.#finder.onFailure(offer.peer)
+      // The blocks can be merged nevertheless, and an idle cluster has no later merge.
+      if (!replica.bases.isJoining) await this.onMerge()
     } finally {
       this.#stagedAt = performance.now()
     }
@@ -261,12 +267,13 @@ export class History implements LocalHistory, BaseJoiner {
     try {
       await this.#exclusively(() => work(end))
     } catch (err) {
-      if (!end.aborted) throw err
+      if (!end.aborted && !this.#isStopped) throw err
     }
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
     return this.#lock(async () => {
+      if (this.#isStopped) throw new ClusterError('ERR_NOT_RUNNING', 'the peer is stopping or rebuilding its datastore')
       try {
         // A failed write can take effect when the store recovers, which must happen before its manifest is read.
         if (this.#hasFailedWrite) await this.#init.replica.recover()

@@ -21,8 +21,11 @@ export async function pruneBlocks(target: HistoryTarget, options: AbortOptions =
   for await (const markers of datastore.keys({ prefix: keys.processed, lt: keys.blocks }, options)) {
     const folded = await bases.active.filterFolded(markers.map((key) => key.slice(keys.processed.length)))
     if (folded.size === 0) continue
-    if (count === 0) await bases.active.verify(options)
-    if (!bases.isPruned) await replica.update(async (tx) => tx.addTransition(bases.setPruned(true)), { sync: true })
+    if (count === 0) {
+      await bases.active.verify(options)
+      // Also syncs the folded rows, which must reach the disk before the deletions.
+      await replica.update(async (tx) => tx.addTransition(bases.setPruned(true)), { sync: true })
+    }
     const deleted = [...folded].flatMap((id) => [keys.blocks + id, keys.processedBlock(id)])
     await datastore.batch(deleted.map((key): Write => ({ type: 'del', key })))
     count += folded.size
@@ -45,7 +48,7 @@ export async function restoreBlocks(
   fetch: (request: RangeRequest) => AsyncIterable<readonly DeltaBlock[]>
 ): Promise<boolean> {
   const { keys, bases } = replica
-  const frontier = new Set((await bases.active.heads()).keys())
+  let frontier = new Set((await bases.active.heads()).keys())
   for (let hasProgressed = true; frontier.size > 0;) {
     if (!hasProgressed) return false
     hasProgressed = false
@@ -62,6 +65,8 @@ export async function restoreBlocks(
       }
       await datastore.batch(writes)
     }
+    // A gap can be lost on all replicas.
+    frontier = await bases.active.filterFolded(frontier)
   }
   await replica.update(async (tx) => tx.addTransition(bases.setPruned(false)), { sync: true })
   return true

@@ -48,3 +48,23 @@ it('leaves a provider as soon as it is no longer trusted', async () => {
   expect(await join()).toContain('no longer connected and trusted')
   expect(await joiner.replica.bases.staged.lastKey()).toBeUndefined()
 })
+
+it('is complete if only the cleanup after a join fails', async () => {
+  const { bases } = joiner.replica
+  const clear = bases.clearStaged.bind(bases)
+  bases.clearStaged = () => (bases.isPruned ? Promise.reject(new Error('the disk is full')) : clear())
+  expect([await join(), joiner.replica.size]).toEqual([undefined, ENTRIES])
+})
+
+it('refuses to compact while it is stopped, because its store may be replaced', async () => {
+  await provider.history.stop()
+  await expect(provider.history.compact()).rejects.toMatchObject({ code: 'ERR_NOT_RUNNING' })
+})
+
+it('syncs the base to disk before each deletion of blocks', async () => {
+  await provider.replica.update((tx) => applyChanges(tx, [{ type: 'delete', key: '0' }]))
+  const { calls } = jest.spyOn(provider.datastore, 'batch').mock
+  await provider.history.compact()
+  const deletion = calls.findIndex(([writes]) => writes[0]?.key.startsWith(provider.replica.keys.blocks))
+  expect(calls[deletion - 1]?.[1]).toEqual({ sync: true })
+})

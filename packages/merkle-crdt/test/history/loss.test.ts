@@ -2,6 +2,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { expect, it } from '@jest/globals'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { expectHeads } from '../../src/history/join.ts'
+import { restoreBlocks } from '../../src/history/prune.ts'
 import { DEFAULT_TEXTS } from '../../src/log-texts.ts'
 import { applyForeignBlocks } from '../../src/set/apply.ts'
 import { LossDetector } from '../../src/set/loss-detector.ts'
@@ -73,4 +74,13 @@ it('reports no loss after a restart during a join', async () => {
   detector.record()
   await detector.detect(detector.read()!)
   expect(replica.mustRepair).toBe(false)
+})
+
+it('restores the blocks of a base without waiting for a lost one', async () => {
+  const peer = await lacking()
+  await peer.history.compact()
+  const isRestored = await restoreBlocks(peer, async function* ({ wanted }) {
+    if (wanted.some((cid) => cid.equals(top.cid))) yield [top]
+  })
+  expect([isRestored, peer.replica.bases.isPruned]).toEqual([true, false])
 })
