@@ -75,7 +75,8 @@ export class MerkleCrdt implements LocalDag, Startable {
     this.#history = this.#makeHistory()
     const unavailable = (): number => this.#replication?.unavailable ?? 0
     const hasFailed = (): boolean => this.#replication?.hasFailed === true
-    this.#meter = new ProgressMeter({ replica, unavailable, hasFailed, texts: this.#texts, log: this.#log })
+    const isBehind = (): boolean => this.#history.isBehind
+    this.#meter = new ProgressMeter({ replica, unavailable, hasFailed, isBehind, texts: this.#texts, log: this.#log })
     const mark = init.detectsLoss === false ? undefined : datastore.highWaterMark
     this.#lossDetector = new LossDetector({ replica, mark, texts: this.#texts, log: this.#log })
     this.#blockRepair = this.#makeBlockRepair()

@@ -37,17 +37,23 @@ export class BaseFinder {
   #nextRound = 0
   /** When the sync reached blocks that are in the base of a provider. */
   #reachedAt: number | undefined
+  #awaited: { blocks: readonly BlockId[]; since: number; seenAt: number } | undefined
 
   constructor(peers: Pick<HistoryPeers, 'providers' | 'ask'>, keepsAll: boolean) {
     this.#peers = peers
     this.#keepsAll = keepsAll
   }
 
+  /** Wanted blocks that a provider has recently reported as deleted, while an archive waits for another source. */
+  get awaited(): readonly BlockId[] {
+    const awaited = this.#awaited
+    return awaited !== undefined && performance.now() - awaited.seenAt < BLOCK_TIMEOUT.archive ? awaited.blocks : []
+  }
+
   /** Call it repeatedly. It asks other peers with backoff. */
   async find({ wanted, isFirst }: SlowSync, signal: AbortSignal): Promise<BaseOffer | undefined> {
     const now = performance.now()
-    const timeout = this.#keepsAll ? BLOCK_TIMEOUT.archive : BLOCK_TIMEOUT.compacting
-    const isOverdue = (id: BlockId): boolean => (wanted.get(id) ?? 0) >= timeout
+    const isOverdue = (id: BlockId): boolean => (wanted.get(id) ?? 0) >= BLOCK_TIMEOUT.compacting
     const ids = [...wanted.keys()].filter((id) => !this.#keepsAll || isOverdue(id))
     const available = this.#peers.providers.filter((peer) => (this.#cooldowns.get(peer)?.until ?? 0) <= now)
     if (ids.length === 0 || available.length === 0 || now < this.#nextRound) return undefined
@@ -58,7 +64,10 @@ export class BaseFinder {
       if (folded.length === 0) continue
       this.#reachedAt ??= now
       const isNeeded = report.isPruned && folded.some(isOverdue)
-      if (isNeeded || (!this.#keepsAll && (isFirst || this.#isCheaper(report, now)))) return { peer, blocks: folded }
+      const isDue = this.#keepsAll
+        ? isNeeded && this.#hasWaitedFor(folded, wanted, now)
+        : isNeeded || isFirst || this.#isCheaper(report, now)
+      if (isDue) return { peer, blocks: folded }
     }
     return undefined
   }
@@ -68,6 +77,7 @@ export class BaseFinder {
     this.#rounds = 0
     this.#nextRound = 0
     this.#reachedAt = undefined
+    this.#awaited = undefined
   }
 
   onSuccess(peer: PeerId): void {
@@ -78,6 +88,15 @@ export class BaseFinder {
   onFailure(peer: PeerId): void {
     const failures = (this.#cooldowns.get(peer)?.failures ?? 0) + 1
     this.#cooldowns.set(peer, { failures, until: performance.now() + backoff(failures, COOLDOWN, Math.random()) })
+  }
+
+  /** The wait starts at the first report, because other peers may have connected only together with its sender. */
+  #hasWaitedFor(blocks: readonly BlockId[], wanted: SlowSync['wanted'], now: number): boolean {
+    const since = this.#awaited?.since ?? now
+    this.#awaited = { blocks, since, seenAt: now }
+    const left = BLOCK_TIMEOUT.archive - Math.min(now - since, Math.max(...blocks.map((id) => wanted.get(id) ?? 0)))
+    this.#nextRound = Math.min(this.#nextRound, now + left)
+    return left <= 0
   }
 
   /**

@@ -72,6 +72,11 @@ export class History implements LocalHistory, BaseJoiner {
     return this.#failedJoin !== undefined
   }
 
+  /** True while blocks are known to exist, even if they are only announced and so not recorded as missing. */
+  get isBehind(): boolean {
+    return this.#finder.awaited.length > 0
+  }
+
   start(): void {
     this.#isStopped = false
     this.#isFirstSync = this.#init.replica.heads.size === 0
@@ -148,12 +153,11 @@ export class History implements LocalHistory, BaseJoiner {
 
   async onMerge(): Promise<void> {
     const { replica } = this.#init
-    if (replica.isComplete) {
+    if (replica.isComplete && (await this.#areMerged(this.#finder.awaited))) {
       this.#isFirstSync = false
       this.#finder.reset()
     }
-    const blocks = this.#failedJoin?.blocks ?? []
-    if ((await replica.filterMerged(blocks)).size === blocks.length) this.#failedJoin = undefined
+    if (await this.#areMerged(this.#failedJoin?.blocks ?? [])) this.#failedJoin = undefined
   }
 
   async join(offer: BaseOffer | undefined, signal: AbortSignal): Promise<void> {
@@ -174,10 +178,15 @@ export class History implements LocalHistory, BaseJoiner {
       this.#failedJoin = { blocks: offer?.blocks ?? [], message }
       if (offer !== undefined) this.#finder.onFailure(offer.peer)
       // The blocks can be merged nevertheless, and an idle cluster has no later merge.
-      if (!replica.bases.isJoining) await this.onMerge()
+      if (!replica.bases.isJoining && (await this.#areMerged(offer?.blocks ?? []))) this.#failedJoin = undefined
     } finally {
       this.#stagedAt = performance.now()
     }
+  }
+
+  async #areMerged(blocks: readonly BlockId[]): Promise<boolean> {
+    const merged = await this.#init.replica.filterMerged(blocks)
+    return blocks.every((id) => merged.has(id))
   }
 
   async #stage({ peer, blocks }: BaseOffer, signal: AbortSignal): Promise<void> {

@@ -11,7 +11,7 @@ const SAMPLE_INTERVAL = 250
 /** Options of a {@link BaseWatch}. */
 export interface BaseWatchInit {
   replica: Pick<Replica, 'missing' | 'filterMerged'>
-  fetcher: Pick<BlockFetcher, 'wanted' | 'giveUp'>
+  fetcher: Pick<BlockFetcher, 'wanted' | 'isInRange' | 'giveUp'>
   joiner: Pick<BaseJoiner, 'find'>
   onOffer: (offer: BaseOffer) => void
   log: Logger
@@ -54,7 +54,9 @@ export class BaseWatch {
     const waiting = [...ids.intersection(this.#wantedSince)]
     const isSlow = waiting.length > 0 || (this.#wasIncomplete && replica.missing.size > 0)
     this.#wasIncomplete = replica.missing.size > 0
-    this.#wantedSince = new Map(Array.from(ids, (id) => [id, this.#wantedSince.get(id) ?? now]))
+    // A range descends by height, so a link to an old block waits for all blocks above it.
+    const sinceOf = (id: BlockId): number => (fetcher.isInRange(id) ? now : (this.#wantedSince.get(id) ?? now))
+    this.#wantedSince = new Map(Array.from(ids, (id) => [id, sinceOf(id)]))
     if (!isSlow) return
     const offer = await joiner.find(new Map(Array.from(this.#wantedSince, ([id, since]) => [id, now - since])), signal)
     if (offer === undefined || signal.aborted) return

@@ -104,6 +104,11 @@ export class BlockFetcher {
     return this.#wanted.isWaiting('retry')
   }
 
+  /** True if the range being received should contain the block. */
+  isInRange(id: BlockId): boolean {
+    return this.#wanted.isExpected(id)
+  }
+
   /** Fetches an announced head, with everything missing below it. */
   addHead(head: WantedBlock): void {
     if (!this.#isComing(head.id)) this.#wanted.addHead(head)

@@ -35,6 +35,8 @@ export interface ProgressMeterInit {
   unavailable(): number
   /** True while received changes cannot be stored. Absent: never. */
   hasFailed?(): boolean
+  /** True while the replica waits for changes that it has not recorded as missing. Absent: never. */
+  isBehind?(): boolean
   texts: Pick<LogTexts, 'entries'>
   log: Logger
   /**
@@ -73,12 +75,13 @@ export class ProgressMeter {
 
   get progress(): SyncProgress {
     const { heads, missing, mustRepair, isJoining } = this.#init.replica
+    const isBehind = isJoining || this.#init.isBehind?.() === true
     const highest = heads.maxHeight
     const walk = this.#sync
     const hasFailed = this.#init.hasFailed?.() === true
-    const isComplete = missing.size === 0 && !mustRepair && !isJoining && !hasFailed
+    const isComplete = missing.size === 0 && !mustRepair && !isBehind && !hasFailed
     const unavailable = this.#init.unavailable()
-    const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair || isJoining)
+    const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair || isBehind)
     const state = isComplete ? 'complete' : canAdvance ? 'syncing' : 'incomplete'
     return {
       state: this.#isRepairing ? 'repairing' : state,
@@ -86,7 +89,7 @@ export class ProgressMeter {
       reached: isComplete ? highest : Math.min(walk?.reached ?? highest, highest),
       highestHeight: highest,
       merged: walk?.merged ?? 0,
-      missing: Math.max(missing.size, Number(hasFailed || isJoining)),
+      missing: Math.max(missing.size, Number(hasFailed || isBehind)),
       unavailable,
       rate: walk === undefined ? 0 : this.#rate(walk)
     }

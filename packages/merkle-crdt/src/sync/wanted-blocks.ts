@@ -44,6 +44,10 @@ export class WantedBlocks {
     return this.#expected.size > 0
   }
 
+  isExpected(id: BlockId): boolean {
+    return this.#expected.has(id)
+  }
+
   get(id: BlockId): WantedBlock | undefined {
     const isUnavailable = this.#unavailable.has(id)
     return (

@@ -29,7 +29,14 @@ afterEach(() => void jest.useRealTimers())
 it('lets an archive join only for a deleted block that no peer supplies', async () => {
   expect(await joins(finderFor(true, {}), 60_000, true)).toBe(false)
   expect(await joins(finderFor(true, { isPruned: true }), 5000, true)).toBe(false)
-  expect(await joins(finderFor(true, { isPruned: true }), 60_000)).toBe(true)
+})
+
+it('lets an archive wait for other peers after it has learned that a block is deleted', async () => {
+  const finder = finderFor(true, { isPruned: true })
+  expect(await joins(finder, 60_000)).toBe(false)
+  expect(finder.awaited).toEqual([id])
+  jest.advanceTimersByTime(15_000)
+  expect(await joins(finder, 75_000)).toBe(true)
 })
 
 it('lets a new replica join at once, if the base has a wanted block', async () => {

@@ -203,3 +203,12 @@ describe('a damaged base', () => {
     await until(async () => (await keysOf(b)) === 'bd')
   })
 })
+
+it('reports that an archive is syncing while it waits for a head that its provider has deleted', async () => {
+  const [a, archive] = [await peer(WEEK), await peer({})]
+  await put(a, 'a')
+  await a.set.compact()
+  await connect(a, archive)
+  await until(async () => archive.set.progress.state === 'syncing')
+  expect(await archive.set.historyStatus()).toMatchObject({ isJoining: false, isPruned: false })
+})
