@@ -233,7 +233,11 @@ export class Replica implements MergeState {
 
   /** Sets or clears the mark that Go peers use as well. A peer that starts with it checks its whole store. */
   async setDirty(isDirty: boolean): Promise<void> {
-    const { dirty: key } = this.keys
+    const { dirty: key, skipped } = this.keys
+    if (isDirty) {
+      await this.#datastore.deleteRange({ prefix: skipped })
+      this.#skipped.clear()
+    }
     await this.#exclusively(() =>
       this.#datastore.batch([isDirty ? { type: 'put', key, value: EMPTY } : { type: 'del', key }], { sync: true })
     )

@@ -84,3 +84,12 @@ it('restores the blocks of a base without waiting for a lost one', async () => {
   })
   expect([isRestored, peer.replica.bases.isPruned]).toEqual([true, false])
 })
+
+it('searches for skipped blocks again when the store is marked as dirty', async () => {
+  const peer = await lacking()
+  await peer.replica.forgetMissing([lost.id])
+  await peer.replica.setDirty(true)
+  await peer.restart()
+  await findMissingBlocks(peer.replica, peer.datastore)
+  expect([...peer.replica.missing]).toEqual([lost.id])
+})
