@@ -26,6 +26,12 @@ export interface SetHooks {
    * @returns writes for the same batch
    */
   onJoin?(entries: readonly Element[], isPartial: boolean): readonly Write[]
+  /**
+   * Returns the value to publish for an entry from a damaged base. It replaces all earlier additions of its key.
+   *
+   * @default the current value
+   */
+  onRepublish?(value: Uint8Array): Uint8Array
   /** Called if the base is damaged and its blocks are deleted. Rebuild the store with `importStore`. Must not throw. */
   onDamage?(reason: string): void
   /** Called when a trusted replica announces its heads. Must not throw. */

@@ -55,7 +55,7 @@ export async function importBase(
  * @returns number of such entries
  */
 export async function republishSalvaged(
-  { replica }: HistoryTarget,
+  { replica, hooks }: HistoryTarget,
   writer: Pick<Writer, 'commit'>,
   options: AbortOptions = {}
 ): Promise<number> {
@@ -76,7 +76,7 @@ export async function republishSalvaged(
           ? []
           : [
               { type: 'delete', key },
-              { type: 'put', key, value: values[i] }
+              { type: 'put', key, value: hooks?.onRepublish?.(values[i]) ?? values[i] }
             ]
       )
     })

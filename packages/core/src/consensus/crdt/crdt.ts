@@ -30,6 +30,7 @@ import type { LocalChange } from './local-changes.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
 import { liveValues, Reconciler } from './reconciler.ts'
+import { asRequest, isRevision } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
@@ -340,6 +341,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
           return contested.writesFor(delta, merge, before)
         },
         onJoin: (entries, isPartial) => contested.writesForJoin(entries, isPartial),
+        // The reconciler removes a revision that has no original.
+        onRepublish: (value) => (isRevision(value) ? asRequest(value) : value),
         onDamage: (reason) => this.#components.onDamage?.(reason),
         onCommit: (effects) => this.#onCommit(effects),
         onHeads: (heads) => this.#firstSync?.onHeads(heads)

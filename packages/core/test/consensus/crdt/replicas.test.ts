@@ -410,3 +410,28 @@ it('keeps a changed pin whose original is in changes that are given up', async (
   )
   expect(await joiner.consensus.state.get(pin.cid)).toMatchObject({ name: 'new' })
 })
+
+it('keeps a changed pin on other peers when it is published again from a damaged history base', async () => {
+  const damaged = await run(testReplica({ history: 3_600_000 }))
+  const pin = pinOf(CIDS[0]!, 'old')
+  await damaged.consensus.logPin(pin)
+  await damaged.consensus.set.compact()
+  await damaged.datastore.delete('/ts/crdt/c/base/0/manifest')
+  const { replicas, blocks, tell } = await cluster(1)
+  const rebuilt = testReplica({ repairInterval: 3_600_000 }, { deltas: blocks })
+  await rebuilt.datastore.open()
+  await rebuilt.consensus.importStore(damaged.datastore)
+  const { consensus } = await run(rebuilt)
+  blocks.peers.push(consensus.set)
+  await consensus.swapPin(pin, { ...pin, name: 'new' })
+  await until('the old changes are unavailable', () => consensus.progress.state === 'incomplete')
+  await consensus.giveUpUnavailable()
+  await tell(0, consensus.heads)
+  const other = replicas[0]!
+  await other.consensus.giveUpUnavailable()
+  await until(
+    'the marks are cleared',
+    async () => Object.keys(await dump(other.datastore, '/ts/crdt/c/contested/')).length === 0
+  )
+  expect(await other.consensus.state.get(pin.cid)).toMatchObject({ name: 'new' })
+})
