@@ -170,7 +170,7 @@ export class Records implements Startable {
 
   /** False while changes of other peers are known to be missing. */
   get isComplete(): boolean {
-    return this.#set.isComplete && !this.isStalled
+    return this.#set.isComplete && this.#set.progress.missing === 0 && !this.isStalled
   }
 
   /** True while the base of another peer is joined. A token can then be present before its revocation. */
