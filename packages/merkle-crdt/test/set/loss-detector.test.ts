@@ -7,7 +7,7 @@ import type { LossDetectorInit } from '../../src/set/loss-detector.ts'
 it('logs once that a reported loss has ended', async () => {
   const lines: string[] = []
   const keep = (line: string): void => void lines.push(line)
-  const replica = { size: 1, missing: new Set<string>(), skipped: new Set<string>(), mustRepair: true }
+  const replica = { size: 1, mustRepair: true }
   const detector = new LossDetector({
     replica: replica as LossDetectorInit['replica'],
     texts: DEFAULT_TEXTS,
