@@ -1,6 +1,7 @@
 /**
  * Measures the built programs as a user runs them:
- * `npm run bench -- [--small | --large] [--runs N] [--against DIR [--against-env NAME=VALUE]] [--profile DIR] [--json FILE] [NAME ...]`.
+ * `npm run bench -- [--small | --large] [--runs N] [--against DIR [--against-env NAME=VALUE]] [--pins N] [--keep DIR]
+ * [--profile DIR] [--json FILE] [NAME ...]`.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -76,6 +77,8 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '1' },
     against: { type: 'string' },
     'against-env': { type: 'string', multiple: true, default: [] },
+    pins: { type: 'string' },
+    keep: { type: 'string' },
     profile: { type: 'string' },
     json: { type: 'string' }
   }
@@ -87,11 +90,8 @@ if (chosen.length === 0) {
   process.exit(1)
 }
 
-const runCount = Number(values.runs)
-if (!Number.isInteger(runCount) || runCount < 1) {
-  process.stderr.write(`--runs must be a positive integer, not ${values.runs}\n`)
-  process.exit(1)
-}
+const runCount = positiveInteger('--runs', values.runs)
+const pinCount = values.pins === undefined ? undefined : positiveInteger('--pins', values.pins)
 
 const theirEnv = Object.fromEntries(values['against-env'].map((words) => words.split(/=(.*)/s, 2)))
 const rows: Row[] = []
@@ -114,8 +114,14 @@ if (values.json !== undefined) {
   )
 }
 
+function positiveInteger(option: string, text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text)
+  process.stderr.write(`${option} must be a positive integer, not ${text}\n`)
+  process.exit(1)
+}
+
 async function runOnce(scenario: Scenario): Promise<Run> {
-  const { against, profile } = values
+  const { against, profile, keep } = values
   const theirs =
     against === undefined
       ? []
@@ -123,10 +129,14 @@ async function runOnce(scenario: Scenario): Promise<Run> {
           bins: against,
           scale: scale === 'large' ? 'full' : scale,
           hasBatches: false,
+          pins: pinCount,
           env: theirEnv
         })
   const env = profile === undefined ? undefined : profiled(join(profile, scenario.name))
-  return { ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, ...(env && { env }) }), theirs }
+  return {
+    ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, pins: pinCount, keep, ...(env && { env }) }),
+    theirs
+  }
 }
 
 /** Has the programs that run on Node write a CPU profile and a heap profile each when they end. */

@@ -26,6 +26,10 @@ export interface ScenarioContext {
   scale: 'small' | 'full' | 'large'
   /** Whether the programs have the pages and batches that the Go release has not. */
   hasBatches: boolean
+  /** Pins of the scenario `scale`, instead of the number that follows from {@link scale}. */
+  pins?: number | undefined
+  /** Directory in which the scenario `scale` keeps imported peers for later runs. */
+  keep?: string | undefined
   /** For the environment of the peers. */
   env?: Record<string, string>
 }

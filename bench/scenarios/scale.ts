@@ -1,20 +1,21 @@
 import { createHash } from 'node:crypto'
-import { createWriteStream } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { createWriteStream, existsSync } from 'node:fs'
+import { cp, rm } from 'node:fs/promises'
+import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
-import type { MockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
+import { Program } from '../../e2e/harness/process.ts'
 import { cidTexts } from '../lib/cids.ts'
 import { sizeOf } from '../lib/disk.ts'
 import { exportLine } from '../lib/export-lines.ts'
-import { timeService } from '../lib/imported-peer.ts'
 import { readLines, sendAll } from '../lib/load.ts'
-import { peakMemory } from '../lib/process-cost.ts'
+import { cpuSeconds, peakMemory } from '../lib/process-cost.ts'
 import { withPrefix } from '../lib/scenario.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { settled } from '../lib/settled.ts'
@@ -24,12 +25,18 @@ import { median } from '../lib/statistics.ts'
 const SIZES = { small: [300, 12_000], full: [10_000, 1_000_000], large: [10_000, 10_000_000] } as const
 const OTHER_PEER = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 const LISTS = 4
+/** One in so many pins is allocated to the peer. */
+const SHARE = 3
+const COPY = { recursive: true, preserveTimestamps: true }
+
+type Report = (name: string, value: number, unit: string) => void
 
 /** A peer that is allocated a third of a large pinset. */
 export const largePinset: Scenario = {
   name: 'scale',
   async run(context) {
-    const [few, many] = SIZES[context.scale]
+    const [few, usual] = SIZES[context.scale]
+    const many = context.pins ?? usual
     const baseline = await measure(few, context)
     const { figures, pinTime } = await measure(many, context)
     figures.push({ name: `single pin, relative to ${few} pins`, value: pinTime / baseline.pinTime, unit: 'times' })
@@ -37,44 +44,80 @@ export const largePinset: Scenario = {
   }
 }
 
-async function measure(
-  count: number,
-  { bins, env, scale }: ScenarioContext
-): Promise<{ figures: Figure[]; pinTime: number }> {
+async function measure(count: number, context: ScenarioContext): Promise<{ figures: Figure[]; pinTime: number }> {
+  const { bins, env, scale, keep } = context
+  const figures: Figure[] = []
+  const report: Report = (name, value, unit) => {
+    figures.push({ name, value, unit })
+    // A large run takes many minutes.
+    process.stderr.write(`  ${count} pins: ${name}: ${value.toFixed(2)} ${unit} (load ${loadavg()[0]?.toFixed(1)})\n`)
+  }
   using directory = temporaryDirectory()
   await using cleanup = new AsyncDisposableStack()
   const ipfs = cleanup.adopt(await startMockIpfs(), (node) => node.stop())
   const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
   cleanup.defer(() => peer.dispose())
-  const file = join(directory.path, 'export.json')
-  await pipeline(pinset(count, peer.id, ipfs), createWriteStream(file))
-  const imported = await timeService(peer, ['state', 'import', '-f', file])
-  await rm(file)
-  const firstStart = await timeStart(peer)
+  const kept = keep === undefined ? undefined : join(keep, String(count))
+  if (kept !== undefined && existsSync(kept)) await cp(kept, directory.path, COPY)
+  else {
+    await importPins(peer, count, report)
+    if (kept !== undefined) await cp(directory.path, kept, COPY)
+  }
+  for (let i = 0; i < count; i += SHARE) ipfs.hold([cidAt(i, count)])
+
+  report('first start to first answer', await timeStart(peer), 's')
   await settled(peer.daemon)
-  const firstPeak = peakMemory(peer.daemon.pid)
+  report('first scan and comparison, CPU time', cpuSeconds(peer.daemon.pid), 's')
+  report('first scan and comparison, peak memory', peakMemory(peer.daemon.pid), 'MiB')
   await peer.stop()
-  const restart = await timeStart(peer)
-  // The periodic comparison first runs at the start, so it overlaps with these lists.
-  const lists = await Promise.all(Array.from({ length: LISTS }, () => readLines(peer.restPort, '/pins')))
-  for (const { lines } of lists) if (lines !== count) throw new Error(`${lines} of ${count} pins were listed`)
-  const pinned = await readLines(peer.restPort, '/pins?filter=pinned')
-  if (pinned.lines !== Math.ceil(count / 3)) throw new Error(`${pinned.lines} of ${count} pins are pinned`)
+
+  report('restart to first answer', await timeStart(peer), 's')
+  await listPins(peer, count, report)
   await settled(peer.daemon)
   const paths = Array.from(cidTexts('single', scale === 'small' ? 50 : 1000), (cid) => `/pins/${cid}`)
   const pinTime = median((await sendAll(peer.restPort, 'POST', paths, 1)).times)
-  const peak = Math.max(firstPeak, peakMemory(peer.daemon.pid))
+  report('single pin', pinTime, 'ms')
+  report('peak memory after the restart', peakMemory(peer.daemon.pid), 'MiB')
   await peer.stop()
-  const figures = [
-    { name: 'import', value: imported, unit: 's' },
-    { name: 'first start to first answer', value: firstStart, unit: 's' },
-    { name: 'restart to first answer', value: restart, unit: 's' },
-    { name: `${LISTS} status lists at once`, value: Math.max(...lists.map(({ last }) => last)) / 1000, unit: 's' },
-    { name: 'peak memory', value: peak, unit: 'MiB' },
-    { name: 'disk', value: sizeOf(directory.path) / 2 ** 20, unit: 'MiB' },
-    { name: 'single pin', value: pinTime, unit: 'ms' }
-  ]
+  report('disk', sizeOf(directory.path) / 2 ** 20, 'MiB')
   return { figures, pinTime }
+}
+
+async function importPins(peer: Peer, count: number, report: Report): Promise<void> {
+  const file = join(peer.directory, 'export.json')
+  await pipeline(pinset(count, peer.id), createWriteStream(file, { highWaterMark: 2 ** 20 }))
+  const start = performance.now()
+  const program = new Program(join(peer.bins, 'ipfs-cluster-service'), ['state', 'import', '-f', file], {
+    env: peer.env
+  })
+  let [cpu, peak] = [0, 0]
+  while (program.running) {
+    cpu = Math.max(cpu, cpuSeconds(program.pid))
+    peak = Math.max(peak, peakMemory(program.pid))
+    await sleep(100)
+  }
+  if ((await program.exited) !== 0) throw new Error(`state import failed:\n${program.stderr}`)
+  report('import', (performance.now() - start) / 1000, 's')
+  report('import, CPU time', cpu, 's')
+  report('import, peak memory', peak, 'MiB')
+  await rm(file)
+}
+
+async function listPins(peer: Peer, count: number, report: Report): Promise<void> {
+  const list = async (name: string, paths: readonly string[], expected: number): Promise<void> => {
+    const cpu = cpuSeconds(peer.daemon.pid)
+    const lists = await Promise.all(paths.map((path) => readLines(peer.restPort, path)))
+    for (const { lines } of lists) if (lines !== expected) throw new Error(`${name}: ${lines} of ${expected} lines`)
+    report(name, Math.max(...lists.map(({ last }) => last)) / 1000, 's')
+    report(`${name}, CPU time`, cpuSeconds(peer.daemon.pid) - cpu, 's')
+  }
+  // The periodic comparison first runs at the start, so it overlaps with these lists.
+  await list(
+    `${LISTS} status lists at once`,
+    Array.from({ length: LISTS }, () => '/pins'),
+    count
+  )
+  await list('status list of the pinned third', ['/pins?filter=pinned'], Math.ceil(count / SHARE))
 }
 
 /** Seconds until the API returns a pin. */
@@ -85,13 +128,9 @@ async function timeStart(peer: Peer): Promise<number> {
   return (performance.now() - start) / 1000
 }
 
-/** Lines of an export. Every third pin is allocated to the peer, and added to its IPFS node. */
-function* pinset(count: number, peerId: string, ipfs: MockIpfs): Generator<string> {
-  for (let i = 0; i < count; i++) {
-    const cid = cidAt(i, count)
-    if (i % 3 === 0) ipfs.hold([cid])
-    yield exportLine(cid, i, [i % 3 === 0 ? peerId : OTHER_PEER])
-  }
+/** Lines of an export. */
+function* pinset(count: number, peerId: string): Generator<string> {
+  for (let i = 0; i < count; i++) yield exportLine(cidAt(i, count), i, [i % SHARE === 0 ? peerId : OTHER_PEER])
 }
 
 /** Evenly spread CIDs in the order of their keys, as in an export, without sorting them in memory. */
