@@ -17,7 +17,8 @@ export const statelessSection = section({
       ...above0('statelesstracker.max_pin_queue_size too low'),
       doc:
         'Maximum length of the pin queue. If the queue is full, new pins fail. The peer retries them when the ' +
-        'queue is half empty. Beyond 200,000 queued pins, pins older than `priority_pin_max_age` wait on disk instead.'
+        'queue is half empty. Beyond 200,000 queued pins, pins older than `priority_pin_max_age` wait on disk instead. ' +
+        'Beyond 300,000, newer pins do too.'
     }),
     concurrent_pins: option(int, {
       default: 10,

@@ -12,8 +12,8 @@ export interface PinTrackerInit {
    */
   maxPinQueueSize?: number
   /**
-   * Number of queued pins from which pins older than `priorityPinMaxAge` wait in the pinset instead of in memory. They are
-   * reported as queued.
+   * Number of queued pins from which further pins wait in the pinset instead of in memory. They are reported as queued.
+   * For pins that are younger than `priorityPinMaxAge`, the limit is 50% higher.
    *
    * @default 200_000
    */
@@ -64,6 +64,8 @@ export interface PinTrackerInit {
 export const DEFAULT_MAX_PIN_QUEUE_SIZE = 1_000_000
 /** Half of it fills a default bucket of the `pinqueue` informer, so a peer with a backlog still ranks lower. */
 export const DEFAULT_MAX_BACKLOG = 200_000
+/** Additional fraction of the backlog that only recent pins can use, so that they overtake old ones. */
+export const PRIORITY_RESERVE = 0.5
 export const DEFAULT_CONCURRENT_PINS = 10
 export const DEFAULT_PRIORITY_PIN_MAX_AGE = 24 * 3600 * 1000
 export const DEFAULT_PRIORITY_PIN_MAX_RETRIES = 5

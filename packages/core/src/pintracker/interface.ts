@@ -19,7 +19,7 @@ export interface StatusCounts {
 
 /** Number of pins and unpins that this peer has to do. */
 export interface OperationTotals {
-  /** Queued or running. */
+  /** Queued or running, including an estimate of the pins that wait in the pinset. */
   inProgress: number
   /** Failed, and waiting for a retry. */
   failed: number

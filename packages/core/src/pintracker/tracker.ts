@@ -184,8 +184,10 @@ export class StatelessTracker implements PinTracker {
     if (isForeign && this.#exceedsBacklog('remote', pin)) return
     // The snapshot of a requeue stays open while a peer joins, and would collect the pins of all other peers.
     if (kind !== 'pin' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(keyOfCid(pin.cid))
-    // A volunteer accounts for each pin when its operation runs.
-    if (kind === 'pin' && !isKnown && share === undefined && this.#exceedsBacklog(kind, pin)) {
+    // A later scan only finds missing pins. It does not protect uploaded blocks in time, delete the record of an unpin, or
+    // update the ledger of a volunteer.
+    const canWait = !mayBeHeld && !isRemoved && !(isKept && share !== undefined)
+    if (kind === 'pin' && canWait && this.#exceedsBacklog(kind, pin)) {
       this.#settledCounts.onDeferred()
       this.#requeue.schedule()
       return
@@ -239,7 +241,8 @@ export class StatelessTracker implements PinTracker {
   operationTotals(): OperationTotals {
     const { counts, retained } = this.#runner.operations
     const { pin, unpin } = counts
-    const inProgress = pin.queued + pin.running + unpin.queued + unpin.running
+    const deferred = this.#requeue.isPending ? this.#settledCounts.missing : 0
+    const inProgress = deferred + pin.queued + pin.running + unpin.queued + unpin.running
     return { inProgress, failed: pin.error + unpin.error, retained: retained.size }
   }
 
@@ -395,10 +398,23 @@ export class StatelessTracker implements PinTracker {
       const recovered = await this.#recoverOne(info, options)
       if (recovered !== undefined && info.status !== 'remote') yield recovered
     }
-    for await (const cid of paced(this.#missingPins(options), options)) {
+    for await (const entry of paced(this.#missingPins(options), options)) {
+      if (this.#defers(entry)) {
+        const queued = this.#tryDecode(missingAsQueued(entry))
+        if (queued !== undefined) yield queued
+        continue
+      }
+      const cid = pinKeyToCid(entry.key)
       const recovered = await this.#recoverOne({ cid, status: 'unexpectedly_unpinned', error: '' }, options)
       if (recovered !== undefined) yield recovered
     }
+  }
+
+  /** Leaves a missing pin to the requeue if the backlog is full. */
+  #defers({ pin }: MemberEntry): boolean {
+    const isFull = this.#backlog.isFullFor('pin', pin?.seconds ?? 0)
+    if (isFull) this.#requeue.schedule()
+    return isFull
   }
 
   /** A user who requests a recover may know that the IPFS node is back before the next probe. */
@@ -415,14 +431,12 @@ export class StatelessTracker implements PinTracker {
   }
 
   /** Pins that the IPFS node lacks; none while the node is unavailable. */
-  async *#missingPins({ signal, isAutomatic }: RecoverAllOptions): AsyncGenerator<CID, void, undefined> {
+  async *#missingPins({ signal, isAutomatic }: RecoverAllOptions): AsyncGenerator<MemberEntry, void, undefined> {
     const options = { ...(signal && { signal }), isAutomatic }
     try {
       for await (const entries of this.#pinset.list(TrackerStatusBits.unexpectedly_unpinned, options)) {
-        for (const { key, pin } of entries) {
-          if (isAutomatic === true && this.#backlog.isFullFor('pin', pin?.seconds ?? 0)) this.#requeue.schedule()
-          else yield pinKeyToCid(key)
-        }
+        // Only a user reads the results for deferred pins.
+        for (const entry of entries) if (isAutomatic !== true || !this.#defers(entry)) yield entry
       }
       this.#isStarting = false
     } catch (err) {

@@ -1170,7 +1170,7 @@ describe('a listing with a damaged replica', () => {
   })
 })
 
-describe('a backlog of old pins', () => {
+describe('a backlog', () => {
   const OLD = { timestamp: new Time(1) }
 
   beforeEach(async () => {
@@ -1195,6 +1195,35 @@ describe('a backlog of old pins', () => {
     ipfs.immediate = true
     for (const { cid } of pins) if (ipfs.isWaiting('pin', cid)) ipfs.finish('pin', cid)
     await until(() => ipfs.held.size === 30)
+  })
+
+  it.each(['added', 'changed', 'recovered'])('limits the queue for recent pins that are %s', async (event) => {
+    const pins = Array.from({ length: 30 }, (_, n) => state.put(testPin(testCid(n))))
+    if (event === 'changed')
+      tracker.outbox(pins.map((pin) => ({ key: pinKey(pin.cid), before: encodePin(pin), after: encodePin(pin) })))
+    if (event === 'recovered') await collect(tracker.recoverAll())
+    else for (const pin of pins) tracker.track(pin)
+    await until(() => pins.some(({ cid }) => ipfs.isWaiting('pin', cid)))
+    expect(tracker.queueSize()).toBeLessThanOrEqual(6)
+    expect(tracker.operationTotals().inProgress).toBe(30)
+    ipfs.immediate = true
+    for (const { cid } of pins) if (ipfs.isWaiting('pin', cid)) ipfs.finish('pin', cid)
+    await until(() => ipfs.held.size === 30 && tracker.operationTotals().inProgress === 0)
+  })
+
+  it('is included in the results of a recover', async () => {
+    for (let n = 0; n < 30; n++) state.put(testPin(testCid(n), OLD))
+    const results = await collect(tracker.recoverAll())
+    expect(results).toHaveLength(30)
+    expect(results.at(-1)).toMatchObject({ status: 'pin_queued', error: '' })
+    expect(tracker.queueSize()).toBeLessThanOrEqual(4)
+  })
+
+  it('does not defer the pin of an upload', () => {
+    for (let n = 1; n < 30; n++) pin(n)
+    const queued = tracker.queueSize()
+    tracker.track(state.put(testPin(testCid(0))), true)
+    expect(tracker.queueSize()).toBe(queued + 1)
   })
 
   it('is not counted as pinned', async () => {

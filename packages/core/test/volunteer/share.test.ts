@@ -37,6 +37,16 @@ describe('a volunteer', () => {
     expect(ipfs.collections).toBe(0)
   })
 
+  it('leaves a burst of pins in the pinset, and then counts all of them toward its budget', async () => {
+    await using volunteer = new Volunteer(0)
+    volunteer.maxBacklog = 4
+    await volunteer.start(50)
+    for (let n = 0; n < 30; n++) volunteer.put(allocatedTo(PEER, { cid: testCid(n) }))
+    expect(volunteer.tracker.queueSize()).toBeLessThanOrEqual(6)
+    await volunteer.settle(30)
+    expect(volunteer.share.allocatable).toBe(20 * MB)
+  })
+
   it('keeps its pins after a restart, and a subset with a lower budget', async () => {
     await using volunteer = await filled()
     const { held, ipfs } = volunteer

@@ -61,6 +61,7 @@ export class Volunteer implements AsyncDisposable {
   readonly pins: readonly Pin[]
   /** The answer to each request for a safe release. */
   refusal: string | undefined = 'no replica is confirmed'
+  maxBacklog: number | undefined
   share!: Share
   tracker!: PinTracker
   readonly #datastore = memoryDatastore()
@@ -87,7 +88,7 @@ export class Volunteer implements AsyncDisposable {
       { budget: megabytes * MB, interval: 1, ...init }
     )
     this.share = share
-    this.tracker = pinTracker({ recoversAtStart: true })({
+    this.tracker = pinTracker({ recoversAtStart: true, maxBacklog: this.maxBacklog })({
       ...common,
       logger: nullLogger,
       peerId: PEER,

@@ -33,6 +33,11 @@ export class SettledCounts {
   #changes = 0
   #knownChanges = 0
 
+  /** Estimated number of pins that are missing from the IPFS node and have no operation. */
+  get missing(): number {
+    return this.#unpinned.get('unexpectedly_unpinned') ?? 0
+  }
+
   /** Records a change that may not be pinned here. */
   onChange(): void {
     this.#changes++

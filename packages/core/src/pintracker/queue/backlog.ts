@@ -1,9 +1,9 @@
-import { DEFAULT_MAX_BACKLOG, DEFAULT_PRIORITY_PIN_MAX_AGE } from '../defaults.ts'
+import { DEFAULT_MAX_BACKLOG, DEFAULT_PRIORITY_PIN_MAX_AGE, PRIORITY_RESERVE } from '../defaults.ts'
 import type { PinTrackerInit } from '../defaults.ts'
 import type { OperationKind } from './operation.ts'
 import type { Operations } from './operations.ts'
 
-/** Limits the operations that are queued for old pins. The pinset already records that work, so the rest can wait there. */
+/** Limits the queued operations. The pinset already records that work, so the rest can wait there. */
 export class Backlog {
   readonly #operations: Operations
   readonly #limit: number
@@ -26,6 +26,7 @@ export class Backlog {
 
   /** @param created - creation time of the pin, in Unix seconds */
   isFullFor(kind: OperationKind, created: number): boolean {
-    return this.#operations.counts[kind].queued >= this.#limit && Date.now() - created * 1000 >= this.#priorityAge
+    const reserve = Date.now() - created * 1000 < this.#priorityAge ? PRIORITY_RESERVE : 0
+    return this.#operations.counts[kind].queued >= this.#limit * (1 + reserve)
   }
 }
