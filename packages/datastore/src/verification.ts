@@ -56,9 +56,9 @@ export class Verification {
     const intact = new Set(skippedTables)
     const onIntact = (name: string): void => void intact.add(name)
     const damage = await findDamage(this.#location, { ...options, skippedTables, extraTables, onIntact })
-    this.#isPending = false
     if (isLarge) await this.#record(damage === undefined ? tables.filter(({ name }) => intact.has(name)) : [])
     if (damage === undefined) for (const name of extraTables) await rm(this.#path(name), { force: true })
+    this.#isPending = false
     return damage
   }
 

@@ -38,6 +38,10 @@ export interface PeerState {
   readonly isIsolated?: boolean | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
+  /** True until the tables that a large datastore has skipped at the start are verified. */
+  readonly hasUnverifiedTables?: boolean | undefined
+  /** True if the datastore is corrupt and not rebuilt yet. */
+  readonly isDatastoreDamaged?: boolean | undefined
   /** Number of failed pins and unpins. */
   readonly failed?: number | undefined
   /** Number of pins and shards with corrupt or missing blocks that are not repaired yet. */
@@ -66,7 +70,8 @@ export interface PeerState {
 
 /** A problem that a check has found. */
 export interface Problem {
-  readonly state: 'warning' | 'critical'
+  /** `unknown` if the check can explain why it has no result yet. */
+  readonly state: 'unknown' | 'warning' | 'critical'
   readonly text: string
   /** Figures about it. */
   readonly detail?: string

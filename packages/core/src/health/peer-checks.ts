@@ -56,6 +56,20 @@ export const PEER_CHECKS = {
     text: (names) => `the datastore on ${names} has less than 1 GiB of free disk space`,
     advice: (names) => `free disk space for the datastore on ${names} (with Raft, also for data_folder)`
   },
+  checksums: {
+    severity: 'unknown',
+    ok: 'no datastore is waiting for verification',
+    isFailing: ({ hasUnverifiedTables = false }) => hasUnverifiedTables,
+    text: (names) => `the datastore on ${names} is still being verified after a restart`,
+    advice: () => ''
+  },
+  datastore: {
+    severity: 'critical',
+    ok: 'no datastore is waiting for a rebuild',
+    isFailing: ({ isDatastoreDamaged = false }) => isDatastoreDamaged,
+    text: (names) => `the datastore on ${names} is corrupt, so its pinset can be wrong until it is rebuilt`,
+    advice: (names) => `check the disk of ${names}, and its log for the progress of the rebuild`
+  },
   capacity: {
     needsNode: true,
     severity: 'critical',

@@ -42,6 +42,7 @@ export interface LocalMemberComponents {
   blockWriter: Pick<Member, 'putBlocks'>
   tracker: PinTracker
   hasUnconnectedMembers?: (() => boolean) | undefined
+  datastoreState?: (() => PeerState) | undefined
   capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
@@ -214,6 +215,7 @@ export class LocalMember implements Member, LocalPeer {
       queuedSince: tracker.queuedSince(),
       isStalled: stalled?.includes(this.#components.peerId),
       lacksChanges: progress !== undefined && progress.missing > 0,
+      ...this.#components.datastoreState?.(),
       ...access
     })
     const historyFaults = [...(access?.historyFaults ?? [])]

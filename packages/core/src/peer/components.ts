@@ -6,6 +6,7 @@ import type { Adder, AdderComponents } from '../adder/interface.ts'
 import type { Allocator } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Capacity } from '../ipfs/index.ts'
+import type { PeerState } from '../health/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinTracker } from '../pintracker/index.ts'
 import type { Records } from '../records/index.ts'
@@ -39,6 +40,8 @@ export interface PeerComponents {
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */
   hasUnconnectedMembers?: () => boolean
+  /** Integrity of the files of the datastore. Absent: it has none. */
+  datastoreState?: () => Pick<PeerState, 'hasUnverifiedTables' | 'isDatastoreDamaged'>
   /** Absent: the IPFS node never counts as full. */
   capacity?: Pick<Capacity, 'fullReason' | 'isLimited'>
   /** Used and free disk space of the datastore. Absent if unknown. */

@@ -40,6 +40,8 @@ export interface ConsensusSetup {
   readonly helpers?: readonly Startable[]
   /** Called if the default datastore detects damage while the peer runs. */
   readonly onDamage?: (reason: string) => void
+  /** True while the datastore has damage that is not repaired. */
+  readonly isDamaged?: () => boolean
   /** Members whose metrics count. Absent: all peers that publish metrics. */
   readonly peerset?: () => readonly PeerId[]
   /** RPC services for peers of this implementation. */
@@ -89,6 +91,7 @@ export function crdtSetup(
     store: recovery.store,
     helpers,
     onDamage: (reason) => recovery.onDamage(reason),
+    isDamaged: () => recovery.isDamaged,
     onStartFailure: (error) => recovery.requestRebuild(error)
   }
 }

@@ -258,6 +258,10 @@ export function createPeer(init: PeerInit): Peer {
       known,
       datastore,
       hasUnconnectedMembers: () => ipfsSwarm.hasUnconnectedMembers,
+      datastoreState: () => ({
+        hasUnverifiedTables: files?.datastore.hasUnverifiedTables,
+        isDatastoreDamaged: consensusSetup.isDamaged?.()
+      }),
       clocks: () => metrics.clockWarnings(),
       diskUsage: files && (() => diskUsageOf(datastore, files.location, init.raft?.dataFolder)),
       adder: overrides.adder ?? adder(),

@@ -40,6 +40,7 @@ export class DatastoreRecovery {
   readonly #request: string
   readonly #check: RepeatingTask
   #isRunning = false
+  #isDamaged = false
   #rebuilding: Promise<void> | undefined
   #rebuiltAt = -Infinity
 
@@ -55,6 +56,11 @@ export class DatastoreRecovery {
       run: (signal) => this.#verify(signal),
       onError: (err) => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
     })
+  }
+
+  /** True from the detection of damage until a rebuild succeeds. */
+  get isDamaged(): boolean {
+    return this.#isDamaged
   }
 
   /** The datastore, to be started in its place. */
@@ -74,6 +80,7 @@ export class DatastoreRecovery {
     },
     afterStart: () => {
       this.#isRunning = true
+      this.#isDamaged = false
       this.#check.start()
       if (this.#init.datastore.hasUnverifiedTables) this.#check.runNow()
     },
@@ -91,6 +98,7 @@ export class DatastoreRecovery {
    */
   onDamage(reason: string): void {
     if (!this.#isRunning || this.#rebuilding !== undefined) return
+    this.#isDamaged = true
     const { log } = this.#init
     if (performance.now() - this.#rebuiltAt < MIN_REBUILD_INTERVAL) {
       log.error(`the datastore is damaged again (${reason}): replace the disk, then restart the peer`)
@@ -128,6 +136,7 @@ export class DatastoreRecovery {
         await this.#replace()
       })
     )
+    this.#isDamaged = false
   }
 
   async #rebuild(reason: string, { signal }: AbortOptions = {}): Promise<void> {
