@@ -1,12 +1,11 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { createWriteStream, existsSync } from 'node:fs'
 import { cp, rm } from 'node:fs/promises'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CID } from 'multiformats/cid'
-import { create } from 'multiformats/hashes/digest'
+import { base32 } from 'multiformats/bases/base32'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startMockIpfs } from '../../e2e/harness/mock-ipfs.ts'
 import { Peer } from '../../e2e/harness/peer.ts'
@@ -24,6 +23,8 @@ import { median } from '../lib/statistics.ts'
 /** Pins of the baseline, and of the peer that is compared with it. */
 const SIZES = { small: [300, 12_000], full: [10_000, 1_000_000], large: [10_000, 10_000_000] } as const
 const OTHER_PEER = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
+/** Version 1, `raw`, and a SHA-256 digest of 32 bytes. */
+const RAW_CID_PREFIX = '01551220'
 const LISTS = 4
 /** One in so many pins is allocated to the peer. */
 const SHARE = 3
@@ -135,7 +136,7 @@ function* pinset(count: number, peerId: string): Generator<string> {
 
 /** Evenly spread CIDs in the order of their keys, as in an export, without sorting them in memory. */
 function cidAt(i: number, count: number): string {
-  const text = CID.createV1(0x55, create(0x12, createHash('sha256').update(String(i)).digest())).toString()
+  const text = base32.encode(Buffer.from(RAW_CID_PREFIX + hash('sha256', String(i)), 'hex'))
   const rank = Math.floor((i / count) * 32 ** 6)
     .toString(32)
     .padStart(6, '0')
