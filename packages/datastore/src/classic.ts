@@ -68,6 +68,10 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
     return this.#verification.verifyAll(options)
   }
 
+  verifyRecent(options: AbortOptions = {}): Promise<string | undefined> {
+    return this.#verification.verifyRecent(options)
+  }
+
   override async open(options: AbortOptions & { defersOldTables?: boolean } = {}): Promise<void> {
     await this.#requireIntact(options, options.defersOldTables)
     // Accessible to its owner only, as in the Go release; LevelDB would make it world-readable.

@@ -134,6 +134,12 @@ export interface FileDatastore extends Datastore {
    */
   open(options?: AbortOptions & { defersOldTables?: boolean }): Promise<void>
   /**
+   * Verifies the tables that a large store has written since its last verification, so that {@link open} can defer them.
+   *
+   * @returns description of the first damage; undefined if there is none
+   */
+  verifyRecent(options?: AbortOptions): Promise<string | undefined>
+  /**
    * Verifies the checksums of all files.
    *
    * @param options - `share` is the part of the elapsed time to spend on it, from 0 to the default of 1

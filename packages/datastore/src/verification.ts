@@ -21,6 +21,8 @@ interface Table {
 export class Verification {
   readonly #location: string
   readonly #minDeferredSize: number
+  /** Identities of the intact tables by name. Empty for a small store, which defers nothing. */
+  readonly #verified = new Map<string, string>()
   #isPending = false
 
   constructor(location: string, minDeferredSize: number) {
@@ -56,15 +58,31 @@ export class Verification {
     const intact = new Set(skippedTables)
     const onIntact = (name: string): void => void intact.add(name)
     const damage = await findDamage(this.#location, { ...options, skippedTables, extraTables, onIntact })
+    if (!isLarge || damage !== undefined) this.#verified.clear()
     if (isLarge) await this.#record(damage === undefined ? tables.filter(({ name }) => intact.has(name)) : [])
     if (damage === undefined) for (const name of extraTables) await rm(this.#path(name), { force: true })
     this.#isPending = false
     return damage
   }
 
-  /** A missing or partial list only makes the next start slower. */
+  /** Verifies the tables that were written since the last verification, so that the next start can defer them. */
+  async verifyRecent(options: AbortOptions): Promise<string | undefined> {
+    if (this.#isPending || this.#verified.size === 0) return undefined
+    const skippedTables = new Set(this.#verified.keys())
+    if ((await this.#tableNames()).every((name) => skippedTables.has(name))) return undefined
+    const intact: string[] = []
+    const onIntact = (name: string): void => void intact.push(name)
+    const damage = await findDamage(this.#location, { ...options, skippedTables, onIntact })
+    if (damage === undefined) await this.#record((await Promise.all(intact.map((name) => this.#describe(name)))).flat())
+    return damage
+  }
+
+  /** Adds to the list, and removes deleted tables. A missing or partial list only makes the next start slower. */
   async #record(tables: readonly Table[]): Promise<void> {
-    const text = tables.map(({ identity }) => `${identity}\n`).join('')
+    for (const { name, identity } of tables) this.#verified.set(name, identity)
+    const existing = new Set(await this.#tableNames())
+    for (const name of this.#verified.keys()) if (!existing.has(name)) this.#verified.delete(name)
+    const text = Array.from(this.#verified.values(), (identity) => `${identity}\n`).join('')
     await writeFile(this.#path(VERIFIED_FILE), text, { mode: 0o600 }).catch(() => {})
   }
 
@@ -78,8 +96,12 @@ export class Verification {
     return true
   }
 
+  async #tableNames(): Promise<string[]> {
+    return (await namesIn(this.#location)).filter((name) => /\.(ldb|sst)$/.test(name))
+  }
+
   async #list(): Promise<{ tables: Table[]; links: Table[]; isLarge: boolean }> {
-    const names = (await namesIn(this.#location)).filter((name) => /\.(ldb|sst)$/.test(name))
+    const names = await this.#tableNames()
     const files = (await Promise.all(names.map((name) => this.#describe(name)))).flat()
     const { tables = [], links = [] } = Object.groupBy(files, ({ name }) =>
       name.startsWith(UNVERIFIED_PREFIX) ? 'links' : 'tables'

@@ -81,3 +81,30 @@ it('finds damage that a compaction has copied under valid checksums', async () =
   expect(await findDamage(location)).toBeUndefined()
   await expect(store.open()).rejects.toMatchObject(CORRUPT)
 })
+
+/** Writes another table, which becomes the target of {@link rot}. */
+async function addTable(): Promise<void> {
+  const before = await readdir(location)
+  await store.open()
+  await store.put('/other', crypto.getRandomValues(new Uint8Array(3000)))
+  await store.close()
+  const name = (await readdir(location)).find((each) => each.endsWith('.ldb') && !before.includes(each))
+  table = join(location, name!)
+  await utimes(table, 1, 1)
+}
+
+it('defers a table that was verified after it was written', async () => {
+  await addTable()
+  expect(await store.verifyRecent()).toBeUndefined()
+  await rot()
+  expect(await store.verifyRecent()).toBeUndefined()
+  await store.open(DEFER)
+  expect(await store.verify()).toContain('.ldb: ')
+})
+
+it('finds damage in a recent table, and does not defer it', async () => {
+  await addTable()
+  await rot()
+  expect(await store.verifyRecent()).toContain('.ldb: ')
+  await expect(store.open(DEFER)).rejects.toMatchObject(CORRUPT)
+})

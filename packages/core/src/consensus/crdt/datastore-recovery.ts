@@ -14,7 +14,7 @@ import {
 import type { Datastore, FileDatastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CrdtConsensus } from './index.ts'
-import { CHECK_SHARE, DEFERRED_CHECK_SHARE, MIN_REBUILD_INTERVAL } from './defaults.ts'
+import { CHECK_SHARE, DEFERRED_CHECK_SHARE, MIN_REBUILD_INTERVAL, RECENT_CHECK_INTERVAL } from './defaults.ts'
 
 /** What a {@link DatastoreRecovery} needs. */
 export interface DatastoreRecoveryInit {
@@ -39,6 +39,7 @@ export class DatastoreRecovery {
   /** File that requests a rebuild at the next start: entries were malformed although the checksums match. */
   readonly #request: string
   readonly #check: RepeatingTask
+  readonly #recentCheck: RepeatingTask
   #isRunning = false
   #isDamaged = false
   #rebuilding: Promise<void> | undefined
@@ -50,11 +51,12 @@ export class DatastoreRecovery {
     const interval = checkInterval > 0 ? checkInterval : DEFAULT_REPAIR_INTERVAL
     this.#init = init
     this.#request = workLocation(location, 'damaged')
-    this.#check = new RepeatingTask({
-      interval,
-      delay: interval,
-      run: (signal) => this.#verify(signal),
-      onError: (err) => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
+    const onError = (err: unknown): void => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
+    this.#check = new RepeatingTask({ interval, delay: interval, run: (signal) => this.#verify(signal), onError })
+    this.#recentCheck = new RepeatingTask({
+      interval: RECENT_CHECK_INTERVAL,
+      run: (signal) => this.#verifyRecent(signal),
+      onError
     })
   }
 
@@ -82,11 +84,12 @@ export class DatastoreRecovery {
       this.#isRunning = true
       this.#isDamaged = false
       this.#check.start()
+      this.#recentCheck.start()
       if (this.#init.datastore.hasUnverifiedTables) this.#check.runNow()
     },
     beforeStop: async () => {
       this.#isRunning = false
-      await this.#check.stop()
+      await Promise.all([this.#check.stop(), this.#recentCheck.stop()])
       await this.#rebuilding
     },
     stop: () => this.#init.datastore.close()
@@ -123,6 +126,12 @@ export class DatastoreRecovery {
     const damage = await datastore.verify({ signal, share: isDeferred ? DEFERRED_CHECK_SHARE : CHECK_SHARE })
     if (damage !== undefined) this.onDamage(damage)
     else if (isDeferred) log.info('verified all tables of the datastore')
+  }
+
+  async #verifyRecent(signal: AbortSignal): Promise<void> {
+    if (this.#isDamaged) return
+    const damage = await this.#init.datastore.verifyRecent({ signal })
+    if (damage !== undefined) this.onDamage(damage)
   }
 
   /** Copies most entries while the damaged datastore is in use, and later writes while it is closed. */

@@ -36,3 +36,6 @@ export const MIN_REBUILD_INTERVAL = 60 * 60_000
 
 /** Share of the time that is spent on tables that the start has not verified. They are already in use. */
 export const DEFERRED_CHECK_SHARE = 0.5
+
+/** Milliseconds between two checks of new tables. Compactions write gigabytes in an hour, which would delay a restart. */
+export const RECENT_CHECK_INTERVAL = 10_000
