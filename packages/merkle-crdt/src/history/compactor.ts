@@ -66,9 +66,9 @@ export class Compactor {
     if (isFollower) return []
     const providers = new Set(peers.providers)
     // A peer changes its configuration only with a restart, but an archive can lose its blocks at any time.
-    const unclassified = [...providers].filter((peer) => history < Infinity && !this.#classified.has(peer))
-    const asked = new Set([...unclassified, ...before.filter((peer) => providers.has(peer))])
-    const reports = await peers.ask([...asked], [], signal)
+    const isDue = (peer: PeerId): boolean =>
+      !this.#classified.has(peer) || (history < Infinity && before.includes(peer))
+    const reports = await peers.ask([...providers].filter(isDue), [], signal)
     this.#classified = this.#classified.union(reports).intersection(providers)
     return peers.dependents(before, reports)
   }

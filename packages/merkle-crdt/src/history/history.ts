@@ -134,6 +134,8 @@ export class History implements LocalHistory, BaseJoiner {
     ])
     const isArchive = history === Infinity && !replica.bases.isPruned
     const hasBlocks = isArchive && replica.isComplete && ids.every((id) => merged.has(id))
+    // The other replica deletes the blocks, so a power failure must not lose them here.
+    if (hasBlocks && ids.length > 0) await replica.flush()
     return { isArchive, isPruned, hasBlocks, blocks, size, folded: cids.filter((cid) => folded.has(blockIdOf(cid))) }
   }
 

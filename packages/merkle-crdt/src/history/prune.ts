@@ -8,6 +8,12 @@ import type { RangeRequest } from '../sync/interface.ts'
 import { sweepTombstones } from './join.ts'
 import type { HistoryTarget } from './join.ts'
 
+/** The starts of all block IDs. */
+const ID_PREFIXES = Array.from('ABCDEFGHIJKLMNOP', (digit) => `CIQ${digit}`)
+
+/** Bytes of blocks on disk below which LevelDB's own compaction is enough. */
+const MIN_RECLAIMED_SIZE = 2 ** 20
+
 /**
  * Deletes the blocks that are in the base, and frees their disk space.
  *
@@ -32,9 +38,24 @@ export async function pruneBlocks(target: HistoryTarget, options: AbortOptions =
   }
   if (count === 0) return 0
   await sweepTombstones(target, options)
-  // Removed entries leave dead data in all ranges. A rewrite of the whole store pays off if they outnumber the live ones.
-  await datastore.reclaim?.(count > replica.size ? {} : { prefix: keys.processed })
+  await reclaim(target, count, options)
   return count
+}
+
+/** Frees disk space in steps, because a shutdown or a join must wait for the current step. */
+async function reclaim(
+  { replica, datastore }: HistoryTarget,
+  deleted: number,
+  { signal }: AbortOptions
+): Promise<void> {
+  const { blocks, processed } = replica.keys
+  if ((await datastore.approximateSize({ prefix: processed })) < MIN_RECLAIMED_SIZE) return
+  // Removed entries leave dead data in all ranges. A rewrite of the whole store pays off if they outnumber the live ones.
+  const last = deleted > replica.size ? {} : { prefix: processed, lt: blocks }
+  for (const range of [...ID_PREFIXES.map((start) => ({ prefix: blocks + start })), last]) {
+    signal?.throwIfAborted()
+    await datastore.reclaim?.(range)
+  }
 }
 
 /**

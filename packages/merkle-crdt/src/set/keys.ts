@@ -45,6 +45,8 @@ export class CrdtKeys {
   readonly transfer: string
   /** State of periodic compaction. */
   readonly schedule: string
+  /** Never present. Deleting it is a write without effect. */
+  readonly probe: string
 
   constructor(namespace: string) {
     this.namespace = namespace
@@ -66,6 +68,7 @@ export class CrdtKeys {
     this.baseRoot = `${this.own}/root`
     this.transfer = `${this.own}/transfer`
     this.schedule = `${this.own}/schedule`
+    this.probe = `${this.own}/probe`
   }
 
   value(key: string): string {

@@ -93,6 +93,8 @@ export class Replica implements MergeState {
   #isDirty = false
   #mustRepair = false
   #isFetchingBase = false
+  /** False after a commit without a sync, which an earlier process can also have made. */
+  #isSynced = false
   /** Set if the store was changed by a program that does not write changes atomically. */
   #mayHaveOrphans = false
   /** Set if a write failed halfway: the state in memory may be behind the disk. */
@@ -153,6 +155,13 @@ export class Replica implements MergeState {
     await work().finally(() => (this.#isFetchingBase = false))
   }
 
+  /** Syncs all commits to disk. */
+  async flush(): Promise<void> {
+    await this.#exclusively(async () => {
+      if (!this.#isSynced) await this.#write([{ type: 'del', key: this.keys.probe }], { sync: true })
+    })
+  }
+
   /**
    * Reloads the state after a failed write, which can take effect when the store recovers.
    *
@@ -160,7 +169,7 @@ export class Replica implements MergeState {
    */
   async recover(): Promise<void> {
     await this.#exclusively(async () => {
-      await this.#datastore.delete(`${this.keys.own}/probe`)
+      await this.#datastore.delete(this.keys.probe)
       await this.#load()
     })
   }
@@ -466,6 +475,7 @@ export class Replica implements MergeState {
   async #write(writes: readonly Write[], options: { sync?: boolean }): Promise<void> {
     try {
       await this.#datastore.batch(writes, options)
+      this.#isSynced = options.sync === true
     } catch (err) {
       // Part of the batch may have reached the disk, and appear when the store recovers.
       this.#isStale = true

@@ -1,7 +1,7 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { protocolNetwork } from '@ipfs-cluster/p2p'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { afterEach, describe, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { deltaExchange } from '../../src/index.ts'
@@ -124,6 +124,26 @@ describe('a replica with a history duration', () => {
     expect(await a.set.compact()).toEqual({ folded: 1, deleted: 0, heldFor: [archive.libp2p.peerId.toString()] })
     isMember = false
     expect(await a.set.compact()).toEqual({ folded: 0, deleted: 1, heldFor: [] })
+  })
+
+  it('keeps blocks for an archive that it met before it had a duration', async () => {
+    const [archive, first] = [await peer({}), await peer({})]
+    await put(archive, 'a')
+    await connect(first, archive)
+    await untilHas(first, 'a')
+    await first.set.compact()
+    expect(await (await restart(first, WEEK)).set.compact()).toMatchObject({ deleted: 0 })
+  })
+
+  it('deletes blocks only after the archive has synced them to disk', async () => {
+    const [archive, a] = [await peer({}), await peer(WEEK)]
+    await connect(a, archive)
+    await put(a, 'a')
+    await untilHas(archive, 'a')
+    const batch = jest.spyOn(archive.datastore, 'batch')
+    expect(await a.set.compact()).toMatchObject({ deleted: 1 })
+    await a.set.compact()
+    expect(batch.mock.calls.map(([, options]) => options)).toEqual([{ sync: true }])
   })
 
   it('becomes an archive again by fetching the deleted blocks', async () => {
