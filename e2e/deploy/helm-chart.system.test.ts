@@ -214,13 +214,29 @@ needs('helm').describe('the Helm chart', () => {
     expect(secretValue(all, 'films-ipfs-cluster', 'cluster-secret')).toBe('kept')
   })
 
-  it.each(['CLUSTER_RESTAPI_BASICAUTHCREDENTIALS', 'CLUSTER_PEERADDRESSES', 'CLUSTER_MDNSINTERVAL'])(
-    'lets `env` replace %s',
-    (name) => {
-      const all = variables([`env[0].name=${name}`, 'env[0].value=a:b'])
-      expect(all.filter((each) => each.startsWith(name))).toEqual([`${name}=a:b`])
-    }
-  )
+  it.each([
+    'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS',
+    'CLUSTER_PEERADDRESSES',
+    'CLUSTER_MDNSINTERVAL',
+    'CLUSTER_SECRET',
+    'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS',
+    'CLUSTER_METRICS_ENABLESTATS',
+    'CLUSTER_METRICS_PROMETHEUSENDPOINT'
+  ])('lets `env` replace %s', (name) => {
+    const all = variables(['metrics.enabled=true', `env[0].name=${name}`, 'env[0].value=a:b'])
+    expect(all.filter((each) => each.startsWith(name))).toEqual([`${name}=a:b`])
+  })
+
+  it.each([
+    ['IPFS_CLUSTER_CONSENSUS', 'raft', 'use the value consensus'],
+    ['IPFS_CLUSTER_EMBEDDED_IPFS', 'true', 'use the value ipfs.embedded'],
+    ['OTHER', 'a', 'twice'],
+    ['CLUSTER_REPLICATIONFACTORMIN', '4', 'every new pin would fail'],
+    ['CLUSTER_IPFSNODE_S3_PREFIX', 'node', 'all pods would share']
+  ])('refuses %s=%s in `env`', (name, value, message) => {
+    const env = `--set-json=env=${JSON.stringify([{ name: 'OTHER' }, { name, value }])}`
+    expect(spawnSync('helm', ['template', ...RELEASE, env], { encoding: 'utf8' }).stderr).toContain(message)
+  })
 
   it.each([
     [['api.auth=false', 'ingress.enabled=true', 'ingress.host=example.org'], 'REST API without a password'],

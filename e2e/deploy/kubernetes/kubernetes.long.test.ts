@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../../scripts/jest/needs.ts'
+import { until } from '../../harness/until.ts'
 import { Kubernetes } from './cluster.ts'
 import { Release } from './release.ts'
 
@@ -77,6 +78,15 @@ needs('kubernetes').describe('the Helm chart on Kubernetes', () => {
       expect(await release.kubectl('get', 'statefulset/ipfs-cluster', '--output=jsonpath={.spec.replicas}')).toBe('3')
       expect(await get(release, '/peers/scheduling')).toEqual([])
       await verify('a refused scale-down')
+
+      if (consensus === 'crdt') {
+        const interrupted = release.upgrade('replicas=1').catch(String)
+        await until(async () => ((await get(release, '/peers/scheduling')) as unknown[]).length === 2)
+        await release.kubectl('delete', 'pods', '--selector=job-name=ipfs-cluster-pre-upgrade')
+        expect(await interrupted).toContain('pre-upgrade')
+        expect(await get(release, '/peers/scheduling')).toEqual([])
+        await verify('an interrupted scale-down')
+      }
 
       await release.upgrade('replicas=5')
       files.push(await addToLastPods(release))

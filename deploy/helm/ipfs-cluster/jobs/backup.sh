@@ -10,6 +10,11 @@ partial=$(mktemp -d .partial-XXXXXX)
 for host in $HOSTS; do
   if ctl --timeout 30 health ready && ctl state export --file "$partial/pinset.json" &&
     ctl records export --file "$partial/records.json"; then
+    # A peer that has lost its volume and cannot reach the others is ready too.
+    if [ ! -s "$partial/pinset.json" ] && [ -n "$(find backup-*/pinset.json -size +0 2>/dev/null)" ]; then
+      echo "$host has no pins, unlike an earlier backup. If that is correct, move the earlier backups away" >&2
+      continue
+    fi
     name=backup-$(date -u +%Y%m%dT%H%M%SZ)
     mv "$partial" "$name"
     sync -f "$name"

@@ -53,7 +53,11 @@ const settings = JSON.parse(process.env['SETTINGS'] ?? '') as Settings
 const { statefulSet, replicas } = settings
 const [credentials = ''] = (process.env['CREDENTIALS'] ?? '').split(',')
 const headers = credentials === '' ? {} : { Authorization: `Basic ${Buffer.from(credentials).toString('base64')}` }
-const deadline = AbortSignal.timeout(settings.timeoutSeconds * 1000)
+// A pod that is deleted or evicted must cancel its drains too.
+const terminated = new AbortController()
+process.once('SIGTERM', () => terminated.abort(new Error('the hook was terminated')))
+setTimeout(() => terminated.abort(new Error('the hook timed out')), settings.timeoutSeconds * 1000).unref()
+const deadline = terminated.signal
 
 try {
   await { prepare, finish, test }[settings.task]()
@@ -83,30 +87,41 @@ async function restoreDrained(previous: number): Promise<void> {
 }
 
 async function scaleDown(previous: number): Promise<void> {
-  const { pod, peers, quorum = 0 } = await retry(() => readClusterOf(previous))
-  const voters = peers.filter((peer) => !isLeaving(peer) && peer.state === 'up').length
-  if (voters < quorum) {
-    throw new Error(
-      `Raft would lose quorum: ${voters} running members would remain, but ${quorum} are required. ` +
-        'Start the members that are down, or scale down in smaller steps'
-    )
-  }
-  const leaving = peers.filter((peer) => isLeaving(peer) && ordinalOf(peer) < previous)
+  let cluster = await retry(() => readClusterOf(previous))
+  checkQuorum(cluster)
+  const leaving = cluster.peers.filter((peer) => isLeaving(peer) && ordinalOf(peer) < previous)
+  const requested = new Set<string>()
   try {
-    // Repeating an operator's drain would reset its --to-minimum.
-    for (const { id } of leaving.filter((peer) => settings.toMinimum || !isDrained(peer))) {
-      await retry(() => request(pod, `POST /peers/${id}/drain?to-minimum=${settings.toMinimum}`))
-    }
     await retry(async () => {
+      // During a long drain, pods can fail, and the hook of an earlier attempt can cancel its drains.
+      cluster = await readCluster()
+      const { pod, peers } = cluster
+      for (const { id } of leaving) {
+        const isDraining = peers.some((peer) => peer.id === id && isDrained(peer))
+        // Repeating an operator's drain would reset its --to-minimum.
+        if (isDraining && (!settings.toMinimum || requested.has(id))) continue
+        await request(pod, `POST /peers/${id}/drain?to-minimum=${settings.toMinimum}`)
+        requested.add(id)
+      }
       for (const peer of leaving) await checkDrained(pod, peer)
       await checkLastReplicas(pod, leaving)
+      checkQuorum(cluster)
     })
     for (const { peername } of leaving) log(`${peername} is drained`)
   } catch (cause) {
-    await cancelDrains(pod, leaving)
+    await cancelDrains(cluster.pod, leaving)
     log('No pod was removed. Fix the cause, or raise drain.timeoutSeconds and the --timeout of Helm, and try again.')
     throw new Error('the drain did not complete', { cause })
   }
+}
+
+function checkQuorum({ peers, quorum = 0 }: Overview): void {
+  const voters = peers.filter((peer) => !isLeaving(peer) && peer.state === 'up').length
+  if (voters >= quorum) return
+  throw new Error(
+    `Raft would lose quorum: ${voters} running members would remain, but ${quorum} are required. ` +
+      'Start the members that are down, or scale down in smaller steps'
+  )
 }
 
 /** @param peers - with their states from before the drain */
@@ -158,17 +173,29 @@ async function* listMissing(pod: number): AsyncGenerator<PinStatus> {
 
 /** Removes Raft members after their pods have stopped. A running pod would restart and join again. */
 async function finish(): Promise<void> {
-  const { peers } = await retry(readCluster)
-  for (const peer of peers.filter((each) => isLeaving(each) && isDrained(each))) {
+  for (const peer of await retry(listDeparted)) {
     await retry(async () => {
-      if (await hasAddress(ordinalOf(peer))) throw new Error(`${peer.peername} has not stopped yet`)
+      const ordinal = Math.max(replicas, ordinalOf(peer))
+      if (await hasAddress(ordinal)) throw new Error(`${nameOf(ordinal)} has not stopped yet`)
       const { pod } = await readCluster()
       await request(pod, `DELETE /peers/${peer.id}`)
       // The cluster forgets the name of a removed member, so a later scale-up could not find this drain.
       await uncordon(pod, peer)
     })
-    log(`${peer.peername} is no longer a Raft member`)
+    log(`${peer.peername || peer.id} is no longer a Raft member`)
   }
+}
+
+/** A stopped member loses its name when its metrics expire, so it is identified by ruling out the remaining pods. */
+async function listDeparted(): Promise<Peer[]> {
+  const { peers } = await readCluster()
+  const drained = peers.filter(isDrained)
+  const unnamed = drained.filter(
+    ({ peername, state, allocated }) => peername === '' && state !== 'up' && allocated === 0
+  )
+  const absent = range(0, replicas).find((pod) => peers.every((peer) => ordinalOf(peer) !== pod))
+  if (unnamed.length > 0 && absent !== undefined) throw new Error(`${nameOf(absent)} is not running`)
+  return [...drained.filter(isLeaving), ...unnamed]
 }
 
 /** Checks that the pods form one working cluster. Changes nothing. */
@@ -210,6 +237,7 @@ async function readCluster(): Promise<Overview & { pod: number }> {
       await request(pod, 'GET /health/ready', AbortSignal.timeout(PROBE_TIMEOUT))
       return { ...(await get<Overview>(pod, '/overview')), pod }
     } catch (err) {
+      deadline.throwIfAborted()
       cause ??= err
     }
   }

@@ -33,6 +33,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 
 {{/* Fails for values that contradict each other, or would expose an API without authentication. */}}
 {{- define "ipfs-cluster.validate" -}}
+{{- include "ipfs-cluster.validateEnv" . -}}
 {{- $type := .Values.service.type -}}
 {{- if not .Values.api.auth -}}
 {{- if .Values.api.existingSecret -}}
@@ -60,6 +61,28 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- else if not (and .Values.networkPolicy.enabled .Values.networkPolicy.proxyFrom) -}}
 {{- fail "ipfsProxy would give every pod control of the pinset and the IPFS node, because the proxy has no password by default: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "ipfs-cluster.validateEnv" -}}
+{{- $reserved := dict "IPFS_CLUSTER_CONSENSUS" "consensus" "IPFS_CLUSTER_EMBEDDED_IPFS" "ipfs.embedded" -}}
+{{- $env := dict -}}
+{{- range .Values.env -}}
+{{- if hasKey $reserved .name -}}
+{{- fail (printf "env cannot set %s, because other resources depend on it: use the value %s" .name (get $reserved .name)) -}}
+{{- else if hasKey $env .name -}}
+{{- fail (printf "env sets %s twice: remove one entry" .name) -}}
+{{- end -}}
+{{- $_ := set $env .name (.value | default "") -}}
+{{- end -}}
+{{- $replicas := int .Values.replicas -}}
+{{- $mayHaveOtherPeers := or .Values.existingSecret .Values.networkPolicy.peersFrom (hasKey $env "CLUSTER_PEERADDRESSES") -}}
+{{- if and (gt (atoi (get $env "CLUSTER_REPLICATIONFACTORMIN")) $replicas) (not $mayHaveOtherPeers) -}}
+{{- fail "every new pin would fail, because replicas is less than CLUSTER_REPLICATIONFACTORMIN: change one of them, or list the other peers in networkPolicy.peersFrom" -}}
+{{- end -}}
+{{- $prefix := get $env "CLUSTER_IPFSNODE_S3_PREFIX" -}}
+{{- if and $prefix (gt $replicas 1) (not (contains "$(" $prefix)) -}}
+{{- fail "all pods would share CLUSTER_IPFSNODE_S3_PREFIX: set it from the field metadata.name of the pod" -}}
 {{- end -}}
 {{- end -}}
 
@@ -92,9 +115,14 @@ resources:
 {{- define "ipfs-cluster.defaultEnv" -}}
 {{- $env := dict "CLUSTER_DISABLEREPINNING" (not .Values.repair.enabled) "CLUSTER_REPAIR_AFTER" .Values.repair.after -}}
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
-{{- /* Set even when the API is disabled, because the first start saves the variables in service.json. */ -}}
 {{- $_ := set $env "CLUSTER_PEERADDRESSES" (printf "/dns4/%s/tcp/9096" (include "ipfs-cluster.peers" .)) -}}
 {{- $_ := set $env "CLUSTER_MDNSINTERVAL" "0s" -}}
+{{- $_ := set $env "CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS" "/ip4/0.0.0.0/tcp/9094" -}}
+{{- if .Values.metrics.enabled -}}
+{{- $_ := set $env "CLUSTER_METRICS_PROMETHEUSENDPOINT" "/ip4/0.0.0.0/tcp/8888" -}}
+{{- end -}}
+{{- /* Set even when the feature is disabled, because the first start saves the variables in service.json. */ -}}
+{{- $_ := set $env "CLUSTER_METRICS_ENABLESTATS" .Values.metrics.enabled -}}
 {{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
 {{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
 {{- if .Values.ipfs.embedded -}}
@@ -110,24 +138,24 @@ resources:
 {{- $_ := set $env "CLUSTER_IPFSNODE_GATEWAY_TRUSTLESSONLY" .trustlessOnly -}}
 {{- end -}}
 {{- end -}}
-{{- $credentials := list -}}
+{{- $secrets := dict "CLUSTER_SECRET" (dict "name" (include "ipfs-cluster.secretName" .) "key" "cluster-secret") -}}
 {{- if .Values.api.auth -}}
-{{- $credentials = list "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS" "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS" -}}
+{{- $credentials := dict "name" (include "ipfs-cluster.apiSecretName" .) "key" "credentials" -}}
+{{- $_ := set $secrets "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS" $credentials -}}
+{{- $_ := set $secrets "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS" $credentials -}}
 {{- if not .Values.api.existingSecret -}}
 {{- /* For ipfs-cluster-ctl in the pod, which accepts a single user. */ -}}
-{{- $credentials = append $credentials "CLUSTER_CREDENTIALS" -}}
+{{- $_ := set $secrets "CLUSTER_CREDENTIALS" $credentials -}}
 {{- end -}}
 {{- end -}}
 {{- range .Values.env -}}
 {{- $_ := unset $env .name -}}
-{{- $credentials = without $credentials .name -}}
+{{- $_ := unset $secrets .name -}}
 {{- end -}}
-{{- range $credentials }}
-- name: {{ . }}
+{{- range $name, $reference := $secrets }}
+- name: {{ $name }}
   valueFrom:
-    secretKeyRef:
-      name: {{ include "ipfs-cluster.apiSecretName" $ | quote }}
-      key: credentials
+    secretKeyRef: {{ toJson $reference }}
 {{- end }}
 {{- range $name, $value := $env }}
 - name: {{ $name }}

@@ -52,19 +52,6 @@ spec:
             - name: IPFS_CLUSTER_EMBEDDED_IPFS
               value: 'true'
             {{- end }}
-            - name: CLUSTER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: {{ include "ipfs-cluster.secretName" . | quote }}
-                  key: cluster-secret
-            - name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS
-              value: /ip4/0.0.0.0/tcp/9094
-            {{- if .Values.metrics.enabled }}
-            - name: CLUSTER_METRICS_ENABLESTATS
-              value: 'true'
-            - name: CLUSTER_METRICS_PROMETHEUSENDPOINT
-              value: /ip4/0.0.0.0/tcp/8888
-            {{- end }}
             {{- with include "ipfs-cluster.defaultEnv" . }}
             {{- trim . | nindent 12 }}
             {{- end }}
