@@ -104,7 +104,7 @@ export const PeerOverview = struct('PeerOverview', {
   storageMax: optional('storage_max', absentable(bigInteger)),
   /** Bytes that the IPFS node has not yet uploaded to its S3 bucket. Omitted if it has no bucket. */
   bucketBacklog: optional('bucket_backlog', absentable(integer)),
-  /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged` or `conflict`. */
+  /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged`, `conflict` or `disk`. */
   bucketFault: optional('bucket_fault', absentable(text)),
   /** Why the `history` health check fails: `stranded`, `join`, `salvaged`, `compaction`, `held` or `pruned`. */
   historyFaults: optional('history_faults', absentable(list(text))),

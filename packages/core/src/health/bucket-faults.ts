@@ -10,7 +10,14 @@ export const BUCKET_FAULTS: ReadonlyMap<string | undefined, typeof UNAVAILABLE> 
     slow: { text: 'is too slow', advice: 'check the connection to the S3 service' },
     denied: { text: 'denies access', advice: 'check the AWS credentials, their permissions and the region' },
     full: { text: 'is full', advice: 'raise the quota of the bucket, or collect garbage' },
-    damaged: { text: 'has corrupt or missing objects', advice: 'run "ipfs-cluster-ctl verify CID" for the pins' },
+    damaged: {
+      text: 'has corrupt or missing objects',
+      advice: 'run "ipfs-cluster-ctl verify CID" for the pins, then collect garbage'
+    },
+    disk: {
+      text: 'is not receiving uploads because of a local disk error',
+      advice: 'free disk space and check the log'
+    },
     conflict: { text: 'has another node on the same prefix', advice: 'stop the other node, then restart the peer' }
   })
 )

@@ -102,7 +102,8 @@ export const PEER_CHECKS = {
     ok: 'no restore from S3 is suspending garbage collection',
     isFailing: ({ bucketFault }) => bucketFault === 'restored',
     text: (names) => `the IPFS node on ${names} was restored from its bucket, so garbage collection is suspended`,
-    advice: (names) => `wait until all pins are back on ${names}, then delete the file "restored" in ipfs_node.repo`
+    advice: (names) =>
+      `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
   },
   swarm_key: {
     needsNode: true,

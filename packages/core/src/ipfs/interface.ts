@@ -44,6 +44,8 @@ export interface IpfsBucketStat {
   bucketBacklog: number
   /** See `PeerOverview.bucketFault`; `restored` while garbage collection is suspended after a restore. */
   bucketFault: string | undefined
+  /** True if the node may be unable to read the blocks of its pins. */
+  isUnreadable: boolean
 }
 
 /** Network problems that an IPFS node has diagnosed, each with a sentence about it. */

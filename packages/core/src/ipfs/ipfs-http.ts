@@ -261,7 +261,11 @@ export class IpfsHttp implements IpfsConnector {
       })
     }
     this.#bucketStat = text.includes('"BucketBacklog"')
-      ? { bucketBacklog: Number(value('BucketBacklog')), bucketFault: /"BucketFault":"(\w+)"/.exec(text)?.[1] }
+      ? {
+          bucketBacklog: Number(value('BucketBacklog')),
+          bucketFault: /"BucketFault":"(\w+)"/.exec(text)?.[1],
+          isUnreadable: text.includes('"BucketUnreadable":true')
+        }
       : undefined
     this.#metrics?.bucketBacklog.update(this.#bucketStat?.bucketBacklog ?? 0)
     return stat

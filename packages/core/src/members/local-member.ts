@@ -26,6 +26,7 @@ import { noHoldings } from '../replicas/index.ts'
 import type { PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../verify/index.ts'
+import { outageCounts, outageListing, outageStatus, outageStatuses } from './bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from './defaults.ts'
 import type { DiskUsage } from './disk-usage.ts'
 import type { LocalPeer } from './interface.ts'
@@ -111,26 +112,40 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    const { tracker, damaged } = this.#components
-    return damaged.correctStatus(await tracker.status(cid, options))
+    return this.#correct(await this.#components.tracker.status(cid, options), options)
   }
 
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
-    return this.#components.tracker.statusAll(filter, options)
+    const list = (wanted: StatusFilter): AsyncIterable<PinInfo> => this.#components.tracker.statusAll(wanted, options)
+    return this.#isUnreadable ? outageStatuses(list, filter) : list(filter)
   }
 
   list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
     const { tracker, damaged } = this.#components
-    return damaged.correctListing(tracker, filter, options)
+    const list = (wanted: StatusFilter): AsyncIterable<readonly MemberEntry[]> =>
+      damaged.correctListing(tracker, wanted, options)
+    return this.#isUnreadable ? outageListing(list, filter) : list(filter)
   }
 
-  pinCounts(options?: AbortOptions): Promise<StatusCounts> {
-    return this.#components.tracker.counts(options)
+  async pinCounts(options?: AbortOptions): Promise<StatusCounts> {
+    const counts = await this.#components.tracker.counts(options)
+    return this.#isUnreadable ? outageCounts(counts) : counts
   }
 
   async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    const { tracker, damaged } = this.#components
-    return damaged.correctStatus(await tracker.recover(cid, options))
+    return this.#correct(await this.#components.tracker.recover(cid, options), options)
+  }
+
+  async #correct(tracked: PinInfo, options?: AbortOptions): Promise<PinInfo> {
+    const { ipfs, damaged } = this.#components
+    const info = damaged.correctStatus(tracked)
+    // This status can confirm a release, so the state of the bucket must be current.
+    if (info.status === 'pinned' && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
+    return this.#isUnreadable ? outageStatus(info) : info
+  }
+
+  get #isUnreadable(): boolean {
+    return this.#components.ipfs.bucketStat?.()?.isUnreadable === true
   }
 
   recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
@@ -156,6 +171,7 @@ export class LocalMember implements Member, LocalPeer {
         return this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
       })
       this.#wasNodeUp = true
+      if (this.#isUnreadable) return noHoldings('unreadable')
       return {
         ...holdings,
         node: 'up',
@@ -200,7 +216,8 @@ export class LocalMember implements Member, LocalPeer {
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
     const { progress, stalled } = consensus
-    const bucket = repoStat && ipfs.bucketStat?.()
+    const stat = repoStat && ipfs.bucketStat?.()
+    const bucket = stat && { bucketBacklog: stat.bucketBacklog, bucketFault: stat.bucketFault }
     const problems = this.#health.update({
       ...bucket,
       ...repoStat,

@@ -17,7 +17,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
 })
 
 /** The holdings of a peer whose IPFS node is not up. */
-export function noHoldings(node: 'down' | 'unresponsive'): PeerHoldings {
+export function noHoldings(node: 'down' | 'unresponsive' | 'unreadable'): PeerHoldings {
   const lists = { missing: [], unverified: [], retained: [] }
   return { node, isFull: false, isBehind: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
 }

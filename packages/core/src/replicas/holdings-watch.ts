@@ -227,6 +227,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       this.#setFull(peer, watched.state.isFull)
       this.#lastMissing.set(peer, watched.state.missing)
       if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
+    } else if (report?.holdings.node === 'unreadable') {
+      // An outage can affect many peers at once, and loses no content, so it must not start a repair.
+      watched.downSince = undefined
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined
     if (this.#recent.length === 0) return

@@ -6,7 +6,10 @@ import type { Holders } from './holders.ts'
 
 /** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {
-  /** `up`; `down` if the node cannot be reached; `unresponsive` if it fails, or does not respond in time. */
+  /**
+   * `up`; `down` if the node cannot be reached; `unresponsive` if it fails, or does not respond in time; `unreadable` if
+   * its bucket fails.
+   */
   node: string
   /** True if the node cannot store further content. */
   isFull: boolean

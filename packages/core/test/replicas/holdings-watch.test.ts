@@ -135,6 +135,14 @@ describe('the holdings of a peer', () => {
     expect(watch.nodeDownFor(B)).toBe(0)
   })
 
+  it('are unknown during an outage of its bucket, which starts no repair', async () => {
+    report(B, noHoldings('down'))
+    await start()
+    report(B, noHoldings('unreadable'))
+    expect(await refreshed()).toEqual(UNKNOWN)
+    expect(watch.nodeDownFor(B)).toBe(0)
+  })
+
   it('are unknown while it may not have sent its metrics yet, and none afterwards', async () => {
     pin(1)
     live = [A]

@@ -589,7 +589,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PeerOverview.repo_size": "Size of the IPFS repository in bytes.",
   "PeerOverview.storage_max": "Storage limit of the IPFS node in bytes.",
   "PeerOverview.bucket_backlog": "Bytes that the IPFS node has not yet uploaded to its S3 bucket. Omitted if it has no bucket.",
-  "PeerOverview.bucket_fault": "Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged` or `conflict`.",
+  "PeerOverview.bucket_fault": "Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged`, `conflict` or `disk`.",
   "PeerOverview.history_faults": "Why the `history` health check fails: `stranded`, `join`, `salvaged`, `compaction`, `held` or `pruned`.",
   "PeerOverview.scheduling_state": "Scheduling state of the peer. Empty if the peer is in normal service.",
   "PeerOverview.distrusts": "IDs of the members that the peer does not trust.",
