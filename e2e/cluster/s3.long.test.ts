@@ -97,11 +97,10 @@ needs('garage').describe('blocks in S3', () => {
       await peer.killWithNode()
       rmSync(repo, { recursive: true })
       await peer.start()
-      await expect(call(peer.ipfsRpc, 'repo/gc')).rejects.toThrow('restored from its bucket')
       await expectReadable(peer, files)
-      await until(async () => (await pinCount(peer)) === files.length && 'bucket_gc' in (await failingChecks(peer)))
+      await peer.daemon.waitFor(/garbage collection resumes/, 120_000)
+      expect(await pinCount(peer)).toBe(files.length)
 
-      rmSync(join(repo, 'restored'))
       for (const { cid } of files.splice(1))
         await (await fetch(`${peer.rest}/pins/${cid}`, { method: 'DELETE' })).text()
       await until(async () => (await pinCount(peer)) === 1)
@@ -141,7 +140,7 @@ needs('garage').describe('blocks in S3', () => {
       for (const [fault, text] of faults) {
         garage.fault = fault
         await Promise.all(
-          ['repo/gc', `cat?arg=${file.cid}`].map((command) =>
+          ['repo/gc', `cat?arg=${file.cid}&offline=true`].map((command) =>
             expect(call(peer.ipfsRpc, command)).rejects.toThrow(command)
           )
         )
@@ -151,6 +150,8 @@ needs('garage').describe('blocks in S3', () => {
       garage.fault = undefined
       await untilUploaded(peer)
       await expectReadable(peer, [file])
+      for (const command of [['config', 'show'], ['doctor']])
+        expect(JSON.stringify(await peer.service(command))).not.toContain(garage.secret)
       expect(peer.daemon.stderr + (await (await fetch(`${peer.rest}/config`)).text())).not.toContain(garage.secret)
     },
     TIMEOUT
@@ -191,6 +192,80 @@ needs('garage').describe('blocks in S3', () => {
   )
 
   it(
+    'reads from another peer during an outage, and neither releases nor moves a replica',
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster()
+      const env = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '1s' }
+      const peer = await makePeer(cluster, garage, env)
+      const other = await cluster.make(OUR_BINS, { ipfsPort: undefined, env })
+      await cluster.joinAll([peer, other])
+      const { cid, hash } = await add(peer, 8 * MIB)
+      await untilHealth(peer, /\([1-9]\d+ bytes not yet uploaded/)
+      await untilUploaded(peer)
+      rmSync(join(peer.directory, 'peer/ipfs/object-cache/1'))
+      garage.fault = 'down'
+      await untilHealth(other, /peer0 is unavailable/)
+      await other.ctl('pin', 'add', '--no-status', '--rmin', '1', '--rmax', '1', '--allocations', 'peer0', cid)
+      const allocation = async (): Promise<string> => (await fetch(`${other.rest}/allocations/${cid}`)).text()
+      const before = await allocation()
+      for (const fault of ['down', 'stalled'] as const) {
+        garage.fault = fault
+        expect(hashOf(await call(peer.ipfsRpc, `cat?arg=${cid}`))).toBe(hash)
+      }
+      expect((await other.ctl('status', cid)).stdout).toMatch(/peer0 +: CLUSTER_ERROR: the S3 bucket/)
+      expect(await allocation()).toBe(before)
+      expect([await pinCount(peer), await pinCount(other)]).toEqual([1, 1])
+      garage.fault = undefined
+      await until(async () => (await pinCount(other)) === 0)
+      await expectReadable(peer, [{ cid, hash }])
+    },
+    TIMEOUT
+  )
+
+  it(
+    'keeps acknowledged content through SIGKILL during uploads, merges and deletions',
+    async () => {
+      await using garage = await Garage.start()
+      await using cluster = new TestCluster({ intervals: 'default' })
+      const peer = await makePeer(cluster, garage, { CLUSTER_IPFSNODE_S3_CACHESIZE: '32MiB' })
+      await cluster.joinAll([peer])
+      const files: StoredFile[] = []
+      const addWithGarbage = async (): Promise<void> => {
+        const [bytes, garbage] = [randomBytes(MIB), randomBytes(MIB)]
+        files.push({ cid: await addBytes(peer.ipfsRpc, bytes), hash: hashOf(bytes) })
+        await call(peer.ipfsRpc, `pin/rm?arg=${await addBytes(peer.ipfsRpc, garbage)}`)
+      }
+      for (const step of [/^PUT .*\.car/, /^PUT .*\.idx/, /^GET .*\.car/, /^DELETE .*\.idx/, /^DELETE .*\.car/]) {
+        let killed: Promise<unknown> | undefined
+        garage.onRequest = (request) => {
+          if (step.test(request)) killed ??= peer.killWithNode()
+        }
+        await until(async () => {
+          await Promise.allSettled([addWithGarbage(), addWithGarbage(), call(peer.ipfsRpc, 'repo/gc')])
+          return killed !== undefined
+        })
+        await killed
+        await peer.start()
+      }
+      await expectReadable(peer, files)
+      await untilUploaded(peer)
+      await peer.killWithNode()
+
+      // This peer has an unrelated pinset, so it must keep everything that it finds in the bucket.
+      await using outside = new TestCluster()
+      const successor = await makePeer(outside, garage)
+      await successor.start()
+      await add(successor, MIB)
+      await untilUploaded(successor)
+      expect(await failingChecks(successor)).toHaveProperty('bucket_gc')
+      await expect(call(successor.ipfsRpc, 'repo/gc')).rejects.toThrow('restored from its bucket')
+      await expectReadable(successor, files)
+    },
+    TIMEOUT
+  )
+
+  it(
     'repairs corrupt blocks from another peer with verify',
     async () => {
       await using garage = await Garage.start()
@@ -202,7 +277,7 @@ needs('garage').describe('blocks in S3', () => {
       await untilUploaded(peer)
       rmSync(join(peer.directory, 'peer/ipfs/object-cache/1'))
       garage.fault = 'corrupt'
-      await expect(call(peer.ipfsRpc, `cat?arg=${file.cid}`)).rejects.toThrow('corrupt')
+      await expect(call(peer.ipfsRpc, `cat?arg=${file.cid}&offline=true`)).rejects.toThrow('corrupt')
       await peer.ctl('verify', file.cid)
       await expectReadable(peer, [file])
     },

@@ -17,6 +17,8 @@ export class Garage implements AsyncDisposable {
   readonly secret: string = randomBytes(32).toString('hex')
   /** Method and path of each request, except those for the lease. */
   readonly requests: string[] = []
+  /** Called with the method and path of each request, before it is forwarded. */
+  onRequest: ((request: string) => void) | undefined
   fault: 'down' | 'stalled' | 'corrupt' | undefined
   readonly #directory = temporaryDirectory()
   readonly #config = join(this.#directory.path, 'garage.toml')
@@ -92,10 +94,12 @@ export class Garage implements AsyncDisposable {
       return
     }
     if (!path.includes('/owner')) this.requests.push(`${method} ${path}`)
+    this.onRequest?.(`${method} ${path}`)
     if (this.fault === 'down') response.destroy()
     if (this.fault === 'down' || this.fault === 'stalled') return
     const isCorrupt = this.fault === 'corrupt' && method === 'GET' && path.includes('.car')
     const upstream = request({ host: '127.0.0.1', port: this.#port, method, path, headers }, (reply) => {
+      if (response.destroyed) return void reply.resume()
       response.writeHead(reply.statusCode ?? 502, reply.headers)
       pipeline(isCorrupt ? reply.map((chunk: Buffer) => Buffer.alloc(chunk.length)) : reply, response, () => {})
     })

@@ -5,10 +5,11 @@ import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import type { IpfsNodeProcess } from './ipfs-node.ts'
+import { settledPins } from './settled-pins.ts'
 
 export interface NodeLinkComponents {
   node: Pick<IpfsNodeProcess, 'serve' | 'call'>
-  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'waitingFor'>
+  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'members' | 'waitingFor'>
   log: Logger
 }
 
@@ -37,6 +38,7 @@ export class NodeLink implements Startable {
           log.debug(`could not rebuild block ${block.cid}: ${messageOf(err)}`)
           return undefined
         }),
+      settledPins: (before) => settledPins(cluster, before, { signal: this.#stopping.signal }),
       pinScopes: (cids) => this.#pinScopes(cids),
       resolveAlias: (name) => this.#resolveAlias(name)
     })

@@ -83,6 +83,7 @@ describe('the process of the embedded IPFS node', () => {
   it('has blocks rebuilt by the peer', async () => {
     const node = await nodeProcess(READING)
     node.serve({
+      settledPins: () => [],
       pinScopes: () => [],
       resolveAlias: () => undefined,
       rebuildBlock: async ({ cid, indexShard }) => {

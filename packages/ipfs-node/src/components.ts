@@ -28,7 +28,7 @@ export interface NodeComponents {
   cacheStat(): { hits: number; misses: number; evictions: number }
   networkProblems(): NetworkProblems
   /** Absent unless the blocks are in S3. */
-  bucket?: Pick<BucketStorage, 'backlog' | 'fault'>
+  bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable'>
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
   /** Absent unless the profile is `online`, or there are static names. */

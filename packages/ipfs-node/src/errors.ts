@@ -9,8 +9,8 @@ export class BlockNotFoundError extends KuboError {
   }
 }
 
-/** Kinds of failures of a bucket. `conflict` means that another node uses the prefix. */
-export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged' | 'conflict'
+/** Kinds of failures of a bucket. `conflict` means that another node uses the prefix, and `disk` is a local error. */
+export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged' | 'conflict' | 'disk'
 
 /** The bucket has failed. This is never evidence that a block is lost. */
 export class BucketError extends KuboError {
@@ -25,6 +25,12 @@ export class BucketError extends KuboError {
 
 export function isBucketFault(err: unknown, fault: BucketFault): boolean {
   return err instanceof BucketError && err.fault === fault
+}
+
+/** Rejection handler for reads that have another source if the bucket fails. */
+export function ignoreBucketError(err: unknown): undefined {
+  if (err instanceof BucketError) return undefined
+  throw err
 }
 
 /** `onMissing` of a DAG walk that skips missing blocks. It fails the walk if the bucket fails. */

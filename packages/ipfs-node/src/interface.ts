@@ -1,10 +1,10 @@
-import type { S3Init } from './bucket/interface.ts'
+import type { S3Init, SettledPins } from './bucket/interface.ts'
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { StaticNames } from './names/static-names.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
-export type { S3Init } from './bucket/interface.ts'
+export type { S3Init, SettledPins } from './bucket/interface.ts'
 export type { RebuildBlock } from './exchange/recovery.ts'
 export type { Catalog, GatewayStats, HostingInit, PinScope } from './hosting/interface.ts'
 export type { StaticNames } from './names/static-names.ts'
@@ -109,6 +109,12 @@ export interface IpfsNodeInit {
    * @default blocks stay in the repo
    */
   s3?: S3Init | undefined
+  /**
+   * Lets garbage collection resume after a restore from the bucket. Must not reject.
+   *
+   * @default it stays suspended until you delete the file `restored` in the repo
+   */
+  settledPins?: SettledPins | undefined
   /**
    * Bytes of blocks per second that the node sends to all other nodes together.
    *

@@ -127,6 +127,7 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     uploadRate: readNumber('--upload-rate', values['upload-rate']),
     downloadRate: readNumber('--download-rate', values['download-rate']),
+    settledPins: parent?.settledPins,
     rebuildBlock: parent?.rebuildBlock
   }
 }

@@ -178,7 +178,7 @@ function createNames({ dns, staticNames }: IpfsNodeInit, swarm: Swarm | undefine
 type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>
 
 async function openBucket(
-  { s3, storageLimit = 0, log }: LoggingInit,
+  { s3, settledPins, storageLimit = 0, log }: LoggingInit,
   { repo, identity }: Pick<NodeComponents, 'repo' | 'identity'>,
   cleanups: Cleanups
 ): Promise<BucketStorage | undefined> {
@@ -191,7 +191,7 @@ async function openBucket(
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
   const storage = new BucketStorage(
     { bucket: new S3Bucket(s3), repo },
-    { node: identity.peerId, cacheSize: s3.cacheSize, log }
+    { node: identity.peerId, cacheSize: s3.cacheSize, settledPins, log }
   )
   cleanups.push(() => storage.stop())
   await storage.open()

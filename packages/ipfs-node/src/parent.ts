@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
 import { Channel } from './channel.ts'
 import type { NodeCalls, PeerCalls, Port } from './channel.ts'
-import type { Catalog, IpfsNode, PinScope, RebuildBlock } from './interface.ts'
+import type { Catalog, IpfsNode, PinScope, RebuildBlock, SettledPins } from './interface.ts'
 
 /** Milliseconds to wait for a lookup. */
 const LOOKUP_TIMEOUT = 5000
@@ -30,6 +30,11 @@ export class Parent implements Catalog {
   readonly rebuildBlock: RebuildBlock = async (cid, { indexShard, signal }) => {
     const block = { cid: cid.toString(), indexShard: indexShard.toString() }
     return this.#channel.call('rebuildBlock', block, { signal }).catch(() => undefined)
+  }
+
+  readonly settledPins: SettledPins = async (before, options) => {
+    const cids = await this.#channel.call('settledPins', before, options).catch(() => [])
+    return cids.map((cid) => CID.parse(cid))
   }
 
   pinScopes(cids: readonly CID[]): Promise<PinScope[]> {

@@ -1,20 +1,19 @@
 import { mkdir, readdir } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@libp2p/interface'
 import { SEGMENT_SIZE } from '../defaults.ts'
-import { BucketError, isBucketFault, messageOf, StartError } from '../errors.ts'
+import { BucketError, messageOf, StartError } from '../errors.ts'
 import type { BucketFault } from '../errors.ts'
 import type { Repo } from '../repo/repo.ts'
 import { keyOf } from '../store/block-store.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { RemoteStorage } from '../store/remote.ts'
 import { BUCKET_KEY } from '../store/rows.ts'
-import { lastSegmentId, noSpace } from '../store/segments.ts'
-import type { Bucket, GetOptions } from './interface.ts'
-import { parseObjectName } from './manifest.ts'
+import { noSpace } from '../store/segments.ts'
+import type { Bucket, GetOptions, SettledPins } from './interface.ts'
 import { PrefixLease } from './prefix-lease.ts'
 import { RangeCache } from './range-cache.ts'
+import { finishRestore, listObjects, restoreInventory } from './restore.ts'
 import { StoredObject } from './stored-object.ts'
 import type { Inventory } from './stored-object.ts'
 import { Uploader } from './uploader.ts'
@@ -42,11 +41,13 @@ export interface BucketStorageInit {
   node: string
   /** See `S3Init.cacheSize`. */
   cacheSize?: number | undefined
+  /** See `IpfsNodeInit.settledPins`. */
+  settledPins?: SettledPins | undefined
   times?: Partial<typeof TIMES>
   log: (message: string) => void
 }
 
-type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore'
+type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore' | 'resume' | 'evict'
 
 /** Keeps the segments of a store in a bucket (docs/decisions/0072-blocks-in-s3.md). */
 export class BucketStorage implements RemoteStorage {
@@ -57,12 +58,13 @@ export class BucketStorage implements RemoteStorage {
   readonly #inventory: Inventory
   readonly #lease: PrefixLease
   readonly #log: BucketStorageInit['log']
+  readonly #settledPins: SettledPins | undefined
   readonly #times: typeof TIMES
   readonly #maxBacklog: number
   /** Activities whose last attempt has failed. */
   readonly #faults = new Map<Activity, BucketFault>()
   readonly #damaged = new Map<string, Uint8Array>()
-  #failedRead: [name: string, options: GetOptions] | undefined
+  #failedRead: { name: string; options: GetOptions; error: unknown } | undefined
   #nextAudit = 0
   /** Undefined unless started. */
   #store: BlockStore | undefined
@@ -72,11 +74,12 @@ export class BucketStorage implements RemoteStorage {
     const { node, cacheSize = DEFAULT_CACHE_SIZE, log } = init
     this.#repo = repo
     this.#log = log
+    this.#settledPins = init.settledPins
     this.#times = { ...TIMES, ...init.times }
     this.#maxBacklog = Math.floor(cacheSize / 2)
     this.segmentSize = Math.min(SEGMENT_SIZE, Math.floor(this.#maxBacklog / 4))
-    this.#lease = new PrefixLease(bucket, { node, interval: this.#times.retry, log })
-    const cache = new RangeCache({ get: (...args) => this.#get(...args) }, repo.cachePath, this.#maxBacklog)
+    this.#lease = new PrefixLease(bucket, { node, path: repo.path, interval: this.#times.retry, log })
+    const cache = new RangeCache({ get: (...args) => this.#read(...args) }, repo.cachePath, this.#maxBacklog)
     const { database, objectsPath: directory } = repo
     this.#inventory = { bucket, cache, database, directory, live: this.objects, loose: new Map() }
   }
@@ -84,20 +87,30 @@ export class BucketStorage implements RemoteStorage {
   /**
    * Takes the lease, and restores the objects that the repo does not list. Call it before the store opens.
    *
-   * @throws StartError if another node uses the prefix, or if the bucket fails and the repo has never used it
+   * @throws StartError if another node uses the prefix, or if a location that is new to the repo fails or lacks its objects
    */
   async open(): Promise<void> {
     const { bucket, cache, database, directory } = this.#inventory
     for (const path of [directory, this.#repo.blocksPath]) await mkdir(path, { recursive: true })
     await cache.open()
     for (const file of await readdir(directory)) StoredObject.load(this.#inventory, file)
-    const isAttached = database.get(BUCKET_KEY)?.toString() === bucket.url
+    const location = bucket.endpoint === '' ? bucket.url : `${bucket.url} at ${bucket.endpoint}`
+    const previous = database.get(BUCKET_KEY)?.toString()
+    const isAttached = previous === location
+    const names = new Set(this.objects.values().map(({ name }) => name))
     // The database was lost, and the pins with it.
-    if (!isAttached && this.objects.size > 0) await this.#repo.markRestored()
+    if (previous === undefined && names.size > 0) await this.#repo.markRestored(names)
     try {
-      await this.#track('lease', () => this.#lease.acquire())
-      await this.#restore()
-      if (!isAttached) await database.write([{ type: 'put', key: BUCKET_KEY, value: Buffer.from(bucket.url) }])
+      if (!isAttached && names.size > 0 && names.isDisjointFrom(await listObjects(bucket))) {
+        const source = previous ?? 'its previous location'
+        throw new StartError(
+          `${location} has none of the objects of this node. Correct ipfs_node.s3, or copy the objects from ${source}`
+        )
+      }
+      const hadOtherWriter = await this.#track('lease', () => this.#lease.acquire())
+      const components = { inventory: this.#inventory, repo: this.#repo, log: this.#log }
+      await restoreInventory(components, hadOtherWriter, (err) => this.#fail('restore', err))
+      if (!isAttached) await database.write([{ type: 'put', key: BUCKET_KEY, value: Buffer.from(location) }])
     } catch (cause) {
       if (!(cause instanceof BucketError)) throw cause
       if (cause.fault === 'conflict') throw new StartError(cause.message, { cause })
@@ -112,6 +125,11 @@ export class BucketStorage implements RemoteStorage {
     this.#repeat('lease', retry, (signal) => this.#lease.renew({ signal }))
     this.#repeat('upload', poll, (signal) => this.#upload(store, uploader, signal))
     this.#repeat('audit', retry, (signal) => this.#audit(store, signal))
+    this.#repeat('resume', retry, (signal) => this.#resume(store, signal))
+    // The read cache must not take the disk space that writes need.
+    this.#repeat('evict', poll, async () =>
+      this.#inventory.cache.evict(this.#maxBacklog - (await store.segments.available()))
+    )
   }
 
   /** The backlog stays on disk for the next start. */
@@ -127,13 +145,19 @@ export class BucketStorage implements RemoteStorage {
     return this.#store?.segments.local().reduce((sum, { size }) => sum + size, 0) ?? 0
   }
 
-  /** The most urgent problem. `restored` means that garbage collection waits for the operator. */
+  /** The most urgent problem. `restored` means that garbage collection waits for the pins. */
   get fault(): BucketFault | 'restored' | undefined {
     const fault = this.#faults.get('lease') ?? this.#faults.values().next().value
     if (fault !== undefined) return fault
     if (this.#damaged.size > 0) return 'damaged'
     if ((this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue) return 'slow'
     return this.#repo.isRestored ? 'restored' : undefined
+  }
+
+  /** True if uploaded blocks may be unreadable, so that the cluster must not rely on them. */
+  get isUnreadable(): boolean {
+    const faults = (['lease', 'read', 'audit'] as const).map((activity) => this.#faults.get(activity))
+    return this.#damaged.size > 0 || faults.some((fault) => fault !== undefined && fault !== 'full')
   }
 
   async admit(): Promise<void> {
@@ -149,31 +173,13 @@ export class BucketStorage implements RemoteStorage {
     if (this.#damaged.size < MAX_DAMAGED) this.#damaged.set(keyOf(multihash), Uint8Array.from(multihash))
   }
 
-  async #restore(): Promise<void> {
-    const { bucket, database, loose } = this.#inventory
-    const names = await this.#list()
-    for (const { name } of [...this.objects.values(), ...loose.values()]) names.delete(name)
-    if (names.size === 0) return
-    await this.#repo.markRestored()
-    this.#log(`restoring the index of ${names.size} objects from ${bucket.url}`)
-    let id = await lastSegmentId(database, this.#repo.blocksPath, this.objects.keys())
-    for (const name of [...names].sort()) {
-      id = Math.max(id + 1, parseObjectName(name)?.id ?? 0)
-      try {
-        await new StoredObject(this.#inventory, id, name).restore()
-      } catch (err) {
-        // The object stays in the bucket, and the next start tries again.
-        this.#fail('restore', err)
-        if (!isBucketFault(err, 'damaged')) throw err
-      }
-    }
-  }
-
-  /** Names of the objects that have both their blocks and their manifest. */
-  async #list(options?: AbortOptions): Promise<Set<string>> {
-    const files = new Set(await Array.fromAsync(this.#inventory.bucket.list(options)))
-    const names = [...files].filter((file) => file.endsWith('.idx')).map((file) => file.slice(0, -'.idx'.length))
-    return new Set(names.filter((name) => parseObjectName(name) !== undefined && files.has(`${name}.car`)))
+  async #resume(store: BlockStore, signal: AbortSignal): Promise<void> {
+    const settledPins = this.#settledPins
+    if (settledPins === undefined || this.fault !== 'restored') return
+    await finishRestore(
+      { inventory: this.#inventory, repo: this.#repo, log: this.#log, store, settledPins },
+      { signal }
+    )
   }
 
   async #upload({ segments }: BlockStore, uploader: Uploader, signal: AbortSignal): Promise<void> {
@@ -189,19 +195,26 @@ export class BucketStorage implements RemoteStorage {
 
   /** Repeats failed reads, so that their faults clear, and searches for missing objects. */
   async #audit(store: BlockStore, signal: AbortSignal): Promise<void> {
-    if (this.#failedRead !== undefined) await this.#get(this.#failedRead[0], { ...this.#failedRead[1], signal })
+    if (this.#failedRead !== undefined) await this.#get(this.#failedRead.name, { ...this.#failedRead.options, signal })
     for (const [key, multihash] of this.#damaged) {
       if (signal.aborted || (await store.isDamaged(multihash))) break
       this.#damaged.delete(key)
     }
     if (performance.now() < this.#nextAudit) return
     const expected = [...this.objects]
-    const names = await this.#list({ signal })
+    const names = await listObjects(this.#inventory.bucket, { signal })
     for (const [id, { name }] of expected) {
       if (names.has(name) || (store.segments.get(id)?.row.count ?? 0) === 0) continue
       throw new BucketError('damaged', `the object ${name} is missing from ${this.#inventory.bucket.url}`)
     }
     this.#nextAudit = performance.now() + this.#times.audit
+  }
+
+  /** Fails at once while the whole bucket is failing. Otherwise, each block could time out before its fallback. */
+  async #read(name: string, options: GetOptions): Promise<Buffer | undefined> {
+    const fault = this.#faults.get('lease')
+    if (this.#failedRead !== undefined && (fault === 'slow' || fault === 'unavailable')) throw this.#failedRead.error
+    return this.#get(name, options)
   }
 
   async #get(name: string, options: GetOptions): Promise<Buffer | undefined> {
@@ -210,7 +223,7 @@ export class BucketStorage implements RemoteStorage {
       this.#failedRead = undefined
       return bytes
     } catch (err) {
-      this.#failedRead = [name, options]
+      this.#failedRead = { name, options, error: err }
       throw err
     }
   }
@@ -246,7 +259,7 @@ export class BucketStorage implements RemoteStorage {
   }
 
   #fail(activity: Activity, err: unknown): void {
-    const fault = err instanceof BucketError ? err.fault : 'unavailable'
+    const fault = err instanceof BucketError ? err.fault : 'disk'
     if (this.#faults.get(activity) !== fault) this.#log(`bucket ${activity} failed: ${messageOf(err)}`)
     this.#faults.set(activity, fault)
   }

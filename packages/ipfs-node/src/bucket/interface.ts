@@ -1,4 +1,5 @@
 import type { AbortOptions } from '@libp2p/interface'
+import type { CID } from 'multiformats/cid'
 
 /** Location of the blocks in S3. Credentials come from the default provider chain of the AWS SDK. */
 export interface S3Init {
@@ -22,6 +23,12 @@ export interface S3Init {
   cacheSize?: number | undefined
 }
 
+/**
+ * Returns a sample of the pins that are older than `before` (Unix milliseconds), or none unless every pin of the cluster
+ * has all its replicas.
+ */
+export type SettledPins = (before: number, options: AbortOptions) => Promise<CID[]>
+
 export interface GetOptions extends AbortOptions {
   /** @default 0 */
   offset?: number
@@ -33,6 +40,8 @@ export interface GetOptions extends AbortOptions {
 export interface Bucket {
   /** Such as `s3://bucket/prefix`. */
   readonly url: string
+  /** URL of the service; empty for Amazon S3. */
+  readonly endpoint: string
   /** @returns undefined if the object does not exist */
   get(name: string, options: GetOptions): Promise<Buffer | undefined>
   put(name: string, bytes: Uint8Array, options?: AbortOptions): Promise<void>

@@ -55,6 +55,12 @@ export class RangeCache {
     for (const start of rangeStarts(offset, length)) this.#files.delete(rangeKey(name, start))
   }
 
+  /** Evicts at least this many bytes, if the cache has them. */
+  evict(bytes: number): void {
+    const target = Math.max(0, this.#files.calculatedSize - bytes)
+    while (this.#files.calculatedSize > target) this.#files.pop()
+  }
+
   #download(name: string, offset: number): Promise<Buffer> {
     const key = rangeKey(name, offset)
     const download =

@@ -23,12 +23,14 @@ const MIN_RATE = 200
 /** A prefix in a bucket of Amazon S3 or a compatible service. */
 export class S3Bucket implements Bucket {
   readonly url: string
+  readonly endpoint: string
   readonly #client: S3Client
   readonly #bucket: string
   readonly #prefix: string
 
   constructor({ bucket, prefix, endpoint, region }: S3Init) {
     this.url = `s3://${bucket}/${prefix}`
+    this.endpoint = endpoint ?? ''
     this.#bucket = bucket
     this.#prefix = `${prefix}/`
     this.#client = new S3Client({

@@ -113,12 +113,23 @@ export class StoredObject implements RemoteObject {
 
   /** Deletes a loose object. The manifest goes first, so that a restore never lists blocks that do not exist. */
   async delete(options: AbortOptions): Promise<void> {
-    const { bucket, database, loose } = this.#inventory
-    await bucket.delete(`${this.name}.idx`, options)
-    await bucket.delete(`${this.name}.car`, options)
-    await database.clear(headPrefix(this.name))
-    await rm(this.#pathOf('loose'), { force: true })
-    loose.delete(this.name)
+    const { bucket, database, live } = this.#inventory
+    // A snapshot of a repo restores an object that the original has uploaded, and then uploads the same segment itself.
+    if (!live.values().some(({ name }) => name === this.name)) {
+      await bucket.delete(`${this.name}.idx`, options)
+      await bucket.delete(`${this.name}.car`, options)
+      await database.clear(headPrefix(this.name))
+    }
+    await this.forget()
+  }
+
+  /** Removes the object from the inventory, but not from the bucket. */
+  async forget(): Promise<void> {
+    const { live, loose } = this.#inventory
+    const isLive = live.get(this.#id) === this
+    await rm(this.#pathOf(isLive ? 'live' : 'loose'), { force: true })
+    if (isLive) live.delete(this.#id)
+    else loose.delete(this.name)
   }
 
   async #downloadManifest(): Promise<Buffer> {

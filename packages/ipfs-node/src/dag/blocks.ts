@@ -2,10 +2,19 @@ import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { Denylist } from '@ipfs-cluster/denylist'
+import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
-import { BlockNotFoundError, codeOf, DeniedError, KuboError, messageOf } from '../errors.ts'
+import {
+  BlockNotFoundError,
+  BucketError,
+  codeOf,
+  DeniedError,
+  ignoreBucketError,
+  KuboError,
+  messageOf
+} from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 
@@ -20,6 +29,8 @@ export interface BlocksComponents {
 /** Blocks that {@link Blocks.getCached} keeps, and the maximum size of one, in bytes. */
 const MAX_CACHED = 8
 const MAX_CACHED_SIZE = 2 << 20
+/** Milliseconds for other nodes to send a block that the bucket does not return. */
+const FALLBACK_TIMEOUT = 15_000
 
 /** Blocks by CID: from the local blockstore, from CIDs that contain the block itself, and from other nodes. */
 export class Blocks implements DagBlocks {
@@ -45,12 +56,13 @@ export class Blocks implements DagBlocks {
    * Reads a block, whose bytes are verified. A fetched block is cached if there is space. With a lease, it is always stored.
    *
    * @throws BlockNotFoundError if it is not stored, and the node or the call is offline
+   * @throws BucketError if neither the bucket nor another node returns a stored block
    */
   async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease'> = {}): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
-    const stored = await this.store.get(cid.multihash.bytes)
+    const stored = await this.store.get(cid.multihash.bytes).catch((err: unknown) => this.#fallBack(cid, err, options))
     if (options.lease !== undefined) return stored ?? this.#fetchAndPut(cid, options)
     this.#countRead(cid, stored !== undefined, options)
     return stored ?? this.#fetchAndCache(cid, options)
@@ -89,7 +101,8 @@ export class Blocks implements DagBlocks {
     checkDigest(cid)
     const { code, digest } = cid.multihash
     if (code === IDENTITY) return { head: digest.subarray(0, bytes), size: digest.length }
-    return this.store.head(cid.multihash.bytes, bytes)
+    // A walk then reads the whole block, which other nodes can supply.
+    return this.store.head(cid.multihash.bytes, bytes).catch(ignoreBucketError)
   }
 
   /** Stores a block, whose bytes must match the CID, and sends it to peers that want it. */
@@ -107,6 +120,19 @@ export class Blocks implements DagBlocks {
     this.reads[isHit ? 'hits' : 'misses']++
     // Only a repeated read protects a cached block, so one large download does not evict popular content.
     if (isHit) this.store.recent.onRead(cid.multihash.bytes)
+  }
+
+  async #fallBack(cid: CID, err: unknown, options: ReadOptions & Pick<WalkOptions, 'lease'>): Promise<Uint8Array> {
+    if (!(err instanceof BucketError)) throw err
+    const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#fetch(cid, { ...options, signal })
+    const bytes = await withDeadline(FALLBACK_TIMEOUT, options.signal, fetch).catch(() => {
+      options.signal?.throwIfAborted()
+      throw err
+    })
+    if (options.lease !== undefined) await this.put(cid, bytes)
+    // Only damage is repaired, so that readers cannot fill the backlog during an outage. The next read tries again.
+    else if (err.fault === 'damaged') await this.put(cid, bytes).catch(() => {})
+    return bytes
   }
 
   async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {

@@ -7,7 +7,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
-import { KuboError, messageOf, StartError } from '../errors.ts'
+import { ignoreBucketError, KuboError, messageOf, StartError } from '../errors.ts'
 import { Bootstrapper } from '../network/bootstrapper.ts'
 import { enforceQuotas } from '../network/connection-quotas.ts'
 import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
@@ -98,7 +98,7 @@ export class Swarm {
     )
     const upload = init.uploadRate > 0 ? new BandwidthLimiter(init.uploadRate) : undefined
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
-    const served = { ...withoutDenied(store, denylist), locate: store.locate.bind(store) }
+    const served = { ...servable(store, denylist), locate: store.locate.bind(store) }
     const direct = new DirectExchange({ libp2p, store: served, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({
@@ -114,7 +114,7 @@ export class Swarm {
     const isMember = (id: string): boolean => init.swarmKey !== undefined || members.has(id)
     this.exchange = new BitswapExchange({
       libp2p,
-      store: withoutDenied(recovery.over(store), denylist),
+      store: servable(recovery.over(store), denylist),
       reputation,
       log: logLimit,
       recovery,
@@ -326,10 +326,12 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
   })
 }
 
-/** To other nodes, a denied block appears to be missing. */
-function withoutDenied(store: ServedStore, denylist: Denylist): ServedStore {
+/** To other nodes, a denied or unreadable block appears to be missing. */
+function servable(store: ServedStore, denylist: Denylist): ServedStore {
   return {
     size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
-    get: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.get(multihash))
+    // A client that receives "don't have" asks another node at once.
+    get: async (multihash) =>
+      denylist.deniesMultihash(multihash) ? undefined : store.get(multihash).catch(ignoreBucketError)
   }
 }

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
-import { BlockNotFoundError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
+import { BlockNotFoundError, BucketError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'
 import { NameError } from '../names/errors.ts'
 import type { GatewayComponents } from './context.ts'
@@ -84,12 +84,15 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
     'Cache-Control': 'no-store',
     ...(err instanceof GatewayError && err.headers)
   }
-  return { status: statusOf(request, err), headers, body: `${messageOf(err)}\n` }
+  // The public must not learn the name of the bucket.
+  const message = err instanceof BucketError ? 'the storage of this node is unavailable' : messageOf(err)
+  return { status: statusOf(request, err), headers, body: `${message}\n` }
 }
 
 function statusOf({ headers }: IncomingMessage, err: unknown): number {
   if (err instanceof GatewayError) return err.status
   if (err instanceof DeniedError) return 410
+  if (err instanceof BucketError) return 503
   if (err instanceof NameError) return NAME_STATUSES[err.reason]
   if (err instanceof BlockNotFoundError) return isOnlyIfCached(headers) ? 412 : 404
   if (err instanceof NoLinkError) return 404

@@ -8,6 +8,7 @@ import type { Blocks } from '../dag/blocks.ts'
 import type { Swarm } from '../exchange/swarm.ts'
 import { keyOf } from '../store/block-store.ts'
 import { scopeOf } from './catalog.ts'
+import { BucketError } from '../errors.ts'
 import { notServed, unavailable } from './errors.ts'
 import type { Catalog } from './interface.ts'
 
@@ -71,7 +72,16 @@ export class SingleBlocks {
     const { blocks } = this.#components
     // Every node has an inline block, so a link could offer any download under the domain of the gateway.
     if (cid.multihash.code === IDENTITY) throw notServed(`${cid.toString()} is not pinned`)
-    if (options.offline === true || (await blocks.has(cid))) return blocks.get(cid, { ...options, offline: true })
+    if (options.offline === true || (await blocks.has(cid))) {
+      try {
+        return await blocks.get(cid, { ...options, offline: true })
+      } catch (err) {
+        const bytes =
+          err instanceof BucketError && options.offline !== true ? await this.#search(cid, options) : undefined
+        if (bytes === undefined) throw err
+        return bytes
+      }
+    }
     const bytes = await this.#search(cid, options)
     if (bytes === undefined) throw notServed(`no node of the cluster has the block ${cid.toString()}`)
     return bytes

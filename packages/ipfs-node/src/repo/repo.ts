@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf, KuboError, messageOf, StartError } from '../errors.ts'
 import { Database } from '../store/database.ts'
@@ -29,7 +29,7 @@ export interface RepoInit {
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
  * - `index.damaged-TIME/`: a damaged index that was replaced
  * - `objects/`, `object-cache/`: manifests and cached ranges of the objects in a bucket
- * - `restored`: present after blocks were restored from a bucket, without their pins
+ * - `restored`: names of the objects that were restored from a bucket, until their pins are back
  * - `swarm.key`: optional key of a private swarm, in Kubo's format
  * - `api`, `gateway`: multiaddrs of the running node
  */
@@ -88,9 +88,21 @@ export class Repo {
     return existsSync(join(this.path, RESTORED))
   }
 
-  /** Suspends garbage collection until the operator confirms that the pins are back. */
-  async markRestored(): Promise<void> {
-    await writeDurably(join(this.path, RESTORED), 'Delete this file when the cluster has restored all pins.\n')
+  /** Suspends garbage collection, because the pins of these objects are unknown. */
+  async markRestored(objects: Iterable<string>): Promise<void> {
+    const all = new Set([...((await this.readRestore())?.objects ?? []), ...objects])
+    await writeDurably(join(this.path, RESTORED), [...all].join('\n'))
+  }
+
+  /** @returns the time of the pending restore in Unix milliseconds, and its objects; undefined if there is none */
+  async readRestore(): Promise<{ at: number; objects: Set<string> } | undefined> {
+    if (!this.isRestored) return undefined
+    const file = join(this.path, RESTORED)
+    return { at: (await stat(file)).mtimeMs, objects: new Set((await readFile(file, 'utf8')).split('\n')) }
+  }
+
+  async clearRestored(): Promise<void> {
+    await rm(join(this.path, RESTORED), { force: true })
   }
 
   /**
@@ -99,11 +111,16 @@ export class Repo {
    * @throws KuboError while the damaged index or the file `restored` is in the repo
    */
   async checkPins(): Promise<void> {
-    const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX) || name === RESTORED)
+    if (this.isRestored) {
+      throw new KuboError(
+        'garbage collection refused: this node was restored from its bucket, so pins may be missing. It resumes when ' +
+          `the previous pinset has all its replicas. To resume it now, delete ${join(this.path, RESTORED)}`
+      )
+    }
+    const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX))
     if (damaged === undefined) return
-    const event = damaged === RESTORED ? 'restored from its bucket' : 'damaged'
     throw new KuboError(
-      `garbage collection refused: the index of this node was ${event}, so pins may be missing. ` +
+      'garbage collection refused: the index of this node was damaged, so pins may be missing. ' +
         `To allow it again, wait until the cluster has restored all pins, then delete ${join(this.path, damaged)}`
     )
   }

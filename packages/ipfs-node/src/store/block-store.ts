@@ -96,8 +96,9 @@ export class BlockStore {
     const files = unindexed.filter(({ object }) => object === undefined)
     // The newest object first: it may replace damaged blocks of an older one.
     const objects = unindexed.filter(({ object }) => object !== undefined).reverse()
-    for (const segment of [...files, ...objects]) await this.#index(segment)
+    for (const segment of files) await this.#index(segment)
     if (isTruncated) await this.#dropTruncated()
+    for (const segment of objects) await this.#index(segment)
     await this.recent.load(this.segments.all())
   }
 
@@ -166,8 +167,8 @@ export class BlockStore {
     const object = this.#objectAt(found)
     if (object !== undefined) {
       // Unverified bytes from a bucket could make garbage collection take a block with links for a leaf.
-      const listed = object.head(found.offset)
-      const start = listed !== undefined && listed.length >= bytes ? listed : await this.get(multihash)
+      const listed = object.head(found.offset) ?? new Uint8Array(0)
+      const start = listed.length >= bytes ? listed : await this.get(multihash)
       return start && { head: start.subarray(0, bytes), size: found.length }
     }
     const head = await this.#readAt({ ...found, length: Math.min(bytes, found.length) })

@@ -72,7 +72,7 @@ export const RENEWAL_KEY: Buffer = Buffer.from('ar')
 /** Key of the addresses of DHT servers that serve as further bootstrap peers. */
 export const BACKUP_PEERS_KEY: Buffer = Buffer.from('n')
 
-/** Key of the URL of the bucket whose objects are indexed. */
+/** Key of the location of the bucket whose objects are indexed. */
 export const BUCKET_KEY: Buffer = Buffer.from('ou')
 
 /** Key prefix of the first bytes of the blocks in an object. */

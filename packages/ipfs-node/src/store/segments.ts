@@ -149,11 +149,11 @@ export class Segments {
   /** Bytes that the segments can take: what they have and what the file system has left, or the limit if that is lower. */
   async capacity(): Promise<number> {
     if (this.remote !== undefined) return this.#init.limit || Infinity
-    return Math.min(this.totals().size + (await this.#available()), this.#init.limit || Infinity)
+    return Math.min(this.totals().size + (await this.available()), this.#init.limit || Infinity)
   }
 
   /** Free bytes of the file system, less the reserve. */
-  async #available(): Promise<number> {
+  async available(): Promise<number> {
     const { bavail, blocks, bsize } = await statfs(this.#init.directory)
     const { share, min, max } = DISK_RESERVE
     const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(blocks * bsize * share)))
@@ -183,7 +183,7 @@ export class Segments {
     if (limit > 0 && this.totals().size + bytes > limit) throw noSpace(`storage limit of ${limit} bytes`)
     this.#uncheckedBytes += bytes
     if (this.#uncheckedBytes < SPACE_CHECK_BYTES) return
-    const available = await this.#available()
+    const available = await this.available()
     if (available < bytes) throw noSpace(`write ${directory}`)
     // Close to the reserve, every write is checked.
     this.#uncheckedBytes = Math.max(0, SPACE_CHECK_BYTES - (available - bytes))

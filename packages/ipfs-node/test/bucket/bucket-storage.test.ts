@@ -1,8 +1,9 @@
-import { expect, it } from '@jest/globals'
-import { rm } from 'node:fs/promises'
+import { expect, it, jest } from '@jest/globals'
+import { cp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
+import type { BucketStorageInit } from '../../src/bucket/bucket-storage.ts'
 import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { rawCid } from '../../src/dag/hashes.ts'
@@ -19,7 +20,8 @@ import type { TestBlock } from '../store/support.ts'
 
 /** Records every state that a crash could leave. The long test `s3` uses a real service. */
 class MemoryBucket implements Bucket {
-  readonly url = 's3://test/node'
+  readonly endpoint = ''
+  url = 's3://test/node'
   readonly objects: Map<string, Buffer>
   readonly history: Map<string, Buffer>[] = []
   isDown = false
@@ -51,7 +53,7 @@ class MemoryBucket implements Bucket {
   close(): void {}
 
   #reach(): Map<string, Buffer> {
-    if (this.isDown) throw new BucketError('unavailable', 'the bucket is down')
+    if (this.isDown) throw new BucketError('unavailable', `the service in ${this.url} is down`)
     return this.objects
   }
 }
@@ -65,12 +67,12 @@ interface Opened {
 
 function log(): void {}
 
-async function open(bucket: Bucket, path?: string, seal = 0): Promise<Opened> {
+async function open(bucket: Bucket, path?: string, seal = 0, init: Partial<BucketStorageInit> = {}): Promise<Opened> {
   const repo = await Repo.open(path ?? (await temporaryDirectory()), { profile: 'offline', log })
   const times = { poll: 5, retry: 20, audit: 0, seal }
   const storage = new BucketStorage(
     { bucket, repo },
-    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log }
+    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log, ...init }
   )
   const store = new BlockStore(
     repo.database,
@@ -194,7 +196,7 @@ it('refuses a second node, and stops uploading when its lease is taken', async (
   const bucket = new MemoryBucket()
   const { store, storage } = await open(bucket)
   await expect(open(bucket)).rejects.toThrow('in use by the node')
-  await bucket.put('owner', Buffer.from(`other ${crypto.randomUUID()} 1\n`))
+  await bucket.put('owner', Buffer.from(`other repo ${crypto.randomUUID()} 1\n`))
   await store.put(FIRST.key, FIRST.bytes)
   await until(() => storage.fault === 'conflict')
   expect(bucket.history).toEqual([])
@@ -202,4 +204,124 @@ it('refuses a second node, and stops uploading when its lease is taken', async (
 
 it('refuses to start without the bucket that has its blocks', async () => {
   await expect(startNode({ repo: (await uploaded()).path })).rejects.toThrow('none is configured')
+})
+
+async function copyOf(path: string): Promise<string> {
+  const copy = await temporaryDirectory()
+  await cp(path, copy, { recursive: true })
+  return copy
+}
+
+/** Compacts the store, and waits until the bucket reflects that. */
+async function settle({ repo, storage, store }: Opened): Promise<void> {
+  await until(() => storage.backlog === 0)
+  await compact(store)
+  await until(
+    async () => storage.backlog === 0 && (await readdir(repo.objectsPath)).every((name) => name.endsWith('.live'))
+  )
+}
+
+it('refuses a copy of the repo while the original runs', async () => {
+  const { bucket, path } = await uploaded()
+  const copy = await copyOf(path)
+  const { storage } = await open(bucket, path)
+  await expect(open(bucket, copy)).rejects.toThrow('in use by a copy')
+  expect(storage.fault).toBeUndefined()
+})
+
+it('lets a copy that started during an outage write only after the original has stopped', async () => {
+  const { bucket, path } = await uploaded()
+  const copy = await copyOf(path)
+  const original = await open(bucket, path)
+  const view = Object.assign(new MemoryBucket(bucket.objects), { isDown: true })
+  const { storage } = await open(view, copy)
+  view.isDown = false
+  await until(() => storage.fault === 'conflict')
+  expect(original.storage.fault).toBeUndefined()
+  await original.close()
+  await until(() => storage.fault === undefined)
+})
+
+it('keeps the blocks that were merged after a snapshot of the repo', async () => {
+  const { bucket, path } = await uploaded()
+  const snapshot = await copyOf(path)
+  const original = await open(bucket, path)
+  await settle(original)
+  await original.close()
+  const node = await open(bucket, snapshot)
+  await settle(node)
+  expect(await hasAll(node)).toBe(true)
+})
+
+it('keeps a segment that both the repo and its snapshot have uploaded', async () => {
+  const bucket = new MemoryBucket()
+  const first = await open(bucket, undefined, Infinity)
+  await first.store.put(FIRST.key, FIRST.bytes)
+  await first.close()
+  for (const path of [first.repo.path, await copyOf(first.repo.path)]) {
+    const node = await open(bucket, path)
+    await settle(node)
+    await node.close()
+  }
+  expect(await hasAll(await open(bucket), [FIRST])).toBe(true)
+})
+
+it('cancels its pending deletions if another node has used the prefix', async () => {
+  const { bucket, path } = await uploaded()
+  const first = await open(bucket, path)
+  await first.storage.stop()
+  await first.store.remove(await collect(first.store.entries()))
+  await compact(first.store)
+  await first.close()
+  await (await open(bucket)).close()
+  expect(await hasAll(await open(bucket, path))).toBe(true)
+})
+
+it('accepts a new prefix only if its objects were copied there', async () => {
+  const { bucket, path } = await uploaded()
+  const other = Object.assign(new MemoryBucket(), { url: 's3://test/other' })
+  await expect(open(other, await copyOf(path))).rejects.toThrow('has none of the objects')
+  expect(other.objects.size).toBe(0)
+  bucket.url = other.url
+  const node = await open(bucket, path)
+  expect(await hasAll(node)).toBe(true)
+  expect(node.storage.fault).toBeUndefined()
+})
+
+it('resumes garbage collection only for a pinset that refers to the restored blocks', async () => {
+  const settledPins = jest.fn(async () => [rawCid(block(9).key)])
+  const { repo, storage, store } = await open((await uploaded()).bucket, undefined, 0, { settledPins })
+  await store.put(block(9).key, block(9).bytes)
+  await until(() => storage.backlog === 0)
+  settledPins.mockClear()
+  await until(() => settledPins.mock.calls.length > 1)
+  expect(storage.fault).toBe('restored')
+  settledPins.mockResolvedValue([rawCid(FIRST.key)])
+  await until(() => storage.fault === undefined)
+  await repo.checkPins()
+})
+
+it('reads from other nodes during an outage, and replaces corrupt blocks', async () => {
+  const { bucket, path } = await uploaded()
+  const { storage, store } = await open(bucket, path)
+  const blocks = new Blocks({ store, blockBroker: { retrieve: async () => FIRST.bytes, announce: async () => {} } })
+  const cid = rawCid(FIRST.key)
+  bucket.isDown = true
+  expect(await blocks.get(cid)).toBe(FIRST.bytes)
+  await expect(blocks.get(cid, { offline: true })).rejects.toThrow('in s3:')
+  expect(storage).toMatchObject({ isUnreadable: true, backlog: 0 })
+  for (const [name, bytes] of bucket.objects) if (name.endsWith('.car')) bytes.fill(7)
+  bucket.isDown = false
+  await until(() => !storage.isUnreadable)
+  expect(await blocks.get(cid)).toBe(FIRST.bytes)
+  expect(await store.isDamaged(FIRST.key)).toBe(false)
+})
+
+it('empties the read cache when the disk is nearly full', async () => {
+  const { bucket, path } = await uploaded()
+  const node = await open(bucket, path)
+  await hasAll(node)
+  expect(await readdir(node.repo.cachePath)).not.toEqual([])
+  jest.spyOn(node.store.segments, 'available').mockResolvedValue(0)
+  await until(async () => (await readdir(node.repo.cachePath)).length === 0)
 })

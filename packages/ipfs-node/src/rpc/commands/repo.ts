@@ -18,7 +18,11 @@ export const repoStat: Command = {
       CacheHits: hits,
       CacheMisses: misses,
       CacheEvictions: evictions,
-      ...(bucket && { BucketBacklog: bucket.backlog, BucketFault: bucket.fault ?? '' })
+      ...(bucket && {
+        BucketBacklog: bucket.backlog,
+        BucketFault: bucket.fault ?? '',
+        BucketUnreadable: bucket.isUnreadable
+      })
     }
     if (options.bool('size-only') === true) {
       await reply.once({ ...stat, NumObjects: 0, RepoPath: '', Version: '' })

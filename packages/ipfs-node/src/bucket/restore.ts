@@ -1,0 +1,75 @@
+import type { AbortOptions } from '@libp2p/interface'
+import { isBucketFault } from '../errors.ts'
+import type { Repo } from '../repo/repo.ts'
+import type { BlockStore } from '../store/block-store.ts'
+import { lastSegmentId } from '../store/segments.ts'
+import type { Bucket, SettledPins } from './interface.ts'
+import { parseObjectName } from './manifest.ts'
+import { StoredObject } from './stored-object.ts'
+import type { Inventory } from './stored-object.ts'
+
+interface RestoreComponents {
+  inventory: Inventory
+  repo: Repo
+  log: (message: string) => void
+}
+
+/** Names of the objects that have both their blocks and their manifest. */
+export async function listObjects(bucket: Bucket, options?: AbortOptions): Promise<Set<string>> {
+  const files = new Set(await Array.fromAsync(bucket.list(options)))
+  const names = [...files].filter((file) => file.endsWith('.idx')).map((file) => file.slice(0, -'.idx'.length))
+  return new Set(names.filter((name) => parseObjectName(name) !== undefined && files.has(`${name}.car`)))
+}
+
+/**
+ * Updates an inventory that is older than the bucket, as after the loss of the disk or a rollback to a snapshot.
+ *
+ * @param hadOtherWriter - whether another repo has held the lease since this one
+ * @param onFailure - receives the error of an object that stays in the bucket until the next start
+ */
+export async function restoreInventory(
+  { inventory, repo, log }: RestoreComponents,
+  hadOtherWriter: boolean,
+  onFailure: (err: unknown) => void
+): Promise<void> {
+  const { bucket, database, live, loose } = inventory
+  const listed = await listObjects(bucket)
+  const unknown = listed.difference(new Set(live.values().map(({ name }) => name)))
+  if (!hadOtherWriter && unknown.isSubsetOf(loose)) return
+  let id = await lastSegmentId(database, repo.blocksPath, live.keys())
+  // The later writer may rely on objects that this repo has released, and may have merged others into new ones.
+  for (const object of loose.values()) if (listed.has(object.name)) await object.forget()
+  for (const object of live.values()) if (!listed.has(object.name)) await object.forget()
+  if (unknown.size === 0) return
+  await repo.markRestored(unknown)
+  log(`restoring the index of ${unknown.size} objects from ${bucket.url}`)
+  for (const name of [...unknown].sort()) {
+    id = Math.max(id + 1, parseObjectName(name)?.id ?? 0)
+    try {
+      await new StoredObject(inventory, id, name).restore()
+    } catch (err) {
+      onFailure(err)
+      if (!isBucketFault(err, 'damaged')) throw err
+    }
+  }
+}
+
+/**
+ * Resumes garbage collection when all pins are back. An empty or unrelated pinset has all its replicas too, so one pin
+ * must predate the restore and have its root in a restored object.
+ */
+export async function finishRestore(
+  { inventory, repo, log, store, settledPins }: RestoreComponents & { store: BlockStore; settledPins: SettledPins },
+  options: AbortOptions
+): Promise<void> {
+  const restore = await repo.readRestore()
+  if (restore === undefined) return
+  const isRelated = (await settledPins(restore.at, options)).some(({ multihash }) => {
+    const location = store.locate(multihash.bytes)
+    const object = location && inventory.live.get(location.segment)
+    return object !== undefined && restore.objects.has(object.name)
+  })
+  if (!isRelated) return
+  await repo.clearRestored()
+  log('all pins are back after the restore: garbage collection resumes')
+}
