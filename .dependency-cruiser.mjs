@@ -65,7 +65,19 @@ const PACKAGES = {
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],
   service: ['api', 'cli-kit', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
   follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime'],
-  simulator: ['api', 'cli-kit', 'config', 'core', 'dag', 'datastore', 'erasure', 'p2p', 'raft', 'runtime']
+  simulator: [
+    'api',
+    'cli-kit',
+    'config',
+    'core',
+    'dag',
+    'datastore',
+    'erasure',
+    'merkle-crdt',
+    'p2p',
+    'raft',
+    'runtime'
+  ]
 }
 
 const coreRules = CORE_LAYERS.flatMap((layer, index) =>

@@ -48,6 +48,14 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     consensus: 'crdt'
   },
   {
+    name: 'the join of a history base keeps the pins that the base has removed',
+    file: 'merkle-crdt/src/history/join.ts',
+    from: 'yield await base.filterRevoked(additions)',
+    to: 'yield []',
+    invariant: 'convergence',
+    workload: 'compaction'
+  },
+  {
     name: 'sync does not resume after a merge has failed on a full disk',
     file: 'merkle-crdt/src/sync/dag-syncer.ts',
     from: 'if (!this.#isStopped) this.#running',

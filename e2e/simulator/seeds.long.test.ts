@@ -5,7 +5,7 @@ import type { Plan } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { seeds } from '../harness/seeds.ts'
 import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS, SCENARIOS } from './batches.shared.ts'
-import { testFixedSeeds } from './seeds.shared.ts'
+import { expectCompaction, testFixedSeeds } from './seeds.shared.ts'
 
 const SEEDS = seeds({ first: randomInt(2 ** 31), count: 100 })
 
@@ -35,6 +35,22 @@ it.each(['pin-requests', 'policies'])(
     await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {
       jobs: JOBS
     })
+  },
+  BATCH_TIMEOUT
+)
+
+it(
+  `new seeds of the compaction scenario pass (first seed ${SEEDS[0]})`,
+  () => expectCompaction({ seed: SEEDS[0], seeds: 10 * SEEDS.length }, { jobs: JOBS }),
+  BATCH_TIMEOUT
+)
+
+// These add uploads, the libp2p network, Raft and checks of the records.
+it.each(['fuzz', 'pin-requests'])(
+  `new seeds of the %s scenario pass with a short history (first seed ${SEEDS[0]})`,
+  async (name) => {
+    const settings = { seed: SEEDS[0], seeds: Math.ceil(SEEDS.length / 2), history: ['8s', '16s', '8s', 'all'] }
+    await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, settings), { jobs: JOBS })
   },
   BATCH_TIMEOUT
 )

@@ -1,6 +1,19 @@
 import { loadPlan } from '@ipfs-cluster/simulator'
+import type { BatchOptions } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { BATCH_TIMEOUT, expectToPass, FUZZ, SCENARIOS } from './batches.shared.ts'
+
+/** Runs seeds of the compaction scenario, and checks that the peers have folded, pruned and joined their history. */
+export async function expectCompaction(
+  settings: { seed?: number; seeds: number },
+  options?: BatchOptions
+): Promise<void> {
+  const outcomes = await expectToPass(await loadPlan(`${SCENARIOS}/compaction.yaml`, settings), options)
+  const missing = (['foldedChanges', 'prunedChanges', 'baseJoins', 'recordBaseJoins'] as const).filter(
+    (key) => outcomes.filter(({ measurements }) => (measurements[key] ?? 0) > 0).length < Math.floor(settings.seeds / 4)
+  )
+  expect(missing).toEqual([])
+}
 
 /** Runs a number of fixed seeds on each network, and of the scenario with pin requests. */
 export function testFixedSeeds(counts: { model: number; libp2p: number; requests: number }): void {

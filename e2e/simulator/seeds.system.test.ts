@@ -1,10 +1,12 @@
 import { loadPlan } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { BATCH_TIMEOUT, expectToPass, SCENARIOS } from './batches.shared.ts'
-import { testFixedSeeds } from './seeds.shared.ts'
+import { expectCompaction, testFixedSeeds } from './seeds.shared.ts'
 
 // seeds.long.test.ts runs more seeds.
 testFixedSeeds({ model: 10, libp2p: 4, requests: 4 })
+
+it('compacts the history during faults', () => expectCompaction({ seed: 12, seeds: 5 }), BATCH_TIMEOUT)
 
 it(
   'follows placement policies, with both consensuses',

@@ -19,7 +19,7 @@ export class Faults {
 
   async inject(fault: Fault): Promise<void> {
     if (fault.do === 'join') return (await this.#world.addMachine()).start()
-    const machine = this.#world.machines[fault.peer]
+    const machine = this.#world.all[fault.peer]
     if (machine === undefined || machine.isDestroyed) return
     const end = this.#begin(fault, machine)
     if (typeof end !== 'function') return
@@ -43,7 +43,7 @@ export class Faults {
 
   /** @returns a function that ends the fault, if it has an end */
   #begin(fault: Fault, machine: Machine): (() => void) | void {
-    const { machines } = this.#world
+    const machines = this.#world.all
     switch (fault.do) {
       case 'partition': {
         const side = new Set([fault.peer, ...fault.with].map((index) => machines[index]?.host))
@@ -127,15 +127,15 @@ export class Faults {
   #loseDisk(machine: Machine): () => void {
     const restorePower = machine.losePower(false)
     machine.eraseDirectory()
-    this.#world.events.emit('directory:erased', machine)
+    this.#world.eventsOf(machine).emit('directory:erased', machine)
     this.#eraseNode(machine)
     return restorePower
   }
 
   #eraseNode(machine: Machine): void {
-    this.#world.events.emit('node:erasing', machine)
+    this.#world.eventsOf(machine).emit('node:erasing', machine)
     machine.node.repository.erase()
-    this.#world.events.emit('node:erased', machine)
+    this.#world.eventsOf(machine).emit('node:erased', machine)
   }
 
   #destroy(machine: Machine): void {
@@ -149,7 +149,7 @@ export class Faults {
   /** Repeats a command of the operator on one peer after another until it succeeds. */
   async #retry(name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<void> {
     for (let attempt = 0; ; attempt++) {
-      const machine = this.#world.runningFrom(attempt % this.#world.machines.length)
+      const machine = this.#world.runningFrom(attempt % this.#world.all.length)
       if (machine !== undefined && (await this.#command(machine, name, task))) return
       await this.#world.scheduler.sleep(RETRY_DELAY)
     }

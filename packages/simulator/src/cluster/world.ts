@@ -13,7 +13,7 @@ import { Fabric } from '../network/fabric.ts'
 import type { Host } from '../network/fabric.ts'
 import { addressOf, ModelNetwork, PORT } from '../network/model-network.ts'
 import { Scheduler } from '../platform/scheduler.ts'
-import { tagsOf } from '../scenario/scenario.ts'
+import { isFollower, tagsOf } from '../scenario/scenario.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { VirtualDatastore } from '../storage/datastore.ts'
 import { Machine } from './machine.ts'
@@ -42,7 +42,7 @@ export interface WorldEvents {
   placed: Pin
   /** An operator is about to set this version of a policy. */
   policy: Policy
-  log: { machine: Machine; text: string }
+  log: { machine: Machine; component: string; text: string }
 }
 
 /** The machines and the network of one run. */
@@ -53,12 +53,19 @@ export class World {
   readonly timeline: Timeline
   readonly fabric: Fabric
   readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(toError(error)))
+  /** Separate from {@link events}, because the cluster must not depend on the disks of followers. */
+  readonly followerEvents = new EventBus<WorldEvents>((error) => void Promise.reject(toError(error)))
   /** All machines that have ever existed, by their number. */
+  readonly all: Machine[] = []
+  /** Those of trusted peers. */
   readonly machines: Machine[] = []
+  readonly followers: Machine[] = []
   /** Blocks that a node outside the cluster provides, by `blockKey`. */
   readonly externalBlocks = new Map<string, SizedBlock>()
   readonly #plugins: PeerOverrides
   readonly #hosts = new Map<PeerId, Host>()
+  /** Empty if there are no followers. */
+  readonly #trusted: PeerId[] = []
 
   constructor(scenario: Scenario, config: ServiceConfig, plugins: PeerOverrides) {
     this.scenario = scenario
@@ -81,16 +88,31 @@ export class World {
 
   /** The machine with this number if its peer is up, or else the next one that is. */
   runningFrom(index: number): Machine | undefined {
-    return this.machines.find(({ isUp }, i) => isUp && i >= index) ?? this.running[0]
+    return this.all.find(({ isUp }, i) => isUp && i >= index && !isFollower(this.scenario, i)) ?? this.running[0]
+  }
+
+  eventsOf(machine: Machine): EventBus<WorldEvents> {
+    return this.followers.includes(machine) ? this.followerEvents : this.events
+  }
+
+  /**
+   * Excludes the followers from `trusted_peers` and from allocations. Call it before any peer starts.
+   *
+   * @param joins - number of peers that will join later
+   */
+  async distrustFollowers(joins: number): Promise<void> {
+    const { peers, followers } = this.scenario
+    for (let index = 0; index < peers + followers + joins; index++) {
+      if (!isFollower(this.scenario, index)) this.#trusted.push((await this.#identityOf(index)).id)
+    }
   }
 
   /** Adds a machine without starting its peer. Calls must not overlap. */
   async addMachine(): Promise<Machine> {
     const { storage, bandwidth, latency } = this.scenario
-    const index = this.machines.length
+    const index = this.all.length
     const [name, host] = [`peer${index}`, this.fabric.addHost()]
-    const privateKey = await generateKeyPairFromSeed('Ed25519', this.scheduler.random(name).fill(new Uint8Array(32)))
-    const id = peerIdFromPrivateKey(privateKey).toString()
+    const { id, privateKey } = await this.#identityOf(index)
     const isReachable = (other: Machine): boolean =>
       other.host !== host && other.node.isUp && this.fabric.connects(host, other.host)
     const node = new VirtualNode({
@@ -101,7 +123,7 @@ export class World {
       roundTrip: 2 * latency,
       fetchTimeout: this.config.ipfsConnector.ipfshttp.pinTimeout,
       swarm: {
-        peers: () => this.machines.filter(isReachable).map((other) => other.id),
+        peers: () => this.all.filter(isReachable).map((other) => other.id),
         find: (key) =>
           this.externalBlocks.get(key) ??
           this.machines
@@ -119,25 +141,49 @@ export class World {
       node,
       timeline: this.timeline,
       createPeer: () => this.#createPeer(machine, { id, privateKey }),
-      onRollback: (since) => this.events.emit('directory:rollback', { machine, since }),
-      onChange: (event) => this.events.emit(event, machine)
+      onRollback: (since) => this.eventsOf(machine).emit('directory:rollback', { machine, since }),
+      onChange: (event) => this.eventsOf(machine).emit(event, machine)
     })
-    this.machines.push(machine)
+    this.all.push(machine)
+    if (isFollower(this.scenario, index)) this.followers.push(machine)
+    else this.machines.push(machine)
     this.#hosts.set(id, host)
     this.timeline.names.set(id, name)
-    this.events.emit('added', machine)
+    this.eventsOf(machine).emit('added', machine)
     return machine
+  }
+
+  async #identityOf(index: number): Promise<Identity> {
+    const seed = this.scheduler.random(`peer${index}`).fill(new Uint8Array(32))
+    const privateKey = await generateKeyPairFromSeed('Ed25519', seed)
+    return { id: peerIdFromPrivateKey(privateKey).toString(), privateKey }
+  }
+
+  /** The shared configuration, with the history and the role of the peer with this number. */
+  #configOf(index: number): ServiceConfig {
+    const config = structuredClone(this.config)
+    const { crdt = {}, raft = {} } = config.consensus
+    const history = this.scenario.history?.[index % this.scenario.history.length]
+    if (history !== undefined) {
+      Object.assign(crdt, { history })
+      Object.assign(raft, { recordsHistory: history })
+    }
+    if (this.#trusted.length > 0) {
+      Object.assign(crdt, { trustedPeers: this.#trusted })
+      Object.assign(config.cluster, { pinOnlyOnTrustedPeers: true, followerMode: isFollower(this.scenario, index) })
+    }
+    return config
   }
 
   #createPeer(machine: Machine, identity: Identity): Peer {
     const { consensus, network, peers } = this.scenario
     const { name, id, host } = machine
-    const index = this.machines.indexOf(machine)
+    const index = this.all.indexOf(machine)
     const others = this.members.filter((other) => other !== machine)
     const addresses = others
       .slice(0, consensus === 'raft' ? undefined : BOOTSTRAP_PEERS)
       .map((other) => addressOf(other.id, other.host))
-    const config = structuredClone(this.config)
+    const config = this.#configOf(index)
     const listenMultiaddress = [`/ip4/${host.ip}/tcp/${PORT}`]
     Object.assign(config.cluster, { peername: name, listenMultiaddress, peerAddresses: addresses, mdnsInterval: 0 })
     Object.assign(config.informer.tags?.tags ?? {}, tagsOf(this.scenario, index))
@@ -169,7 +215,7 @@ export class World {
       'pinset',
       pin === undefined ? `removed ${cid}` : `put ${cid} ${describePin(pin)}`
     )
-    this.events.emit('pinset', change)
+    this.eventsOf(machine).emit('pinset', change)
   }
 
   #loggerOf(machine: Machine): ComponentLogger {
@@ -178,7 +224,7 @@ export class World {
       forComponent: (component) => {
         const writer = (level: string, isRecorded: boolean) => (text: string) => {
           if (isRecorded) this.timeline.record(machine.name, 'log', `${level} ${component}: ${text}`)
-          this.events.emit('log', { machine, text })
+          this.eventsOf(machine).emit('log', { machine, component, text })
         }
         return {
           error: writer('ERROR', true),

@@ -38,9 +38,9 @@ export async function checkMembership({ members, config }: World): Promise<strin
   return undefined
 }
 
-/** Checks that all members have the pinset of the first. */
+/** Checks that all machines have the pinset of the first. */
 export async function checkConvergence(
-  { members: [first, ...others] }: World,
+  [first, ...others]: readonly Machine[],
   expected: Pinset
 ): Promise<string | undefined> {
   const describe = (pin: Pin | undefined): string => (pin === undefined ? 'absent' : describePin(pin))

@@ -129,7 +129,7 @@ export class Placement {
   readonly #tagsOf = (peer: string): Tags =>
     tagsOf(
       this.#world.scenario,
-      this.#world.machines.findIndex(({ id }) => id === peer)
+      this.#world.all.findIndex(({ id }) => id === peer)
     )
 
   async #poll(): Promise<void> {

@@ -106,11 +106,7 @@ export class Client {
       case 'set-replicas':
         return cluster.changePin(root, { name, ...this.#factorsOf(request) }, options)
       case 'move':
-        return cluster.changePin(
-          root,
-          { name, userAllocations: [this.#world.machines[request.target]?.id ?? ''] },
-          options
-        )
+        return cluster.changePin(root, { name, userAllocations: [this.#world.all[request.target]?.id ?? ''] }, options)
       case 'select-policy':
         return this.#world.events.emit(
           'placed',
@@ -169,7 +165,7 @@ export class Client {
 
   /** Without these options, the peer applies its defaults, which are those of the scenario. */
   #placementOf(request: Request): Partial<PinOptions> {
-    const target = 'target' in request ? this.#world.machines[request.target ?? -1] : undefined
+    const target = 'target' in request ? this.#world.all[request.target ?? -1] : undefined
     return {
       ...(('rmin' in request || 'rmax' in request) && this.#factorsOf(request)),
       ...('policy' in request && request.policy !== undefined && { metadata: { policy: request.policy } }),

@@ -1,9 +1,11 @@
 import { formatGoDuration } from '@ipfs-cluster/api'
+import { interruptBaseJoins } from '../cluster/base-faults.ts'
 import { Faults } from '../cluster/faults.ts'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 import { ChangeLog } from '../invariants/change-log.ts'
 import { Durability } from '../invariants/durability.ts'
+import { Followers } from '../invariants/followers.ts'
 import { Health, HEALTH_DELAY } from '../invariants/health.ts'
 import {
   checkConvergence,
@@ -20,6 +22,7 @@ import { stepsOf } from '../scenario/generate.ts'
 import { isRequest } from '../scenario/steps.ts'
 import type { Step } from '../scenario/steps.ts'
 import { Client } from './client.ts'
+import { CompactionCounts } from './compaction-counts.ts'
 import { UserWorkload } from './user-workload.ts'
 
 /** Milliseconds within which the peers start, and within which they must have formed a cluster. */
@@ -41,11 +44,13 @@ export class Simulation {
   readonly #changes: ChangeLog
   readonly #durability: Durability
   readonly #health: Health
+  readonly #followers: Followers
   readonly #raft: RaftSafety
   readonly #placement: Placement | undefined
   readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
+  readonly #compaction: CompactionCounts | undefined
   /** Measurements that are taken at the end of a phase. */
   readonly #measured: Measurements = {}
   #hasLostDisk = false
@@ -56,11 +61,13 @@ export class Simulation {
     this.#changes = new ChangeLog(world)
     this.#durability = new Durability(world, this.#changes)
     this.#health = new Health(world, this.#durability)
+    this.#followers = new Followers(world)
     this.#raft = new RaftSafety(world)
     this.#steps = stepsOf(world.scenario)
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world)
+    if (world.scenario.history !== undefined) this.#compaction = new CompactionCounts(world)
   }
 
   async run(): Promise<void> {
@@ -75,11 +82,15 @@ export class Simulation {
     const reading = scenario.readInterval === undefined ? undefined : this.#read(scenario.readInterval)
 
     const faults = new Faults(this.#world)
-    for (const step of this.#steps) {
-      await scheduler.sleep(Math.max(0, step.at - timeline.now))
+    const perform = async (step: Step): Promise<void> => {
       timeline.record(`peer${step.peer}`, 'step', describeStep(step))
       if (isRequest(step)) void this.#client.send(step)
       else await faults.inject(step)
+    }
+    interruptBaseJoins(this.#world, (fault) => void perform(fault))
+    for (const step of this.#steps) {
+      await scheduler.sleep(Math.max(0, step.at - timeline.now))
+      await perform(step)
     }
     await scheduler.sleep(Math.max(0, scenario.duration - timeline.now))
     if (timeline.now > 0) this.#measured.traffic = (1000 * fabric.bytes) / timeline.now / scenario.peers
@@ -90,6 +101,7 @@ export class Simulation {
     await this.#awaitRecovery()
     await reading
     for (const machine of this.#world.running) await this.#raft.check(machine)
+    await this.#compaction?.measureBases()
   }
 
   measurements(): Measurements {
@@ -119,6 +131,7 @@ export class Simulation {
       contentTraffic: sum(machines.map(({ node }) => node.downloaded)) / 1e6,
       stored: stored / 1e6,
       imbalance: stored === 0 ? undefined : fullest / (stored / sum(disks.map(({ total }) => total))),
+      ...this.#compaction?.counts,
       ...this.#measured
     }
   }
@@ -126,7 +139,9 @@ export class Simulation {
   async #formCluster(): Promise<void> {
     const { scenario, scheduler, timeline } = this.#world
     const random = scheduler.random('starts')
-    for (let i = 0; i < scenario.peers; i++) {
+    if (scenario.followers > 0)
+      await this.#world.distrustFollowers(this.#steps.filter((step) => step.do === 'join').length)
+    for (let i = 0; i < scenario.peers + scenario.followers; i++) {
       const machine = await this.#world.addMachine()
       setTimeout(() => machine.start(), random.below(START_WINDOW))
     }
@@ -137,7 +152,7 @@ export class Simulation {
 
   /** Takes samples, and audits one peer with each. */
   async #observe(): Promise<never> {
-    const { scenario, scheduler, timeline, fabric, machines } = this.#world
+    const { scenario, scheduler, timeline, fabric, all } = this.#world
     const interval = Math.max(SAMPLES.minInterval, scenario.duration / SAMPLES.count)
     for (;;) {
       const { bytes } = fabric
@@ -152,17 +167,17 @@ export class Simulation {
         unavailable: wanted.filter(({ unavailableSince }) => unavailableSince !== undefined).length,
         traffic: (fabric.bytes - bytes) / toSeconds(interval) / scenario.peers
       })
-      const machine = this.#world.runningFrom(this.samples.length % machines.length)
+      const machine = this.#world.runningFrom(this.samples.length % all.length)
       if (machine !== undefined) void this.#audit(machine)
     }
   }
 
   /** Reads the uploads through one peer after another. */
   async #read(interval: number): Promise<void> {
-    const { scenario, scheduler, timeline, machines } = this.#world
+    const { scenario, scheduler, timeline, all } = this.#world
     for (let reads = 0, successes = 0; timeline.now < scenario.duration; await scheduler.sleep(interval)) {
       for (const { pin, root, blocks } of this.#durability.wanted) {
-        const machine = this.#world.runningFrom(reads % machines.length)
+        const machine = this.#world.runningFrom(reads % all.length)
         if (machine === undefined || blocks.length === 1) continue
         const error = await tryRead(machine, root)
         if (error === undefined) successes++
@@ -200,13 +215,17 @@ export class Simulation {
       // Until then, peers keep uploads and report replicas as uncertain, because the changes could still arrive.
       const incomplete = this.#hasLostDisk ? await this.#incompleteMembers() : []
       if (incomplete.length > 0) recoveredAt = undefined
-      if (elapsed >= GIVE_UP_DELAY)
-        for (const each of incomplete) await each.call(async ({ consensus }) => consensus.giveUpUnavailable?.())
+      if (elapsed >= GIVE_UP_DELAY) for (const each of incomplete) await this.#acceptLoss(each)
       const deadline = recoveredAt === undefined ? scenario.recovery + scenario.repairAfter : recoveredAt + HEALTH_DELAY
       if (elapsed >= deadline) timeline.fail(problem.invariant, problem.message)
       // A check reads all pinsets, so the interval grows.
       await scheduler.sleep(Math.max(1000, Math.min(elapsed / 4, 30_000, deadline - elapsed)))
     }
+  }
+
+  async #acceptLoss(machine: Machine): Promise<void> {
+    this.#followers.onAcceptLoss(machine)
+    await machine.call(async ({ consensus }) => consensus.giveUpUnavailable?.())
   }
 
   /** The running members that lack changes. */
@@ -228,7 +247,8 @@ export class Simulation {
     if (unready !== undefined || first === undefined) return unready
     const pinset = await first.call(pinsetOf)
     return (
-      of('convergence', await checkConvergence(world, pinset)) ??
+      of('convergence', await checkConvergence(world.members, pinset)) ??
+      of('convergence', await this.#followers.check(first, pinset)) ??
       of(
         'lifecycle',
         this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined

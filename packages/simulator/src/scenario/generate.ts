@@ -132,11 +132,12 @@ function burstSteps(
   })
 }
 
-function churnSteps({ peers, churn, duration, downtime, permanent }: Scenario, random: Random): Fault[] {
+function churnSteps(scenario: Scenario, random: Random): Fault[] {
+  const { peers, followers, churn, duration, downtime, permanent } = scenario
   const outages = Math.floor((peers * churn * duration) / HOUR + random.uniform())
   const members = [...Array(peers).keys()]
   const joins: number[] = []
-  let nextPeer = peers
+  let nextPeer = peers + followers
   return sortedTimes(outages, duration, random).flatMap((at): Fault[] => {
     for (; (joins[0] ?? Infinity) < at; joins.shift()) members.push(nextPeer++)
     const [peer, length] = [random.pick(members), Math.round(random.exponential(downtime))]
@@ -150,11 +151,12 @@ function churnSteps({ peers, churn, duration, downtime, permanent }: Scenario, r
 }
 
 function faultSteps(scenario: Scenario, requests: readonly Step[], random: Random): Fault[] {
-  const { peers, duration } = scenario
+  const { duration } = scenario
+  const peers = scenario.peers + scenario.followers
   const kinds = weighted(scenario.faultKinds)
   const milliseconds = (min: number, max: number): number => Math.round(random.logUniform(min, max))
   // A Raft cluster cannot recover by itself if it loses the data of half of its members.
-  let allowedLosses = Math.floor((peers - 1) / 2)
+  let allowedLosses = Math.floor((scenario.peers - 1) / 2)
   return Array.from({ length: scenario.faults }, (): Fault => {
     // Faults do the most damage while a request is in progress.
     const request = requests.length > 0 && random.chance(0.6) ? random.pick(requests) : undefined

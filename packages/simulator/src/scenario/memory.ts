@@ -19,7 +19,8 @@ export interface MemoryEstimate {
 }
 
 export function estimateMemory(scenario: Scenario): MemoryEstimate {
-  const { peers, network, pins, erasure, changes, changeKinds, faults, churn, permanent, duration } = scenario
+  const { network, pins, erasure, changes, changeKinds, faults, churn, permanent, duration } = scenario
+  const peers = scenario.peers + scenario.followers
   const pin = COST.step + peers * COST.pinOnPeer
   const shard = pin + COST.shard
   const outages = (peers * churn * duration) / 3_600_000

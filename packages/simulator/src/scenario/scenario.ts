@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { FAULT_KINDS, REQUEST_KINDS, STEP } from './steps.ts'
-import { duration, erasureCode, policy, replicationFactor, size } from './values.ts'
+import { duration, erasureCode, history, policy, replicationFactor, size } from './values.ts'
 
 const count = z.int().min(0).max(10_000_000)
 const jsonObject = z.record(z.string(), z.unknown())
@@ -9,7 +9,18 @@ const jsonObject = z.record(z.string(), z.unknown())
 export const SCENARIO = z.strictObject({
   seed: z.int().min(0).default(1).describe('Seed of all random choices.'),
   peers: z.int().min(1).max(1000).default(5).describe('Number of peers at the start.'),
+  followers: z
+    .int()
+    .min(0)
+    .max(1000)
+    .default(0)
+    .describe('Number of additional, untrusted peers in follower mode. They are numbered after the other peers.'),
   consensus: z.enum(['crdt', 'raft']).default('crdt').describe('Consensus component.'),
+  history: z
+    .array(history)
+    .min(1)
+    .optional()
+    .describe('How long peers keep old CRDT changes, assigned in turn: durations, or "all" for an archive.'),
   network: z.enum(['model', 'libp2p']).default('model').describe('Real libp2p over virtual TCP, or a faster model.'),
   duration: duration().prefault('10m').describe('Virtual time during which requests and faults occur.'),
   warmup: duration().prefault('0s').describe('Idle time before the first request, which is not measured.'),
@@ -53,6 +64,12 @@ export const SCENARIO = z.strictObject({
     .describe('Share of outages in which a new peer replaces the failed one.'),
   faults: count.default(0).describe('Number of random faults.'),
   faultKinds: z.array(z.enum(FAULT_KINDS)).min(1).default(FAULT_KINDS).describe('Kinds of random faults.'),
+  baseFaults: z
+    .number()
+    .min(0)
+    .max(1)
+    .default(0)
+    .describe('Share of the joins of a history base during which the peer crashes, is cut off or has a full disk.'),
   steps: z.array(STEP).default([]).describe('Requests and faults at fixed times.'),
 
   repairAfter: duration().prefault('10m').describe('Grace period before the pins of a failed peer are reallocated.'),
@@ -69,6 +86,11 @@ export const SCENARIO = z.strictObject({
 })
 
 export type Scenario = z.output<typeof SCENARIO>
+
+/** True if the peer with this number is a follower. Peers that join later are not. */
+export function isFollower({ peers, followers }: Scenario, peer: number): boolean {
+  return peer >= peers && peer < peers + followers
+}
 
 /** The tags of the peer with this number. */
 export function tagsOf({ groups, tags }: Scenario, peer: number): Record<string, string | undefined> {

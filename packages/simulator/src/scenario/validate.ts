@@ -54,6 +54,7 @@ function* settingProblems(scenario: Scenario, memory: number): Generator<string>
   yield* factorProblems('', rmin, rmax, peers)
   if (erasure !== undefined) yield* codeProblems('erasure', erasure, peers)
   if (groups > peers) yield `groups: ${groups} exceeds the number of peers (${peers})`
+  if (scenario.followers > 0 && scenario.consensus === 'raft') yield 'followers: expected 0 with Raft consensus'
   yield* policyProblems(scenario)
   const capacity = Math.max(...storage.slice(0, peers))
   if (scenario.pins > 0 && erasure === undefined && pinSize > capacity)
@@ -69,7 +70,7 @@ function* settingProblems(scenario: Scenario, memory: number): Generator<string>
 }
 
 function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<string> {
-  let { peers } = scenario
+  let peers = scenario.peers + scenario.followers
   const created = new Set<number>()
   for (const [index, step] of [...steps.entries()].sort(([, a], [, b]) => a.at - b.at)) {
     const prefix = `steps.${index}.`
@@ -86,10 +87,10 @@ function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<st
     if (step.do === 'one-way-cut' && step.target === step.peer)
       yield `${prefix}target: expected a peer other than ${step.peer}, which is the source of the cut`
     if (!isRequest(step)) continue
-    if ('code' in step) yield* codeProblems(`${prefix}code`, step.code, peers)
+    if ('code' in step) yield* codeProblems(`${prefix}code`, step.code, peers - scenario.followers)
     if ('rmin' in step || 'rmax' in step) {
       const { rmin = scenario.rmin, rmax = rmin } = step
-      yield* factorProblems(prefix, rmin, rmax, peers)
+      yield* factorProblems(prefix, rmin, rmax, peers - scenario.followers)
     }
     if (step.do === 'pin' || step.do === 'update' || step.do.startsWith('add')) created.add(step.pin)
     if (step.pin >= scenario.pins && !created.has(step.pin))

@@ -27,6 +27,12 @@ function quantity(parse: (text: string) => number, min: string, max: string, kin
     .pipe(z.number(error).min(parse(min), error).max(parse(max), error))
 }
 
+/** How long a peer keeps old changes, which is parsed to milliseconds. `all` is parsed to `Infinity`. */
+export const history = z.union(
+  [z.literal('all').transform(() => Infinity), duration('1s')],
+  'expected "all", or a duration from 1s to 365d'
+)
+
 /** A replication factor. -1 stands for all peers. */
 export const replicationFactor = z
   .int()

@@ -83,6 +83,8 @@ describe('loadPlan', () => {
     ['rmin: 4', 'rmin: 4 exceeds rmax (3)'],
     ['rmin: -1', 'both must be -1'],
     ['groups: 6', 'groups: 6 exceeds the number of peers (5)'],
+    ['history: [all, 10ms]', /history.1: expected .*1s to 365d/],
+    ['{followers: 1, consensus: raft}', 'followers: expected 0 with Raft'],
     ['erasure: 4+2', 'erasure: 4+2 shards exceed the number of peers (5)'],
     ['pinWindow: 1h', 'pinWindow: 1h0m0s exceeds the duration (10m0s)'],
     ['steps: [{at: 1h, do: kill}]', 'steps.0.at: 1h0m0s exceeds'],
