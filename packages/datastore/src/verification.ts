@@ -72,9 +72,12 @@ export class Verification {
     if ((await this.#tableNames()).every((name) => skippedTables.has(name))) return undefined
     const intact: string[] = []
     const onIntact = (name: string): void => void intact.push(name)
-    const damage = await findDamage(this.#location, { ...options, skippedTables, onIntact })
-    if (damage === undefined) await this.#record((await Promise.all(intact.map((name) => this.#describe(name)))).flat())
-    return damage
+    try {
+      return await findDamage(this.#location, { ...options, skippedTables, onIntact })
+    } finally {
+      // Also at a shutdown, because the next start would otherwise wait for these tables again.
+      await this.#record((await Promise.all(intact.map((name) => this.#describe(name)))).flat())
+    }
   }
 
   /** Adds to the list, and removes deleted tables. A missing or partial list only makes the next start slower. */

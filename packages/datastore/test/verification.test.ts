@@ -102,6 +102,15 @@ it('defers a table that was verified after it was written', async () => {
   expect(await store.verify()).toContain('.ldb: ')
 })
 
+it('defers a table that was verified before the verification was aborted', async () => {
+  await addTable()
+  // The signal is first checked after a file.
+  const signal = AbortSignal.abort()
+  await expect(store.verifyRecent({ signal })).rejects.toThrow('aborted')
+  await rot()
+  await expect(store.open(DEFER)).resolves.toBeUndefined()
+})
+
 it('finds damage in a recent table, and does not defer it', async () => {
   await addTable()
   await rot()
