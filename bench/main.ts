@@ -25,6 +25,7 @@ import { ctlStart } from './scenarios/ctl-start.ts'
 import { erasure } from './scenarios/erasure.ts'
 import { gateway } from './scenarios/gateway.ts'
 import { gets } from './scenarios/gets.ts'
+import { history, historyLoad, historyPins } from './scenarios/history.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
 import { neighbours } from './scenarios/neighbours.ts'
@@ -50,6 +51,9 @@ const SCENARIOS: readonly Scenario[] = [
   churn,
   cluster,
   joining,
+  history,
+  historyPins,
+  historyLoad,
   raft,
   status,
   state,
@@ -80,6 +84,7 @@ const { values, positionals } = parseArgs({
     pins: { type: 'string' },
     keep: { type: 'string' },
     profile: { type: 'string' },
+    data: { type: 'string' },
     json: { type: 'string' }
   }
 })

@@ -1,12 +1,12 @@
 import { cidTexts } from './cids.ts'
 
 /**
- * A pinset as `state export` writes it: that many pins on all peers, of the CIDs that the label stands for, in the order
+ * A pinset as `state export` writes it: that many pins, of the CIDs that the label stands for, in the order
  * of their keys.
  */
-export function* exportLines(label: string, count: number): Generator<string> {
+export function* exportLines(label: string, count: number, allocations?: readonly string[]): Generator<string> {
   let i = 0
-  for (const cid of [...cidTexts(label, count)].sort()) yield exportLine(cid, i++)
+  for (const cid of [...cidTexts(label, count)].sort()) yield exportLine(cid, i++, allocations)
 }
 
 /** The exported pin with that number. Without allocations, it is pinned on all peers. */
