@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(() => removeDirectory(location))
 
 /** Acknowledged changes of all rounds. Changes without a response are in doubt. */
-class Ledger {
+export class Ledger {
   readonly pinned = new Set<string>()
   readonly unpinned = new Set<string>()
   readonly inDoubt = new Set<string>()

@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto'
 import { cp, open, readdir, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { TestCluster } from './cluster.ts'
+import { COMPACTING, compactStore, storeOf } from './history.ts'
 import type { Peer } from './peer.ts'
-import { untilPinsetsMatch, ipfsPins, pinMany, pinnedCids } from './pins.ts'
+import { untilHeld, untilPinsetsMatch, ipfsPins, pinMany, pinnedCids, unpin } from './pins.ts'
 import { until } from './until.ts'
 
 /** Kinds of damage to a file. */
@@ -47,12 +48,14 @@ export class DamageTrials implements AsyncDisposable {
     this.#shared = new Set(cids.slice(0, SHARED))
   }
 
-  static async prepare(): Promise<DamageTrials> {
-    const cluster = new TestCluster({ env: { CLUSTER_CRDT_REPAIRINTERVAL: '5s' } })
+  /** @param options - `isCompacted`: half of the shared pins, and some removals, are only in the history bases */
+  static async prepare({ isCompacted = false }: { isCompacted?: boolean } = {}): Promise<DamageTrials> {
+    const cluster = new TestCluster({ env: { CLUSTER_CRDT_REPAIRINTERVAL: '5s', ...(isCompacted && COMPACTING) } })
     const damaged = await cluster.add()
     const healthy = await cluster.add()
     const cids = await pinMany(damaged, 'in tables', SHARED / 2)
-    await damaged.stop()
+    if (isCompacted) await compactBoth(cluster, cids)
+    else await damaged.stop()
     await cluster.join(damaged)
     cids.push(...(await pinMany(damaged, 'in the log', SHARED / 2)))
     await untilPinsetsMatch([damaged, healthy], cids, RECOVERY_TIMEOUT)
@@ -77,7 +80,7 @@ export class DamageTrials implements AsyncDisposable {
     const [damaged, healthy] = this.#peers
     await restoreDirectory(damaged, ending)
     await restoreDirectory(healthy, 'stopped')
-    const description = await damage(join(damaged.directory, 'peer', 'leveldb'), seed)
+    const description = await damage(storeOf(damaged), seed)
     try {
       await this.#cluster.join(healthy)
       await this.#cluster.join(damaged)
@@ -112,6 +115,19 @@ export class DamageTrials implements AsyncDisposable {
     if (unknown.size > 0) throw new Error(`never pinned: ${[...unknown].join(' ')}`)
     return listed.intersection(held)
   }
+}
+
+/** Pins and unpins other CIDs, which must never return, and compacts both peers. Leaves the first one stopped. */
+async function compactBoth(cluster: TestCluster, cids: readonly string[]): Promise<void> {
+  const removed = await pinMany(cluster.at(0), 'removed', ALONE)
+  await untilHeld(cluster.peers, [...cids, ...removed])
+  await Promise.all(removed.map((cid) => unpin(cluster.at(0), cid)))
+  await untilHeld(cluster.peers, cids)
+  for (const peer of cluster.peers) {
+    await peer.stop()
+    if ((await compactStore(storeOf(peer))).deleted === 0) throw new Error('no block was deleted')
+  }
+  await cluster.join(cluster.at(1))
 }
 
 /** Number of lost pins in the latest report of the peer; 0 if it has reported their recovery since. */

@@ -82,6 +82,23 @@ export async function untilPinsetsMatch(
   await poll(areEqual, { timeout: timeoutMs, describe: () => describe(peers, sets, cids) })
 }
 
+/** Waits until the pinset and the IPFS node of each peer have exactly these CIDs. */
+export async function untilHeld(peers: readonly Peer[], cids: readonly string[], timeoutMs = 120_000): Promise<void> {
+  const wanted = new Set(cids)
+  for (const peer of peers) {
+    let wrong: number[] = []
+    const isExact = async (): Promise<boolean> => {
+      const sets = [await pinnedCids(peer), new Set(await ipfsPins(peer.ipfsRpc))]
+      wrong = sets.map((set) => set.symmetricDifference(wanted).size)
+      return wrong.every((count) => count === 0)
+    }
+    await poll(isExact, {
+      timeout: timeoutMs,
+      describe: () => `the pinset and the node match (${wrong.join(' and ')} CIDs differ)\n${peer.daemon.stderr}`
+    })
+  }
+}
+
 /** Pins continuously until it is stopped, on one peer after the other. */
 export class PinStream implements AsyncDisposable {
   /** Acknowledged pins, with the peer that responded. */

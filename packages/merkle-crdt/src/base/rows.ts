@@ -38,6 +38,9 @@ export const NO_VALUE: Uint8Array = new Uint8Array(0)
 const BUCKET_DIGITS = 3
 const MULTIHASH_PREFIX_SIZE = 2
 
+/** Base32 digits that contain the prefix and the short ID, and end on a byte boundary. */
+const SHORT_ID_DIGITS = 24
+
 /** A sha2-256 multihash in canonical base32. */
 const ID = 'CIQ[A-P][A-Z2-7]{50}[AIQY]'
 const BLOCK_ID = new RegExp(`^${ID}$`)
@@ -56,7 +59,7 @@ export function isBlockId(text: string): boolean {
 }
 
 export function shortIdOf(id: BlockId): ShortId {
-  return asBuffer(decodeBase32(id)).toString('hex', MULTIHASH_PREFIX_SIZE, MULTIHASH_PREFIX_SIZE + SHORT_ID_SIZE)
+  return Buffer.from(decodeBase32(id.slice(0, SHORT_ID_DIGITS))).toString('hex', MULTIHASH_PREFIX_SIZE, MULTIHASH_PREFIX_SIZE + SHORT_ID_SIZE)
 }
 
 export function bucketKey(id: ShortId): string {
