@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import type { HealthCheck } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
@@ -81,4 +82,11 @@ export async function appendCycles(location: string, cycles: number): Promise<vo
 /** The `state` of `GET /sync`. */
 export async function syncState(peer: Peer): Promise<string> {
   return ((await (await fetch(`${peer.rest}/sync`)).json()) as { state: string }).state
+}
+
+/** The health check `history`: `ok`, or its state, text and advice. */
+export async function historyCheck(peer: Peer): Promise<string> {
+  const checks = (await (await fetch(`${peer.rest}/health/checks`)).json()) as HealthCheck[]
+  const { state = 'ok', text, advice } = checks.find(({ name }) => name === 'history') ?? {}
+  return state === 'ok' ? state : `${state}: ${text}; ${advice}`
 }

@@ -50,7 +50,7 @@ needs('go-release').describe('history compaction with Go peers', () => {
   it('fails a health check within a minute if a Go peer joins without an archive', async () => {
     await archive.stop()
     go = await cluster.add(goBins)
-    await until(async () => (await historyCheck(compacting)).startsWith('failed'), 60_000)
+    await until(async () => (await historyCheck(compacting)).startsWith('critical: Go peers'), 60_000)
     expect((await pinset(go)).length).toBeLessThan(cids.length)
     await go.kill()
   })

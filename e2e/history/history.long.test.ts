@@ -62,7 +62,7 @@ it(
 
     await send(stayed, 'DELETE', `/tokens/${revoked.id}`)
     await stayed.stop()
-    expect(await stayed.service(['state', 'compact'])).toMatchObject({ code: 0 })
+    expect(await stayed.service(['state', 'compact', '--force'])).toMatchObject({ code: 0 })
     for (const peer of cluster.peers) await cluster.join(peer)
     await returning.daemon.waitFor(/joined a history base.* records added/)
     for (const peer of cluster.peers) {
@@ -94,7 +94,7 @@ needs('root').describe('a disk that fills up during a join', () => {
       disk.fill(free)
       await cluster.join(provider)
       await joiner.daemon.waitFor(/could not join the history base.*no disk space left/)
-      await until(async () => (await historyCheck(joiner)).includes('no disk space left'))
+      await until(async () => (await historyCheck(joiner)).includes('cannot catch up'))
       expect(await syncState(joiner)).toBe('incomplete')
       expect((await pinset(joiner)).length > own.length).toBe(phase === 'application')
 
