@@ -69,9 +69,9 @@ export class DagSyncer {
     this.#baseWatch = new BaseWatch({ replica, fetcher: this.#fetcher, joiner, onOffer, log: this.#log })
   }
 
-  /** Number of missing blocks that no peer has delivered. */
+  /** Number of missing blocks that no peer has delivered. None during a join, because the base may have them. */
   get unavailable(): number {
-    return this.#fetcher.unavailable.size
+    return this.#init.replica.isJoining ? 0 : this.#fetcher.unavailable.size
   }
 
   /** True if the last merge failed, for example on a full disk. Changes are missing then that no record names. */
@@ -118,6 +118,7 @@ export class DagSyncer {
 
   /** Stops retrying unavailable blocks. One that a peer announces later is still merged. */
   async giveUpUnavailable(): Promise<void> {
+    if (this.#init.replica.isJoining) return
     const ids = [...this.#fetcher.unavailable]
     await this.#init.replica.forgetMissing(ids)
     this.#fetcher.giveUp(ids)

@@ -8,6 +8,7 @@ import type { BlockId, DeltaSource, ReceivedBlock } from '../../src/index.ts'
 import { encodeBroadcast } from '../../src/sync/broadcast.ts'
 import {
   CONTENDED_FETCH_TIMEOUT,
+  FETCH_TIMEOUT,
   FIRST_HEADS_TIMEOUT,
   MAX_FETCHES,
   MAX_FETCHES_PER_PEER,
@@ -101,6 +102,31 @@ function uponLost(label: string, count: number): DeltaBlock {
 }
 
 const inOrder = (links: readonly CID[]): CID[] => links.toSorted((a, b) => Buffer.compare(a.bytes, b.bytes))
+
+describe('a join that takes longer than a fetch', () => {
+  it('neither reports nor skips the blocks of the base as unavailable', async () => {
+    const transfer = Promise.withResolvers<never>()
+    const report = { isArchive: false, isPruned: true, hasBlocks: false, blocks: 1, size: 1 }
+    Object.assign(blocks, {
+      rangeProviders: () => [PEER_B],
+      getHistory: async (_, folded) => ({ ...report, folded }),
+      async *getBase() {
+        yield await transfer.promise
+      }
+    } satisfies Partial<DeltaSource>)
+    const top = uponLost('compacted', 1)
+    blocks.add(top)
+    await tell([top])
+    while (!(await replica.set.historyStatus()).isJoining) await pass(5000)
+    await pass(FETCH_TIMEOUT)
+    const { progress } = replica.set
+    await replica.set.giveUpUnavailable()
+    transfer.reject(new Error('the connection was lost'))
+    await settle()
+    expect(progress).toMatchObject({ state: 'syncing', unavailable: 0 })
+    expect(replica.set.progress).toMatchObject({ state: 'incomplete', unavailable: 1 })
+  })
+})
 
 describe('a replica that cannot store changes', () => {
   it('reports that some are missing until a merge succeeds', async () => {
