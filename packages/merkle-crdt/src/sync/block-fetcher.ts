@@ -78,6 +78,7 @@ export class BlockFetcher {
   #complete: readonly BlockId[] = []
   /** The peer that sent the last single block, and so probably has those below it. */
   #lastSender: PeerId | undefined
+  #isPaused = false
   #isStopped = false
 
   constructor(init: BlockFetcherInit) {
@@ -167,9 +168,19 @@ export class BlockFetcher {
 
   /** Starts fetches as far as there are free slots. Call it after each change, and periodically. */
   schedule(): void {
-    if (this.#isStopped) return
+    if (this.#isStopped || this.#isPaused) return
     this.#startRange()
     for (const kind of KINDS) if (this.#wanted.isWaiting(kind)) this.#startFetches(kind)
+  }
+
+  /**
+   * Starts no fetches while `work` runs, and ends the range. Its provider would otherwise go on reading blocks until the
+   * buffers of the stream are full. Call {@link schedule} afterwards.
+   */
+  async whilePaused(work: () => Promise<void>): Promise<void> {
+    this.#isPaused = true
+    this.#range?.abort.abort(new Error('the sync was paused'))
+    await work().finally(() => (this.#isPaused = false))
   }
 
   /** Stops all fetches, and drops the buffered blocks. */

@@ -182,7 +182,7 @@ export class DagSyncer {
     const offer = this.#offer
     this.#offer = undefined
     this.#baseWatch.stop()
-    await joiner.join(offer, signal)
+    await this.#fetcher.whilePaused(() => joiner.join(offer, signal))
     // A partly applied base must be completed first, for example when the disk has space again.
     while (replica.bases.isJoining) {
       await delay(MERGE_RETRY_DELAY, undefined, { signal, ref: false })

@@ -363,3 +363,23 @@ describe('ranges of untrusted peers', () => {
     expect(merger.wants.length).toBeGreaterThan(blocks.length / 2)
   })
 })
+
+describe('a paused fetcher', () => {
+  it('ends its range, and fetches the rest afterwards', async () => {
+    const blocks = chainOf(10)
+    const merger: Merger = new Merger(blocks, {
+      providers: () => ['other'],
+      async *getRange(_, request, { signal }) {
+        if (merger.asks.length > 1) return yield* sendRange(blocks, request)
+        yield* sendRange(blocks, request, 3, 'stall')
+        await once(signal, 'abort')
+      }
+    })
+    const synced = merger.sync(blocks.at(-1)!)
+    await until(() => merger.merged.size === 4)
+    await merger.fetcher.whilePaused(() => synced)
+    expect(merger.merged.size).toBe(4)
+    await merger.run()
+    expect(merger.merged.size).toBe(10)
+  })
+})
