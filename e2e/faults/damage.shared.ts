@@ -3,7 +3,10 @@ import type { Ending } from '../harness/damage.ts'
 import { DamageTrials, PINS } from '../harness/damage.ts'
 
 /** Declares a test for each trial. The seed determines the kind and the place of the damage. */
-export function testRecovery(cases: readonly (readonly [seed: number, ending: Ending])[], options: { isCompacted?: boolean } = {}): void {
+export function testRecovery(
+  cases: readonly (readonly [seed: number, ending: Ending])[],
+  options: { isCompacted?: boolean } = {}
+): void {
   let trials: DamageTrials
 
   beforeAll(async () => {

@@ -3,7 +3,7 @@ import type { HealthCheck } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
-import { blockIdOf } from "@ipfs-cluster/merkle-crdt"
+import { blockIdOf } from '@ipfs-cluster/merkle-crdt'
 import type { CompactionResult, Delta } from '@ipfs-cluster/merkle-crdt'
 import { pinOf, testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 import type { TestReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'

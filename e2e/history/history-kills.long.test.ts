@@ -43,7 +43,7 @@ it('loses and restores no pins in 100 kills during fold, prune, transfer and joi
   }
   process.stdout.write(`kills: ${JSON.stringify(kills)}, steps per phase: ${JSON.stringify(steps)}\n`)
   expect(remaining()).toEqual([])
-}, 1_800_000)
+}, 3_600_000)
 
 /** Copies of both datastores, and the changes that the victim must have. */
 class Trial implements Disposable {

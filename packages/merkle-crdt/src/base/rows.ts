@@ -59,7 +59,11 @@ export function isBlockId(text: string): boolean {
 }
 
 export function shortIdOf(id: BlockId): ShortId {
-  return Buffer.from(decodeBase32(id.slice(0, SHORT_ID_DIGITS))).toString('hex', MULTIHASH_PREFIX_SIZE, MULTIHASH_PREFIX_SIZE + SHORT_ID_SIZE)
+  return Buffer.from(decodeBase32(id.slice(0, SHORT_ID_DIGITS))).toString(
+    'hex',
+    MULTIHASH_PREFIX_SIZE,
+    MULTIHASH_PREFIX_SIZE + SHORT_ID_SIZE
+  )
 }
 
 export function bucketKey(id: ShortId): string {
