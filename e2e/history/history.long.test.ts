@@ -85,7 +85,7 @@ needs('root').describe('a disk that fills up during a join', () => {
       using disk = new SmallDisk(directory.path, 100)
       await using cluster = new TestCluster({ env: COMPACTING })
       const provider = await cluster.add()
-      const cids = await pinMany(provider, 'large', 250, { 'meta-filler': randomBytes(4000).toString('hex') })
+      const cids = await pinMany(provider, 'large', 620, { 'meta-filler': randomBytes(1500).toString('hex') })
       await provider.stop()
       await compactStore(storeOf(provider))
       const joiner = await cluster.add(undefined, { directory: disk.path })
