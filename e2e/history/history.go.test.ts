@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { historyCheck, openStore, storeOf } from '../harness/history.ts'
+import { compactStore, historyCheck, openStore, storeOf } from '../harness/history.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -79,19 +79,27 @@ needs('go-release').describe('history compaction with Go peers', () => {
     await archive.stop()
   })
 
-  it('keeps the Go release from using a pruned datastore', async () => {
-    compacting.bins = goBins
-    expect(await compacting.service(['state', 'export'])).toMatchObject({ code: 1, stdout: '' })
-    await expect(compacting.start()).rejects.toThrow(/exited[^]*version/)
-  })
+  it('keeps the Go release from using a pruned datastore until it is exported and imported', async () => {
+    const peer = await cluster.make()
+    await peer.start()
+    const own = await pinMany(peer, 'pruned', 20)
+    await peer.stop()
+    await compactStore(storeOf(peer))
 
-  it('returns to the Go release by export and import', async () => {
-    const file = join(compacting.directory, 'pins.json')
-    compacting.bins = OUR_BINS
-    expect(await compacting.service(['state', 'export', '-f', file])).toMatchObject({ code: 0 })
-    compacting.bins = goBins
-    expect(await compacting.service(['state', 'import', '-f', file])).toMatchObject({ code: 0 })
-    await compacting.start()
-    expect(await pinnedCids(compacting)).toEqual(new Set(cids))
+    peer.bins = goBins
+    expect(await peer.service(['state', 'export'])).toMatchObject({ code: 1, stdout: '' })
+    // The daemon does not exit, but never becomes ready.
+    await peer.start('rest')
+    await peer.daemon.waitFor(/error decoding version/)
+    await peer.kill()
+    expect(peer.daemon.stderr).not.toContain('READY')
+
+    const file = join(peer.directory, 'pins.json')
+    peer.bins = OUR_BINS
+    expect(await peer.service(['state', 'export', '-f', file])).toMatchObject({ code: 0 })
+    peer.bins = goBins
+    expect(await peer.service(['state', 'import', '-f', file])).toMatchObject({ code: 0 })
+    await peer.start()
+    expect(await pinnedCids(peer)).toEqual(new Set(own))
   })
 })
