@@ -84,7 +84,6 @@ const { values, positionals } = parseArgs({
     pins: { type: 'string' },
     keep: { type: 'string' },
     profile: { type: 'string' },
-    data: { type: 'string' },
     json: { type: 'string' }
   }
 })

@@ -28,7 +28,7 @@ export interface ScenarioContext {
   hasBatches: boolean
   /** Pins of the scenario `scale`, instead of the number that follows from {@link scale}. */
   pins?: number | undefined
-  /** Directory in which the scenario `scale` keeps imported peers for later runs. */
+  /** Directory in which scenarios keep generated datastores for later runs. */
   keep?: string | undefined
   /** For the environment of the peers. */
   env?: Record<string, string>

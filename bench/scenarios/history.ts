@@ -65,7 +65,7 @@ function scenario(
       // The Go release has no compaction.
       if (!context.hasBatches) return []
       using directory = temporaryDirectory()
-      const groups = Object.entries(await measure(context.data ?? directory.path, context))
+      const groups = Object.entries(await measure(context.keep ?? directory.path, context))
       return groups.flatMap(([group, figures]) => figures.map((figure) => withPrefix(`${group}: `, figure)))
     }
   }
