@@ -192,7 +192,7 @@ export class DagSyncer {
     this.#hasFailed = false
     this.#fetcher.giveUp(await replica.filterMerged([...this.#fetcher.wanted]))
     this.#fetcher.resume(replica.missing)
-    meter.merged([])
+    meter.joined()
   }
 
   /** Waits for a block, for more to fetch, or until a slow fetch may be preempted. */

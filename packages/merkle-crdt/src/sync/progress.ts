@@ -121,8 +121,14 @@ export class ProgressMeter {
     const { heads, missing } = this.#init.replica
     const now = this.#now()
     // The lowest missing height is unknown.
-    const base = missing.size === 0 ? heads.maxHeight : 0
+    const base = missing.size === 0 ? heads.maxHeight : (this.#sync?.base ?? 0)
     this.#sync = { since: now, base, merged: 0, reached: Infinity, loggedAt: now }
+  }
+
+  /** Restarts the measurement after a join, which merges changes without their blocks. */
+  joined(): void {
+    if (this.#init.replica.missing.size === 0) this.#noteCaughtUp()
+    this.begin()
   }
 
   merged(blocks: readonly DeltaBlock[]): void {

@@ -84,6 +84,22 @@ describe('ProgressMeter', () => {
     ])
   })
 
+  it('does not count the time or the changes of a join', async () => {
+    const all = setUp()
+    const { meter, lines, replica, pass } = all
+    meter.announced()
+    beginSync(all)
+    pass(60_000)
+    replica.missing.clear()
+    meter.joined()
+    await meter.caughtUp()
+    replica.missing.add('newer')
+    expect(meter.progress).toMatchObject({ state: 'syncing', height: 1000 })
+    meter.merged(chain.slice(-1))
+    meter.end()
+    expect(lines).toEqual([])
+  })
+
   it('does not log single changes', () => {
     const { meter, lines } = setUp()
     meter.begin()
