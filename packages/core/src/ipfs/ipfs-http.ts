@@ -37,6 +37,9 @@ import type {
   IpfsPinStatus
 } from './interface.ts'
 
+/** Kubo's error for a `pin/update` whose source is not pinned. */
+const UPDATE_SOURCE_NOT_PINNED = "'from' cid was not recursively pinned already"
+
 /** The response of `id`, without unused members. */
 interface IdResponse {
   ID?: string
@@ -138,11 +141,10 @@ export class IpfsHttp implements IpfsConnector {
     this.#countChange()
     const stopConnecting = this.#connectOrigins(pin.origins ?? [])
     try {
-      const source = await this.#updateSource(pin, options)
-      if (source === undefined) {
+      if (!(await this.#pinByUpdate(pin, options))) {
         const call = this.#pinner.add(text, pin.maxDepth, options)
         await (this.#metrics?.countPinAdd(call) ?? call)
-      } else await this.#pinner.update(source, pin.cid, options)
+      }
       this.#metrics?.pins.increment()
       this.#log.debug(`pinned ${text}`)
     } finally {
@@ -352,6 +354,20 @@ export class IpfsHttp implements IpfsConnector {
       value = (value as Record<string, unknown>)[name]
     }
     return value
+  }
+
+  /** Returns false if the node has no pin to update. */
+  async #pinByUpdate(pin: Pin, options: AbortOptions): Promise<boolean> {
+    const source = await this.#updateSource(pin, options)
+    if (source === undefined) return false
+    try {
+      await this.#pinner.update(source, pin.cid, options)
+      return true
+    } catch (err) {
+      // A peer that catches up receives an update together with the removal of its source, and runs both at once.
+      if (messageOf(err).includes(UPDATE_SOURCE_NOT_PINNED)) return false
+      throw err
+    }
   }
 
   /** Returns the pin to update in place of adding one. Kubo can only update recursive pins. */

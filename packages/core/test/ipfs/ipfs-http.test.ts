@@ -339,6 +339,14 @@ describe('pinning', () => {
     expect(checks).toBe(3)
   })
 
+  it('by update adds the pin if the source is unpinned meanwhile', async () => {
+    const from = rawBlock('from').cid
+    node.pins.set(from.toString(), 'recursive')
+    node.on('pin/update', (_, response) => fail(response, "'from' cid was not recursively pinned already"))
+    await connect().pin({ ...pin, pinUpdate: from })
+    expect(node.pins.get(pin.cid.toString())).toBe('recursive')
+  })
+
   it('by update fails when the node stops responding', async () => {
     const from = rawBlock('from').cid
     node.pins.set(from.toString(), 'recursive')
