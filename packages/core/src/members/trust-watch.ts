@@ -121,7 +121,7 @@ export class TrustWatch implements Startable {
     if (distrusted.length > 0) {
       log.warn(
         `this peer does not trust ${distrusted.map(label).join(', ')}, so it ignores their changes. ` +
-          `If this is unintended, ${trustAdvice('this peer', distrusted, consensus.quorum !== undefined)}`
+          `This is expected for followers. Otherwise, ${trustAdvice('this peer', distrusted, consensus.quorum !== undefined)}`
       )
     }
     const refusing = takeUnreported(this.#reported.refusing, this.refusing)

@@ -9,6 +9,7 @@ import { blockIdOf, cidOfBlockId, readBlock } from '@ipfs-cluster/merkle-crdt'
 import { creationTime, setOfPin } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { decodeBroadcast, encodeBroadcast } from '../../../../merkle-crdt/src/sync/broadcast.ts'
+import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
 import { until } from '../../../../runtime/test/helpers/until.ts'
 import { blockUpon } from '../../../../merkle-crdt/test/support.ts'
 import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
@@ -409,6 +410,17 @@ it('keeps a changed pin whose original is in changes that are given up', async (
     async () => Object.keys(await dump(joiner.datastore, '/ts/crdt/c/contested/')).length === 0
   )
   expect(await joiner.consensus.state.get(pin.cid)).toMatchObject({ name: 'new' })
+})
+
+it('logs once how to return to the full history, without commands that a follower lacks', async () => {
+  const { logger, lines } = memoryLogger()
+  const { consensus } = await run(testReplica({ history: 3_600_000 }, { logger }))
+  for (const cid of CIDS) {
+    await consensus.logPin(pinOf(cid))
+    await consensus.set.compact()
+  }
+  expect(lines.filter((line) => line.includes('compact-history.md'))).toHaveLength(1)
+  expect(lines.join()).not.toContain('ipfs-cluster-service')
 })
 
 it('keeps a changed pin on other peers when it is published again from a damaged history base', async () => {
