@@ -10,7 +10,7 @@ it.each(PLANTED_FAULTS)('matches the source: $name', (fault) => {
 
 // The unit tests of the platform cover each kind of I/O.
 it('fails a run in which a peer uses real I/O', async () => {
-  const from = 'const removed = groupTombstones'
+  const from = 'const removed = groupTombstones(delta'
   const to = `await process.getBuiltinModule('fs/promises').access('.'); ${from}`
   const imports = [hookOf({ file: 'merkle-crdt/src/set/merge.ts', from, to })]
   const [outcome] = await runBatch(await loadPlan(undefined, { peers: 2, pins: 1, duration: '1s' }), { imports })
