@@ -16,6 +16,8 @@ export interface Change {
   readonly appliedOn: Set<Machine>
   /** Absent: the request is pending or has failed, so the change may or may not take effect. */
   acknowledgedAt?: number | undefined
+  /** Set if the change was acknowledged, and all disks that had it were lost. */
+  isLost?: boolean
 }
 
 /** Checks that the pinset reflects the acknowledged requests, and measures how fast they spread. */
@@ -162,6 +164,7 @@ export class ChangeLog {
       change.appliedOn.delete(machine)
       // Raft has stored an acknowledged change on a quorum, even if no other member has applied it.
       if (this.#origins.has(change) || change.appliedOn.size > 0 || this.#world.scenario.consensus === 'raft') continue
+      change.isLost ||= isAcknowledged(change)
       change.acknowledgedAt = undefined
       this.#propagating.delete(change)
     }
@@ -190,9 +193,15 @@ export function checkPin(changes: readonly Change[], name: string | undefined): 
   if (changes.some(({ kind }) => kind === 'conversion')) return undefined
   // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.
   const pins = changes.filter(({ kind }) => kind === 'pin')
-  const later = acknowledged.find(
-    ({ kind, overrides }) => overrides.has(winner) || (kind === 'unpin' && pins.every((pin) => overrides.has(pin)))
-  )
+  // The withdrawal of such an update is a change of its own, which can outlive the unpin.
+  const lostUnpins = changes.filter(({ kind, isLost }) => kind === 'unpin' && isLost === true)
+  const mayBeWithdrawn = (change: Change): boolean =>
+    change.kind === 'update' && lostUnpins.some((unpin) => !change.overrides.has(unpin) && !unpin.overrides.has(change))
+  const later = acknowledged
+    .filter((change) => !mayBeWithdrawn(change))
+    .find(
+      ({ kind, overrides }) => overrides.has(winner) || (kind === 'unpin' && pins.every((pin) => overrides.has(pin)))
+    )
   return later && `is still ${name}, although the later ${later.kind} ${later.name} was acknowledged`
 }
 

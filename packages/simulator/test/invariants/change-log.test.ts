@@ -28,6 +28,16 @@ it.each([
   ['concurrent updates', ['v1', 'v2'], [pin, change('update', 1, pin), change('update', 2, pin)]],
   ['an unpin and a concurrent pin', ['v1', 'absent'], [pin, change('pin', 1, pin), change('unpin', 2, pin)]],
   ['an unpin and a concurrent update', ['absent'], [pin, change('update', 1, pin), change('unpin', 2, pin)]],
+  [
+    'a failed unpin and a concurrent update',
+    ['v1', 'absent'],
+    [pin, change('update', 1, pin), failed(change('unpin', 2, pin))]
+  ],
+  [
+    'a lost unpin and a concurrent update',
+    ['v0', 'v1', 'absent'],
+    [pin, change('update', 1, pin), { ...failed(change('unpin', 2, pin)), isLost: true }]
+  ],
   ['a conversion', ['v0', 'v1'], [pin, change('conversion', 1, pin)]]
 ])('after %s, allows %j', (_, expected, changes) => {
   expect(allowedStates(changes)).toEqual(expected)
