@@ -39,6 +39,7 @@ class Libp2pByteStream implements ByteStream {
   #hasRemoteEnded: boolean
   #hasLocalEnded = false
   #isClosing = false
+  #isResuming = false
 
   constructor(stream: Stream) {
     this.#stream = stream
@@ -113,6 +114,10 @@ class Libp2pByteStream implements ByteStream {
     this.#incoming.push(data.subarray())
     // libp2p reports the end once, and before this message if a whole call arrives with its protocol negotiation.
     this.#endIfRead()
+    if (!this.#isResuming) this.#pauseIfFull()
+  }
+
+  #pauseIfFull(): void {
     if (this.#incoming.size > PAUSE_ABOVE && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
@@ -128,8 +133,15 @@ class Libp2pByteStream implements ByteStream {
   }
 
   #resume(): void {
-    const { readStatus } = this.#stream
-    if (readStatus === 'paused' && (this.#isClosing || this.#incoming.size < RESUME_BELOW)) this.#stream.resume()
+    if (this.#stream.readStatus !== 'paused' || (!this.#isClosing && this.#incoming.size >= RESUME_BELOW)) return
+    // `resume` delivers the buffered data, and a pause within it would not stop the sender (docs/upstream/paused-streams.md).
+    this.#isResuming = true
+    try {
+      this.#stream.resume()
+    } finally {
+      this.#isResuming = false
+    }
+    this.#pauseIfFull()
   }
 }
 
