@@ -10,7 +10,7 @@ import { queries, rules } from '../../scripts/test/monitoring.shared.ts'
 
 needs('prometheus').describe('the alert rules and the dashboard', () => {
   it('are valid', () => {
-    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('23 rules')
+    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('24 rules')
     // Grafana replaces its variables before it sends a query.
     const groups = [{ name: 'dashboard', rules: queries.map(([, expr], i) => ({ record: `query:${i}`, expr })) }]
     expect(promtool(['check', 'rules'], { groups })).toContain(`${queries.length} rules`)
@@ -88,7 +88,7 @@ needs('prometheus').describe('the alerts', () => {
         ]
       }
     })
-    expect(tests).toHaveLength(23)
+    expect(tests).toHaveLength(24)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })
