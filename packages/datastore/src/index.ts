@@ -21,6 +21,7 @@ export { isVolume } from './volume.ts'
 export { isDamage } from './errors.ts'
 export { FileMark } from './high-water-mark.ts'
 export type * from './interface.ts'
+export { liveKeys } from './live-scan.ts'
 export { DHT_PREFIX, OWN_PREFIX } from './prefixes.ts'
 export { salvage } from './salvage.ts'
 

@@ -33,6 +33,9 @@ export interface KeyRange {
   limit?: number
 }
 
+/** A range that is read in ascending order to its end. */
+export type ForwardRange = Omit<KeyRange, 'reverse' | 'limit'>
+
 export interface WriteOptions extends AbortOptions {
   /**
    * Resolves only when the write is synced to disk and thus survives a power failure. Otherwise it survives a killed
@@ -101,8 +104,8 @@ export interface Datastore extends DatastoreReader, Startable {
   delete(key: string, options?: WriteOptions): Promise<void>
   /** Applies all changes in order, atomically. */
   batch(writes: readonly Write[], options?: WriteOptions): Promise<void>
-  /** Deletes all keys of the range. Not atomic: an interruption leaves some of them. */
-  deleteRange(range: KeyRange, options?: AbortOptions): Promise<void>
+  /** Deletes all keys of the range. Not atomic: an interruption leaves some, and keys added meanwhile may be deleted. */
+  deleteRange(range: ForwardRange, options?: AbortOptions): Promise<void>
   snapshot(): DatastoreSnapshot
   /**
    * Frees the memory of a value that was read, if it was a copy. Otherwise it waits for the garbage collector, which

@@ -1,9 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { isClosedBatch, toDatastoreError } from './errors.ts'
-import type { Datastore, DatastoreSnapshot, KeyRange, Write, WriteOptions } from './interface.ts'
+import type { Datastore, DatastoreSnapshot, ForwardRange, KeyRange, Write, WriteOptions } from './interface.ts'
 import type { DamageListener, Level, LevelBatch } from './level-reader.ts'
 import { LevelReader, LevelSnapshot } from './level-reader.ts'
+import { liveKeys } from './live-scan.ts'
 import { NativeGarbage } from './native-garbage.ts'
 import { WriteQueue } from './write-queue.ts'
 
@@ -67,8 +68,8 @@ export abstract class LevelDatastore<L extends Level> extends LevelReader implem
     if (writes.length > 0) await this.#queue.add(writes, options.sync === true)
   }
 
-  async deleteRange(range: KeyRange, options: AbortOptions = {}): Promise<void> {
-    for await (const keys of this.keys(range, options)) {
+  async deleteRange(range: ForwardRange, options: AbortOptions = {}): Promise<void> {
+    for await (const keys of liveKeys(this, range, options)) {
       await this.batch(
         keys.map((key) => ({ type: 'del', key })),
         options

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import { liveKeys } from '@ipfs-cluster/datastore'
 import type { Datastore, DatastoreReader, KeyRange, Write } from '@ipfs-cluster/datastore'
 
 /** How the suite gets a store, and gets rid of it. */
@@ -51,6 +52,16 @@ export function datastoreSuite(name: string, fixture: DatastoreFixture): void {
       expect((await store.get('/empty'))?.length).toBe(0)
       expect(await store.get('/b')).toBeUndefined()
       expect([await store.has('/a'), await store.has('/empty'), await store.has('/b')]).toEqual([true, true, false])
+    })
+
+    it.each([0, 999, 1000, 1001, 2500])('lists %i keys without a snapshot', async (count) => {
+      const keys = Array.from({ length: count }, (_, i) => `/k/${String(i).padStart(4, '0')}`)
+      await fill('/j', ...keys, '/l')
+      const list = async (range: KeyRange) => (await Array.fromAsync(liveKeys(store, range))).flat()
+      expect(await list({ prefix: '/k/' })).toEqual(keys)
+      expect(await list({ prefix: '/k/', gte: '/k/0001', suffix: '7' })).toEqual(
+        keys.filter((key) => key.endsWith('7'))
+      )
     })
 
     it('gives many values in the order of the keys', async () => {

@@ -87,6 +87,30 @@ describe('levelDatastore that was written with a large buffer', () => {
   })
 })
 
+describe('levelDatastore that has deleted a range', () => {
+  it('frees its disk space, even if LevelDB compacted it during the deletion', async () => {
+    await using stack = new AsyncDisposableStack()
+    const location = await temporaryDirectory()
+    stack.defer(() => removeDirectory(location))
+    const store = levelDatastore({ location })
+    await store.open()
+    stack.defer(() => store.close())
+    const range = { prefix: '/k/' }
+    await store.batch(
+      Array.from({ length: 3000 }, (_, i) => ({ type: 'put', key: `/k/${i}`, value: randomBytes(500) }))
+    )
+    await store.reclaim?.(range)
+    const batch = store.batch.bind(store)
+    jest.spyOn(store, 'batch').mockImplementation(async (writes) => {
+      await batch(writes)
+      await store.reclaim?.(range)
+    })
+    await store.deleteRange(range)
+    await store.reclaim?.(range)
+    expect(await store.approximateSize(range)).toBe(0)
+  })
+})
+
 describe('levelDatastore that is listed', () => {
   let location: string
   let store: Datastore

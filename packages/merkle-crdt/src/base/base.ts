@@ -1,4 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import { liveKeys } from '@ipfs-cluster/datastore'
 import type { Datastore, DatastoreReader, Write } from '@ipfs-cluster/datastore'
 import { timeSliced } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -71,6 +72,13 @@ export class BaseReader {
     for await (const entries of this.#store.entries(range, { signal })) {
       yield entries.map(({ key, value }) => ({ key: key.slice(rowPrefix.length), value }))
     }
+  }
+
+  /** IDs that are not in a bucket, sorted, in batches. The caller may remove them meanwhile. */
+  async *looseIds(options: AbortOptions = {}): AsyncGenerator<ShortId[]> {
+    const prefix = this.rowPrefix + RowKind.LOOSE_ID
+    for await (const keys of liveKeys(this.#store, { prefix }, options))
+      yield keys.map((key) => key.slice(prefix.length))
   }
 
   /**

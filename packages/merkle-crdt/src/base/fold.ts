@@ -13,7 +13,6 @@ import {
   encodeBucket,
   encodeHead,
   isBlockId,
-  nameOf,
   NO_VALUE,
   RowKind,
   shortIdOf,
@@ -63,10 +62,10 @@ export async function foldFrom(
 /** Moves loose IDs to their buckets if there are enough of them. */
 export async function packIds(base: Base, options: AbortOptions = {}): Promise<void> {
   let loose = 0
-  for await (const rows of base.rows(RowKind.LOOSE_ID, options)) loose += rows.length
+  for await (const ids of base.looseIds(options)) loose += ids.length
   if (loose <= (await base.manifest()).blocks * MAX_LOOSE_SHARE) return
-  for await (const rows of base.rows(RowKind.LOOSE_ID, options)) {
-    const groups = [...Map.groupBy(rows.map(nameOf), bucketKey)]
+  for await (const batch of base.looseIds(options)) {
+    const groups = [...Map.groupBy(batch, bucketKey)]
     const buckets = await base.getMany(groups.map(([key]) => key))
     const insert: Row[] = []
     for (const [i, [key, ids]] of groups.entries()) {
@@ -75,7 +74,10 @@ export async function packIds(base: Base, options: AbortOptions = {}): Promise<v
         value: await timeSliced(() => encodeBucket([...decodeBucket(buckets[i] ?? NO_VALUE), ...ids]))
       })
     }
-    await base.change({ remove: [...rows, ...insert].map(({ key }) => key), insert })
+    await base.change({
+      remove: [...batch.map((id) => RowKind.LOOSE_ID + id), ...insert.map(({ key }) => key)],
+      insert
+    })
   }
 }
 

@@ -7,7 +7,6 @@ import {
   decodeBucket,
   encodeAddition,
   encodeHead,
-  nameOf,
   NO_VALUE,
   parseAdditionName,
   RowKind,
@@ -30,7 +29,7 @@ export async function unite(target: Base, other: BaseReader, options: AbortOptio
   await uniteReferences(target, other, RowKind.TOMBSTONE, options)
   await uniteReferences(target, other, RowKind.GAP, options)
   // Last, because the other steps depend on which blocks each side has.
-  for await (const rows of other.rows(RowKind.LOOSE_ID, options)) await addIds(target, rows.map(nameOf))
+  for await (const ids of other.looseIds(options)) await addIds(target, ids)
   for await (const buckets of other.rows(RowKind.BUCKET, options)) {
     for (const { value } of buckets) await addIds(target, decodeBucket(value))
   }

@@ -1,3 +1,4 @@
+import { liveKeys } from '@ipfs-cluster/datastore'
 import type { Datastore, DatastoreReader, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { BaseReader } from '../base/base.ts'
@@ -170,7 +171,7 @@ async function hookWrites(
 }
 
 async function* markers(store: DatastoreReader, prefix: string, options: AbortOptions): AsyncGenerator<Tombstone[]> {
-  for await (const keys of store.keys({ prefix }, options)) {
+  for await (const keys of liveKeys(store, { prefix }, options)) {
     yield keys.map((key) => parseAdditionName(key.slice(prefix.length)))
   }
 }

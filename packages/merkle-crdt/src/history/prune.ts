@@ -1,3 +1,4 @@
+import { liveKeys } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { NO_VALUE } from '../base/rows.ts'
@@ -24,7 +25,7 @@ export async function pruneBlocks(target: HistoryTarget, options: AbortOptions =
   const { replica, datastore } = target
   const { keys, bases } = replica
   let count = 0
-  for await (const markers of datastore.keys({ prefix: keys.processed, lt: keys.blocks }, options)) {
+  for await (const markers of liveKeys(datastore, { prefix: keys.processed, lt: keys.blocks }, options)) {
     const folded = await bases.active.filterFolded(markers.map((key) => key.slice(keys.processed.length)))
     if (folded.size === 0) continue
     if (count === 0) {

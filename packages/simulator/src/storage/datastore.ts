@@ -1,9 +1,11 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import { liveKeys } from '@ipfs-cluster/datastore'
 import type {
   Datastore,
   DatastoreReader,
   DatastoreSnapshot,
   Entry,
+  ForwardRange,
   HighWaterMark,
   KeyRange,
   Write,
@@ -216,8 +218,8 @@ export class VirtualDatastore extends TreeReader implements Datastore {
     await this.#write(batch, options?.sync === true)
   }
 
-  async deleteRange(range: KeyRange, options?: AbortOptions): Promise<void> {
-    for await (const keys of this.keys(range, options)) await this.batch(keys.map((key) => ({ type: 'del', key })))
+  async deleteRange(range: ForwardRange, options?: AbortOptions): Promise<void> {
+    for await (const keys of liveKeys(this, range, options)) await this.batch(keys.map((key) => ({ type: 'del', key })))
   }
 
   snapshot(): DatastoreSnapshot {
