@@ -28,6 +28,8 @@ const RAW_CID_PREFIX = '01551220'
 const LISTS = 4
 /** One in so many pins is allocated to the peer. */
 const SHARE = 3
+/** Milliseconds. */
+const COMPACTION_TIMEOUT = 3_600_000
 const COPY = { recursive: true, preserveTimestamps: true }
 
 type Report = (name: string, value: number, unit: string) => void
@@ -81,6 +83,7 @@ async function measure(count: number, context: ScenarioContext): Promise<{ figur
   report('peak memory after the restart', peakMemory(peer.daemon.pid), 'MiB')
   await peer.stop()
   report('disk', sizeOf(directory.path) / 2 ** 20, 'MiB')
+  if (context.hasBatches) await compactHistory(peer, report)
   return { figures, pinTime }
 }
 
@@ -119,6 +122,19 @@ async function listPins(peer: Peer, count: number, report: Report): Promise<void
     count
   )
   await list('status list of the pinned third', ['/pins?filter=pinned'], Math.ceil(count / SHARE))
+}
+
+/** Every peer folds its history, by default an hour after an import. This one starts at once, beside the first scan. */
+async function compactHistory(peer: Peer, report: Report): Promise<void> {
+  peer.env['CLUSTER_CRDT_HISTORY'] = '2s'
+  const start = performance.now()
+  await peer.start('rest')
+  await peer.daemon.waitFor(/compacted the history/, COMPACTION_TIMEOUT)
+  report('history compaction', (performance.now() - start) / 1000, 's')
+  report('history compaction, peak memory', peakMemory(peer.daemon.pid), 'MiB')
+  await peer.stop()
+  report('restart after the compaction', await timeStart(peer), 's')
+  await peer.stop()
 }
 
 /** Seconds until the API returns a pin. */
