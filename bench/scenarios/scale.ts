@@ -26,6 +26,7 @@ const OTHER_PEER = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 /** Version 1, `raw`, and a SHA-256 digest of 32 bytes. */
 const RAW_CID_PREFIX = '01551220'
 const LISTS = 4
+const TURNS = 10
 /** One in so many pins is allocated to the peer. */
 const SHARE = 3
 /** Milliseconds. */
@@ -40,23 +41,46 @@ export const largePinset: Scenario = {
   async run(context) {
     const [few, usual] = SIZES[context.scale]
     const many = context.pins ?? usual
-    const baseline = await measure(few, context)
-    const { figures, pinTime } = await measure(many, context)
-    figures.push({ name: `single pin, relative to ${few} pins`, value: pinTime / baseline.pinTime, unit: 'times' })
+    const figures: Figure[] = []
+    const report: Report = (name, value, unit) => {
+      figures.push({ name, value, unit })
+      // A large run takes many minutes.
+      process.stderr.write(`  ${many} pins: ${name}: ${value.toFixed(2)} ${unit} (load ${loadavg()[0]?.toFixed(1)})\n`)
+    }
+    await using cleanup = new AsyncDisposableStack()
+    const baseline = await preparePeer(few, context, cleanup, () => {})
+    const peer = await preparePeer(many, context, cleanup, report)
+
+    report('first start to first answer', await timeStart(peer), 's')
+    await settled(peer.daemon)
+    report('first scan and comparison, CPU time', cpuSeconds(peer.daemon.pid), 's')
+    report('first scan and comparison, peak memory', peakMemory(peer.daemon.pid), 'MiB')
+    await peer.stop()
+
+    report('restart to first answer', await timeStart(peer), 's')
+    await listPins(peer, many, report)
+    await baseline.start('rest')
+    await listPins(baseline, few, () => {})
+    await Promise.all([settled(peer.daemon), settled(baseline.daemon)])
+    const [pinTime = 0, baselineTime = 0] = await timePins([peer, baseline], context.scale === 'small' ? 5 : 100)
+    report('single pin', pinTime, 'ms')
+    report(`single pin, relative to ${few} pins`, pinTime / baselineTime, 'times')
+    report('peak memory after the restart', peakMemory(peer.daemon.pid), 'MiB')
+    await Promise.all([peer.stop(), baseline.stop()])
+    report('disk', sizeOf(peer.directory) / 2 ** 20, 'MiB')
+    if (context.hasBatches) await compactHistory(peer, report)
     return figures.map((figure) => withPrefix(`${many} pins: `, figure))
   }
 }
 
-async function measure(count: number, context: ScenarioContext): Promise<{ figures: Figure[]; pinTime: number }> {
-  const { bins, env, scale, keep } = context
-  const figures: Figure[] = []
-  const report: Report = (name, value, unit) => {
-    figures.push({ name, value, unit })
-    // A large run takes many minutes.
-    process.stderr.write(`  ${count} pins: ${name}: ${value.toFixed(2)} ${unit} (load ${loadavg()[0]?.toFixed(1)})\n`)
-  }
-  using directory = temporaryDirectory()
-  await using cleanup = new AsyncDisposableStack()
+/** Creates a stopped peer with imported pins. Its IPFS node holds its share of them. */
+async function preparePeer(
+  count: number,
+  { bins, env, keep }: ScenarioContext,
+  cleanup: AsyncDisposableStack,
+  report: Report
+): Promise<Peer> {
+  const directory = cleanup.use(temporaryDirectory())
   const ipfs = cleanup.adopt(await startMockIpfs(), (node) => node.stop())
   const peer = await Peer.init({ directory: directory.path, bins, ipfsPort: ipfs.port, ...(env && { env }) })
   cleanup.defer(() => peer.dispose())
@@ -67,24 +91,17 @@ async function measure(count: number, context: ScenarioContext): Promise<{ figur
     if (kept !== undefined) await cp(directory.path, kept, COPY)
   }
   for (let i = 0; i < count; i += SHARE) ipfs.hold([cidAt(i, count)])
+  return peer
+}
 
-  report('first start to first answer', await timeStart(peer), 's')
-  await settled(peer.daemon)
-  report('first scan and comparison, CPU time', cpuSeconds(peer.daemon.pid), 's')
-  report('first scan and comparison, peak memory', peakMemory(peer.daemon.pid), 'MiB')
-  await peer.stop()
-
-  report('restart to first answer', await timeStart(peer), 's')
-  await listPins(peer, count, report)
-  await settled(peer.daemon)
-  const paths = Array.from(cidTexts('single', scale === 'small' ? 50 : 1000), (cid) => `/pins/${cid}`)
-  const pinTime = median((await sendAll(peer.restPort, 'POST', paths, 1)).times)
-  report('single pin', pinTime, 'ms')
-  report('peak memory after the restart', peakMemory(peer.daemon.pid), 'MiB')
-  await peer.stop()
-  report('disk', sizeOf(directory.path) / 2 ** 20, 'MiB')
-  if (context.hasBatches) await compactHistory(peer, report)
-  return { figures, pinTime }
+/** Median milliseconds of a pin on each peer. The peers take turns, so that the load of the machine affects all alike. */
+async function timePins(peers: readonly Peer[], pinsPerTurn: number): Promise<number[]> {
+  const times = new Map(peers.map((peer): [Peer, number[]] => [peer, []]))
+  for (let turn = 0; turn < TURNS; turn++) {
+    const paths = Array.from(cidTexts(`single ${turn}`, pinsPerTurn), (cid) => `/pins/${cid}`)
+    for (const [peer, all] of times) all.push(...(await sendAll(peer.restPort, 'POST', paths, 1)).times)
+  }
+  return Array.from(times.values(), median)
 }
 
 async function importPins(peer: Peer, count: number, report: Report): Promise<void> {
