@@ -77,7 +77,10 @@ describe('a damaged history base', () => {
 /** Damage that only the checksum of the base reveals. */
 async function dropAddition(peer: Peer): Promise<void> {
   await using store = await openStore(storeOf(peer))
-  await store.datastore.deleteRange({ prefix: `${store.consensus.set.keys.base(0)}r/a/`, limit: 1 })
+  const { datastore, consensus } = store
+  for await (const keys of datastore.keys({ prefix: `${consensus.set.keys.base(0)}r/a/`, limit: 1 })) {
+    await datastore.delete(keys[0]!)
+  }
 }
 
 /** Rewrites the datastore as one table, and flips a bit in the middle of the additions of the base. */

@@ -34,7 +34,10 @@ export interface KeyRange {
 }
 
 /** A range that is read in ascending order to its end. */
-export type ForwardRange = Omit<KeyRange, 'reverse' | 'limit'>
+export interface ForwardRange extends KeyRange {
+  reverse?: never
+  limit?: never
+}
 
 export interface WriteOptions extends AbortOptions {
   /**

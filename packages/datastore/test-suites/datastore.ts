@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { liveKeys } from '@ipfs-cluster/datastore'
-import type { Datastore, DatastoreReader, KeyRange, Write } from '@ipfs-cluster/datastore'
+import type { Datastore, DatastoreReader, ForwardRange, KeyRange, Write } from '@ipfs-cluster/datastore'
 
 /** How the suite gets a store, and gets rid of it. */
 export interface DatastoreFixture {
@@ -57,7 +57,7 @@ export function datastoreSuite(name: string, fixture: DatastoreFixture): void {
     it.each([0, 999, 1000, 1001, 2500])('lists %i keys without a snapshot', async (count) => {
       const keys = Array.from({ length: count }, (_, i) => `/k/${String(i).padStart(4, '0')}`)
       await fill('/j', ...keys, '/l')
-      const list = async (range: KeyRange) => (await Array.fromAsync(liveKeys(store, range))).flat()
+      const list = async (range: ForwardRange) => (await Array.fromAsync(liveKeys(store, range))).flat()
       expect(await list({ prefix: '/k/' })).toEqual(keys)
       expect(await list({ prefix: '/k/', gte: '/k/0001', suffix: '7' })).toEqual(
         keys.filter((key) => key.endsWith('7'))

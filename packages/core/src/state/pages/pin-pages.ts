@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { Entry, KeyRange, Write } from '@ipfs-cluster/datastore'
+import type { Entry, ForwardRange, Write } from '@ipfs-cluster/datastore'
 import { searchTextOf } from './pin-line.ts'
 import { END, PageCodec } from './page.ts'
 import type { Page } from './page.ts'
@@ -45,7 +45,7 @@ export class PinPages {
   }
 
   /** Range of the records of changed pins in a range of keys. */
-  changeRange(first: string, end: string): KeyRange {
+  changeRange(first: string, end: string): ForwardRange {
     return { prefix: this.#changes, gte: this.#changes + first, lt: this.#changes + end }
   }
 
@@ -55,17 +55,17 @@ export class PinPages {
   }
 
   /** Range of the pages from one on. */
-  pageRange(first: string, end: string = END): KeyRange {
+  pageRange(first: string, end: string = END): ForwardRange {
     return { prefix: this.#pages, gte: this.#pages + first, lt: this.#pages + end }
   }
 
   /** Range of the pages that begin with a key or before it. */
-  pageRangeUntil(key: string): KeyRange {
+  pageRangeUntil(key: string): ForwardRange {
     return { prefix: this.#pages, lt: `${this.#pages}${key}!` }
   }
 
   /** Range of the entries of {@link readNames}, from a page on. */
-  namesRange(first: string): KeyRange {
+  namesRange(first: string): ForwardRange {
     return { prefix: this.#names, gte: this.#names + first }
   }
 
