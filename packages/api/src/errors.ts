@@ -253,7 +253,7 @@ export const ERRORS = {
     status: 500,
     next: 'Send names and metadata as percent-encoded UTF-8, such as `K%C3%B6ln` instead of `K%F6ln`.'
   },
-  /** CRDT clusters do not support `peers rm`, because they have no fixed member list. */
+  /** CRDT clusters have no fixed member list, so `peers rm` accepts only a peer that is drained and down. */
   ERR_PEER_REMOVAL: {
     status: 500,
     next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon.'

@@ -23,7 +23,6 @@ import {
   Metric,
   Overview,
   PeerApi,
-  SchedulingStateInfo,
   Pin,
   pinChangesToJSON,
   PinCountsInfo,
@@ -33,16 +32,19 @@ import {
   Released,
   RepairProgressInfo,
   ReplacementInfo,
+  ReplicaCheckInfo,
   RetainedPinInfo,
   Safety,
-  SizedPin,
+  SchedulingStateInfo,
   SettingInfo,
-  ReplicaCheckInfo,
   ShardCheckInfo,
   ShardRepairInfo,
+  SizedPin,
   statusFilterNames,
   SyncProgressInfo,
+  TimelineEntry,
   Token,
+  Trends,
   Version
 } from '@ipfs-cluster/api'
 import type {
@@ -54,7 +56,9 @@ import type {
   PinOptions,
   PinType,
   Redundancy,
-  StatusFilter
+  StatusFilter,
+  TrendRange,
+  TrendSample
 } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
@@ -93,6 +97,12 @@ export interface AddOptions extends AbortOptions {
 export interface LocalOptions extends AbortOptions {
   /** Restrict the call to the contacted peer. @default false */
   readonly local?: boolean
+}
+
+/** Options of calls that can return the data of another peer. */
+export interface PeerOptions extends AbortOptions {
+  /** ID of a trusted peer. */
+  readonly peer?: PeerId | undefined
 }
 
 /** Options for reading the pinset. */
@@ -213,7 +223,7 @@ export class ClusterClient {
     return this.#requester.document('POST', '/peers', Id, { ...options, content: { peer_id: peer } })
   }
 
-  /** Removes a member, which then shuts down. Rejects in CRDT clusters. */
+  /** Removes a member, which then shuts down. In a CRDT cluster, rejects unless the peer is drained and down. */
   async peerRemove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', `/peers/${encodeURIComponent(peer)}`, answers.nothing, options)
   }
@@ -424,6 +434,23 @@ export class ClusterClient {
     return this.#requester.document('GET', '/health/checks', answers.listOf(HealthCheck), options)
   }
 
+  /**
+   * Returns recent figures, oldest first. The peer keeps them in memory, so they begin with its start.
+   *
+   * @param options - `range` defaults to `hour`. `peer` selects the figures of a trusted peer instead of the cluster.
+   */
+  async trends({ range = 'hour', peer, ...options }: PeerOptions & { range?: TrendRange } = {}): Promise<
+    TrendSample[]
+  > {
+    const path = `/health/trends?range=${range}${peerParameter(peer)}`
+    return (await this.#requester.document('GET', path, Trends, options)).samples
+  }
+
+  /** Returns the latest changes of peers, health checks, aliases and erasure-coded pins, newest first. */
+  async timeline(options: AbortOptions = {}): Promise<TimelineEntry[]> {
+    return this.#requester.document('GET', '/health/timeline', answers.listOf(TimelineEntry), options)
+  }
+
   /** Returns the connections between peers and between their IPFS nodes. */
   async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {
     return this.#requester.document('GET', '/health/graph', ConnectGraph, options)
@@ -452,10 +479,14 @@ export class ClusterClient {
   /**
    * Yields the recent log entries of the peer, oldest first. Not available on Go peers.
    *
-   * @param options - `follow` streams new entries until you exit the loop, and disables the timeout
+   * @param options - `follow` streams new entries until you exit the loop, and disables the timeout. It cannot be
+   * combined with `peer`, which defaults to the contacted peer.
    */
-  logs({ follow = false, ...options }: AbortOptions & { readonly follow?: boolean } = {}): AsyncIterable<LogLine> {
-    return this.#requester.stream('GET', `/logs?follow=${follow}`, LogLine, { ...options, isEndless: follow })
+  logs({ follow = false, peer, ...options }: PeerOptions & { readonly follow?: boolean } = {}): AsyncIterable<LogLine> {
+    return this.#requester.stream('GET', `/logs?follow=${follow}${peerParameter(peer)}`, LogLine, {
+      ...options,
+      isEndless: follow
+    })
   }
 
   /** Returns the log level of each component of the peer. */
@@ -489,10 +520,18 @@ export class ClusterClient {
    *
    * @param filter - includes only pins with one of these statuses, or all pins if 0. The filter is applied after
    * pagination, so an empty page is not necessarily the last page.
+   * @param options - `hideShards` omits shards and cluster DAGs
    */
-  async statusPage(filter: StatusFilter = 0, options: PageOptions & LocalOptions = {}): Promise<Page<GlobalPinInfo>> {
+  async statusPage(
+    filter: StatusFilter = 0,
+    options: PageOptions & LocalOptions & { hideShards?: boolean } = {}
+  ): Promise<Page<GlobalPinInfo>> {
     const words = filter === 0 ? '' : statusFilterNames(filter)
-    const query = pageQuery(options, { filter: words, local: String(options.local === true) })
+    const query = pageQuery(options, {
+      filter: words,
+      local: String(options.local === true),
+      ...(options.hideShards === true && { 'hide-shards': 'true' })
+    })
     return this.#page(`/pins?${query}`, GlobalPinInfo, options)
   }
 
@@ -717,6 +756,10 @@ export class ClusterClient {
 
 function peerPath(peer: PeerId): string {
   return `/peers/${encodeURIComponent(peer)}`
+}
+
+function peerParameter(peer: PeerId | undefined): string {
+  return peer === undefined ? '' : `&peer=${encodeURIComponent(peer)}`
 }
 
 function itemPath(cid: CID | undefined): string {

@@ -33,6 +33,7 @@ export type {
   ContentOptions,
   LocalOptions,
   SizeOptions,
+  PeerOptions,
   PinCallOptions
 } from './client.ts'
 export type { Endpoint, EndpointOptions } from './endpoint.ts'

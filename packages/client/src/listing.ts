@@ -1,5 +1,5 @@
 import { encodeQuery } from '@ipfs-cluster/api'
-import type { ReplicationState } from '@ipfs-cluster/api'
+import type { PeerId, ReplicationState } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
 
 /** Selects pins of a listing. */
@@ -11,6 +11,10 @@ export interface PinSelection {
   readonly metadata?: Readonly<Record<string, string>>
   /** Includes only pins in one of these replication states. @default all pins */
   readonly replicas?: readonly ReplicationState[]
+  /** Includes only pins that are allocated to this peer, or to every peer. @default all pins */
+  readonly peer?: PeerId
+  /** Lists the pins of this user, with their own names. Cannot be combined with `replicas`. @default the pinset */
+  readonly owner?: string
   /** Order by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
   readonly order?: 'key' | 'newest' | 'oldest'
 }
@@ -34,9 +38,9 @@ const DEFAULT_LIMIT = 100
 
 /** @param more - further parameters */
 export function pageQuery(options: PageOptions, more: Readonly<Record<string, string>>): string {
-  const { name, match, metadata = {}, replicas, order, limit = DEFAULT_LIMIT, cursor } = options
+  const { name, match, metadata = {}, replicas, peer, owner, order, limit = DEFAULT_LIMIT, cursor } = options
   const params = new Map<string, string>([...Object.entries(more), ['limit', String(limit)]])
-  for (const [key, value] of Object.entries({ name, match, replicas: replicas?.join(), order, cursor }))
+  for (const [key, value] of Object.entries({ name, match, replicas: replicas?.join(), peer, owner, order, cursor }))
     if (value !== undefined) params.set(key, value)
   for (const [key, value] of Object.entries(metadata)) params.set(`meta-${key}`, value)
   return encodeQuery(params)

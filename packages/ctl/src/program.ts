@@ -153,6 +153,16 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           load: async () => (await import('./commands/health/checks.ts')).HealthChecksCommand
         },
         {
+          name: 'trends',
+          isAddition: true,
+          load: async () => (await import('./commands/health/trends.ts')).HealthTrendsCommand
+        },
+        {
+          name: 'timeline',
+          isAddition: true,
+          load: async () => (await import('./commands/health/timeline.ts')).HealthTimelineCommand
+        },
+        {
           name: 'graph',
           load: async () => (await import('./commands/health/graph.ts')).HealthGraphCommand
         },

@@ -112,6 +112,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
         awaitPinset: datastore.missing?.message
       }),
       logger,
+      peerLog: logger,
       metrics: metrics?.registry,
       tracer: logger.tracer,
       audit: audit?.write,

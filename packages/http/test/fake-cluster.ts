@@ -218,6 +218,9 @@ export class FakeCluster implements Cluster {
     list: (options) => this.state.list(options)
   }
   readonly members: Cluster['members'] = {
+    trends: () => [],
+    timeline: () => [],
+    logs: async () => [],
     apis: async () => [{ id: PEER, url: 'https://peer0.example.org', tags: { group: 'default' } }],
     down: () => this.down,
     add: async (peer) => {

@@ -110,6 +110,8 @@ export const PeerOverview = struct('PeerOverview', {
   historyFaults: optional('history_faults', absentable(list(text))),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */
   schedulingState: optional('scheduling_state', text),
+  /** Last known tags of the peer, such as its `region`. Omitted if it has none. */
+  tags: optional('tags', absentable(record(text))),
   /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
   /** How far the peer has caught up, as a position in the change history of the pinset. */

@@ -11,6 +11,8 @@ export interface HealthWatchComponents {
   log: Logger
   /** The state as far as this peer knows it without asking others. */
   localState(options: AbortOptions): Promise<ClusterState>
+  /** Called with the state of each round, before its checks. */
+  onState?: ((state: ClusterState) => void) | undefined
   /** Called when a check changes its state. The state before the first round counts as `ok`. */
   onCheckChanged?: ((check: HealthCheck, previous: string) => void) | undefined
   /** Called after each round, with the checks whose state is known. */
@@ -55,7 +57,7 @@ export class HealthWatch implements Startable {
     this.#task = new RepeatingTask({
       interval,
       delay: settleTime,
-      run: async (signal) => this.#record(healthChecks(await components.localState({ signal }))),
+      run: async (signal) => this.#record(await components.localState({ signal })),
       onError: (err) => components.log.error(`could not check the health of the cluster: ${messageOf(err)}`)
     })
   }
@@ -83,8 +85,9 @@ export class HealthWatch implements Startable {
     })
   }
 
-  #record(checks: readonly HealthCheck[]): void {
-    const known = checks.filter(({ name, state }) => state !== 'unknown' && WATCHED.has(name))
+  #record(cluster: ClusterState): void {
+    this.#components.onState?.(cluster)
+    const known = healthChecks(cluster).filter(({ name, state }) => state !== 'unknown' && WATCHED.has(name))
     const observed = known.map((check) => this.#observe(check))
     this.#components.onChecks?.(observed)
   }

@@ -5,12 +5,16 @@ import type {
   HealthCheck,
   Id,
   IpfsRepoStat,
+  LogLine,
   Overview,
   PeerApi,
   PeerId,
   RetainedPinInfo,
   Safety,
-  Time
+  Time,
+  TimelineEntry,
+  TrendRange,
+  TrendSample
 } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -49,10 +53,24 @@ export interface ClusterMembers {
   apis(options?: AbortOptions): Promise<PeerApi[]>
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>
-  /** Removes a member. With repinning enabled, its pins are reallocated before. */
+  /**
+   * Removes a member. With repinning enabled, its pins are reallocated before.
+   *
+   * @throws ClusterError `ERR_PEER_REMOVAL` with CRDT consensus, unless the peer is drained and down
+   */
   remove(peer: PeerId, options?: AbortOptions): Promise<void>
   /** State of the peers and of the replicas of pins, with recommendations. Does not read the pinset. */
   overview(options?: OverviewOptions): Promise<Overview>
+  /** Recent figures of the cluster, or of one peer, oldest first. Makes no calls. Empty for an unknown peer. */
+  trends(range: TrendRange, peer?: PeerId): TrendSample[]
+  /** The latest changes of peers, health checks, aliases and erasure-coded pins, newest first. */
+  timeline(): TimelineEntry[]
+  /**
+   * The recent log entries of a trusted peer, oldest first.
+   *
+   * @throws ClusterError `ERR_BAD_REQUEST` for an untrusted peer, `ERR_RPC_SERVER` for a Go peer
+   */
+  logs(peer: PeerId, options?: AbortOptions): Promise<LogLine[]>
   /** Results of all checks, the most urgent first. */
   healthChecks(options?: AbortOptions): Promise<HealthCheck[]>
   /**

@@ -5,6 +5,7 @@ import type {
   IpfsId,
   IpfsRepoGc,
   IpfsRepoStat,
+  LogLine,
   PeerId,
   PinInfo,
   RepoGc,
@@ -13,7 +14,7 @@ import type {
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, PeerLog } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import { PeerHealth } from '../health/index.ts'
@@ -50,6 +51,8 @@ export interface LocalMemberComponents {
   damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
+  /** Absent: other peers find the log empty. */
+  peerLog?: Pick<PeerLog, 'lines'> | undefined
   diskUsage?: () => Promise<DiskUsage>
   /** Facts for the health checks of the APIs, the records and the history. */
   accessState?: () => Promise<PeerState>
@@ -167,8 +170,13 @@ export class LocalMember implements Member, LocalPeer {
     const isNodeNew = !this.#wasNodeUp
     try {
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
-        await ipfs.repoStat({ signal })
-        return this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
+        const { repoSize } = await ipfs.repoStat({ signal })
+        const held = await this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
+        const { inProgress, failed } = tracker.operationTotals()
+        return {
+          ...held,
+          load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
+        }
       })
       this.#wasNodeUp = true
       if (this.#isUnreadable) return noHoldings('unreadable')
@@ -202,6 +210,10 @@ export class LocalMember implements Member, LocalPeer {
 
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
     return this.#components.ipfs.repoStat(options)
+  }
+
+  async logs({ signal = new AbortController().signal }: AbortOptions = {}): Promise<LogLine[]> {
+    return Array.fromAsync(this.#components.peerLog?.lines({ follow: false, signal }) ?? [])
   }
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {

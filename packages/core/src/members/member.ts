@@ -1,5 +1,15 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Bandwidth, Id, IpfsRepoStat, Multiaddr, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import type {
+  Bandwidth,
+  Id,
+  IpfsRepoStat,
+  LogLine,
+  Multiaddr,
+  PeerId,
+  PinInfo,
+  RepoGc,
+  StatusFilter
+} from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
@@ -48,6 +58,12 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** The data of an overview that is not part of the ID. */
   report(options?: AbortOptions): Promise<PeerReport>
+  /**
+   * The recent log entries of the member, oldest first.
+   *
+   * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer
+   */
+  logs(options?: AbortOptions): Promise<LogLine[]>
   /** Peers that the IPFS node of the member is connected to. */
   swarmPeers(options?: AbortOptions): Promise<PeerId[]>
   /**
@@ -111,6 +127,7 @@ const UNREACHABLE: Member = {
   repoGc: async () => refuse(),
   repoStat: async () => refuse(),
   report: async () => refuse(),
+  logs: async () => refuse(),
   swarmPeers: async () => refuse(),
   getBlock: async () => refuse(),
   putBlocks: async () => refuse(),

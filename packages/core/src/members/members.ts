@@ -5,36 +5,42 @@ import type {
   HealthCheck,
   Id,
   IpfsRepoStat,
+  LogLine,
   Overview,
   PeerApi,
   PeerId,
   RepoGc,
   RetainedPinInfo,
-  Safety
+  Safety,
+  TimelineEntry,
+  TrendRange,
+  TrendSample
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../codec/index.ts'
 import { checkFault } from '../consensus/check-fault.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import { HealthWatch } from '../health/index.ts'
+import { HealthWatch, Timeline, TrendRecorder } from '../health/index.ts'
 import type { ClusterState, HealthWatchComponents } from '../health/index.ts'
 import { AdvertisedApis } from './advertised-apis.ts'
 import { collectConnectGraph } from './connect-graph.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
 import type { ClusterMembers, OverviewOptions } from './interface.ts'
-import type { DownMember, KnownMembers } from './known-members.ts'
+import type { DownMember, KnownMembers, Tags } from './known-members.ts'
 import type { Member } from './member.ts'
 import { pingOf } from './metrics.ts'
 import type { OverviewComponents, OverviewInit, StateOptions } from './overview.ts'
 import { groupsOf, overviewOf, readState } from './overview.ts'
 import { assessSafety } from '../health/safety.ts'
 import type { SafetyOptions } from '../health/safety.ts'
+import type { PeerLoad } from '../replicas/index.ts'
+import type { ClusterEvents } from '../events/index.ts'
 
 export interface MembersComponents
-  extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState'> {
+  extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
   log: Logger
   consensus: Pick<
     Consensus,
@@ -43,6 +49,12 @@ export interface MembersComponents
   /** Absent: former members are not remembered. */
   known?: Pick<KnownMembers, 'down' | 'tags'> | undefined
   member: (peer: PeerId) => Member
+  /** Absent: the timeline has only the changes of peers. */
+  events?: EventSource<ClusterEvents> | undefined
+  /** Absent: the trends have only the numbers of pins. */
+  loads?: (() => ReadonlyMap<PeerId, PeerLoad>) | undefined
+  /** See `Repair.removeDrained`. Absent: only the consensus removes peers. */
+  removeDrained?: ((peer: PeerId, options: AbortOptions) => Promise<boolean>) | undefined
   /** Reallocates the pins of a peer that is about to be removed. */
   reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
 }
@@ -57,15 +69,26 @@ export class Members implements ClusterMembers, Startable {
   readonly #init: OverviewInit
   readonly #health: HealthWatch
   readonly #apis: AdvertisedApis
+  readonly #trends = new TrendRecorder()
+  readonly #timeline = new Timeline()
 
   constructor(components: MembersComponents, { pingTtl, ...init }: MembersInit) {
     this.#components = components
     this.#init = init
     this.#apis = new AdvertisedApis(components)
     this.#health = new HealthWatch(
-      { ...components, localState: (options) => this.#readState({ ...options, isLocal: true }) },
+      {
+        ...components,
+        localState: (options) => this.#readState({ ...options, isLocal: true }),
+        onState: (state) => this.#record(state)
+      },
       { interval: pingTtl, settleTime: pingTtl }
     )
+    components.events?.on('check:changed', (check) => this.#timeline.onCheck(check))
+    components.events?.on('alias:changed', (alias) => this.#timeline.onAlias(alias))
+    for (const name of ['erasure:critical', 'erasure:healthy'] as const) {
+      components.events?.on(name, (item) => this.#timeline.onCodedItem(item))
+    }
   }
 
   afterStart(): void {
@@ -95,15 +118,35 @@ export class Members implements ClusterMembers, Startable {
 
   async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     const { log, consensus } = this.#components
-    await this.#components.reallocateFrom(peer, options)
-    await consensus.removePeer(peer, options)
+    // CRDT has no membership, so there is only a drained peer to forget.
+    const isForgotten = consensus.quorum === undefined && (await this.#components.removeDrained?.(peer, options))
+    if (isForgotten !== true) {
+      await this.#components.reallocateFrom(peer, options)
+      await consensus.removePeer(peer, options)
+    }
     log.info(`Peer removed ${peer}`)
   }
 
   async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
     const overview = overviewOf(await this.#readState(options))
-    if (by === undefined) return overview
-    return { ...overview, groups: groupsOf(overview.peers, by, this.#components.known?.tags() ?? new Map()) }
+    const tags = this.#components.known?.tags() ?? new Map<PeerId, Tags>()
+    const peers = overview.peers.map((peer) => {
+      const own = tags.get(peer.id) ?? {}
+      return Object.keys(own).length === 0 ? peer : { ...peer, tags: own }
+    })
+    return { ...overview, peers, ...(by !== undefined && { groups: groupsOf(peers, by, tags) }) }
+  }
+
+  trends(range: TrendRange, peer?: PeerId): TrendSample[] {
+    return this.#trends.read(range, peer, Date.now())
+  }
+
+  timeline(): TimelineEntry[] {
+    return this.#timeline.list()
+  }
+
+  logs(peer: PeerId, options?: AbortOptions): Promise<LogLine[]> {
+    return this.#components.member(peer).logs(options)
   }
 
   async healthChecks(options?: AbortOptions): Promise<HealthCheck[]> {
@@ -157,6 +200,13 @@ export class Members implements ClusterMembers, Startable {
     return {
       peerMap: Object.fromEntries(results.filter((each) => each !== undefined).map((each) => [each.peer, each]))
     }
+  }
+
+  #record(state: ClusterState): void {
+    const { peerId, consensus, loads } = this.#components
+    this.#trends.record(state, loads?.() ?? new Map(), Date.now())
+    // Followers come and go.
+    this.#timeline.onMembers(state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id)))
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import { backoff, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -118,6 +118,11 @@ export class UntrustedMember implements Member {
       await this.#call((each) => this.#member.report(each), options),
       (await this.#forPinset()).items
     )
+  }
+
+  /** The log of an untrusted peer is arbitrary text that an operator could take for the truth. */
+  async logs(): Promise<LogLine[]> {
+    throw new ClusterError('ERR_BAD_REQUEST', 'cannot read the log of an untrusted peer. Send the request to that peer')
   }
 
   async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {

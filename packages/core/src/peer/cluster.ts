@@ -159,6 +159,7 @@ function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'
 function membersView({ members, sizes }: UseCases, { call }: Gate): Cluster['members'] {
   return {
     ...reads(members, 'down', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'trends', 'timeline', 'logs'),
     overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
     add: (peer, options) => call({ kind: 'add-peer', peer }, options, () => members.add(peer, options)),

@@ -1,7 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
+import type { ComponentLogger, EventBus, PeerLog } from '@ipfs-cluster/runtime'
 import type { Adder, AdderComponents } from '../adder/interface.ts'
 import type { Allocator } from '../allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
@@ -52,6 +52,8 @@ export interface PeerComponents {
   datastore: Datastore
   /** Calls the methods that Go peers lack. Absent: the peer has no connections. */
   extensionRpc?: RpcClient | undefined
+  /** See `PeerInit.peerLog`. */
+  peerLog?: Pick<PeerLog, 'lines'> | undefined
   /** Absent: changes of pins are not traced. */
   traces?: Pick<PinTraces, 'ofChanges'>
 }

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
-import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
+import type { ComponentLogger, Metrics, PeerLog, Tracer } from '@ipfs-cluster/runtime'
 import type { Adder, AdderComponents } from '../adder/index.ts'
 import type { AdmissionCheck, AuditLog } from '../admission/index.ts'
 import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocator/index.ts'
@@ -64,6 +64,8 @@ export interface PeerInit {
   connections?: ConnectionsInit
   monitor?: Pick<MonitorInit, 'checkInterval'>
   logger?: ComponentLogger
+  /** The recent entries of the log, which trusted peers can read. Absent: they find it empty. */
+  peerLog?: Pick<PeerLog, 'lines'> | undefined
   /** Registry of `@ipfs-cluster/metrics`. Absent: nothing is counted. */
   metrics?: Metrics | undefined
   /** Absent: requests are not traced. */

@@ -267,6 +267,7 @@ export function createPeer(init: PeerInit): Peer {
       adder: overrides.adder ?? adder(),
       network: connections?.members ?? NO_NETWORK,
       extensionRpc: connections?.extensions.rpc,
+      peerLog: init.peerLog,
       ...(traces && { traces })
     },
     {

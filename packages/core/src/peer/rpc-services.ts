@@ -47,7 +47,10 @@ export function extensionServices(
   local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member
 ): ServedService[] {
   return [
-    serve(EXTENSIONS.Cluster, { Report: (_, { signal }) => local.report({ signal }) }),
+    serve(EXTENSIONS.Cluster, {
+      Report: (_, { signal }) => local.report({ signal }),
+      Logs: (_, { signal }) => local.logs({ signal })
+    }),
     serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
     serve(EXTENSIONS.PinTracker, {
       Holdings: (_, { signal }) => local.holdings({ signal }),

@@ -331,6 +331,8 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
       repair,
       onCheckChanged: (check, previous) => events.emit('check:changed', { ...check, previous, peer: peerId }),
       onChecks: (checks) => webhooks.publisher.onChecks(checks),
+      loads: () => holdings.loads(),
+      removeDrained: (peer, options) => repair.removeDrained(peer, options),
       reallocateFrom: (peer, options) => maintenance.reallocateFrom(peer, options)
     },
     {

@@ -268,6 +268,19 @@ export class Repair implements ClusterRepair {
     return { ...counts, reasons, blocking, neverHeld }
   }
 
+  /**
+   * Marks a peer as removed if its drain is complete and it is offline. It is a member again if it returns.
+   *
+   * @returns false if the peer is not in that state
+   */
+  async removeDrained(peer: PeerId, options: AbortOptions): Promise<boolean> {
+    const { schedulingStates } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'drain' || this.#states.isOnline(peer)) return false
+    if ((await this.drainProgress(peer, options)).left > 0) return false
+    await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
+    return true
+  }
+
   /** A peer without allocations may still retain the last replica of a pin. */
   async #stillHeld(peer: PeerId, options: AbortOptions): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'>> {
     const { holdings, label, schedulingStates } = this.#components
@@ -421,11 +434,9 @@ export class Repair implements ClusterRepair {
 
   /** Marks drained peers as removed once they have been offline for a while. */
   async #completeDrains(options: AbortOptions): Promise<void> {
-    const { schedulingStates } = this.#components
-    for (const { peer, kind } of schedulingStates.list()) {
-      if (kind !== 'drain' || this.#states.offlineFor(peer, performance.now()) < this.#removedAfter) continue
-      const { left } = await this.drainProgress(peer, options)
-      if (left === 0) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
+    for (const { peer } of this.#components.schedulingStates.list()) {
+      if (this.#states.offlineFor(peer, performance.now()) >= this.#removedAfter)
+        await this.removeDrained(peer, options)
     }
   }
 

@@ -1,5 +1,5 @@
 import { msgpack } from '../codec/index.ts'
-import type { PeerHoldings } from './interface.ts'
+import type { PeerHoldings, PeerLoad } from './interface.ts'
 
 const { absentable, boolean, int, list, optional, struct, text } = msgpack
 
@@ -13,7 +13,11 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   unverified: optional('u', list(text)),
   retained: optional('r', list(text)),
   unlisted: optional('um', int),
-  unlistedRetained: optional('ur', int)
+  unlistedRetained: optional('ur', int),
+  load: optional(
+    'lo',
+    absentable(struct<PeerLoad>({ bytes: optional('b', int), queued: optional('q', int), failed: optional('f', int) }))
+  )
 })
 
 /** The holdings of a peer whose IPFS node is not up. */

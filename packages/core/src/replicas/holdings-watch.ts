@@ -11,7 +11,7 @@ import type { PinState } from '../state/index.ts'
 import { MAX_CHANGES, MAX_KEYS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
 import type { HolderState } from './holders.ts'
 import { Holders } from './holders.ts'
-import type { ClusterHoldings, HoldingsSource } from './interface.ts'
+import type { ClusterHoldings, HoldingsSource, PeerLoad } from './interface.ts'
 import type { Report, Stamp } from './peer-poll.ts'
 import { PeerPoll } from './peer-poll.ts'
 
@@ -60,6 +60,7 @@ interface Watched {
   changes: number
   /** Time since which it has reported that its IPFS node is not up. */
   downSince: number | undefined
+  load?: PeerLoad | undefined
 }
 
 /** Polls the holdings of the peers in the background: of all trusted ones, and of others that pins are allocated to. */
@@ -141,6 +142,14 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     )
   }
 
+  /** The loads of this peer and of the trusted ones, as of the last poll. */
+  loads(): Map<PeerId, PeerLoad> {
+    const counts = (peer: PeerId): boolean => peer === this.#components.peerId || this.#components.isTrusted(peer)
+    return new Map(
+      [...this.#watched].flatMap(([peer, { load }]) => (load !== undefined && counts(peer) ? [[peer, load]] : []))
+    )
+  }
+
   fullPeers(): readonly PeerId[] {
     return this.#full
   }
@@ -219,6 +228,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {
     watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
+    const load = report?.holdings.load
+    watched.load =
+      load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
     // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
     const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
     if (isCurrent) watched.changes = report.stamp.changes

@@ -17,6 +17,18 @@ export interface PeerHoldings extends Holdings {
   isLimited?: boolean | undefined
   /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
   isBehind: boolean
+  /** Absent for a Go peer, and unless the node is `up`. */
+  load?: PeerLoad | undefined
+}
+
+/** Figures for the trends of a peer. They travel with its holdings, so they need no requests of their own. */
+export interface PeerLoad {
+  /** Size of the IPFS repository. */
+  bytes: number
+  /** Pins and unpins that are queued or in progress. */
+  queued: number
+  /** Pins and unpins that failed and will be retried. */
+  failed: number
 }
 
 /** Calls to a peer whose holdings are polled. */

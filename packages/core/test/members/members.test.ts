@@ -31,6 +31,10 @@ class FakeMember implements Member {
     return { id: this.peer, peername: `name-${this.peer}`, clusterPeers: [this.peer], error: '', ipfs } as unknown as Id
   }
 
+  async logs(): Promise<never[]> {
+    return []
+  }
+
   async getBlock(): Promise<Uint8Array> {
     throw new Error('not found')
   }

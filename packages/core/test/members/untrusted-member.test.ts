@@ -34,7 +34,7 @@ const FORGED: PinInfo = {
 }
 
 /** Every request to another peer, and true for those with a stream of replies. */
-const REQUESTS: Record<keyof Member, [call: (member: Member) => Promise<unknown>, isStream?: true]> = {
+const REQUESTS: Record<Exclude<keyof Member, 'logs'>, [call: (member: Member) => Promise<unknown>, isStream?: true]> = {
   id: [(member) => member.id()],
   peers: [(member) => collect(member.peers()), true],
   status: [(member) => member.status(CID)],
@@ -194,4 +194,8 @@ describe('a member that lies', () => {
     const member = await responding(reply(EXTENSIONS.Cluster.Report.reply, { stalled: [PEER] }))
     expect(await member.report()).not.toHaveProperty('stalled')
   })
+})
+
+it('does not request the log of an untrusted member', async () => {
+  await expect((await responding(() => [])).logs()).rejects.toThrow('cannot read the log of an untrusted peer')
 })

@@ -57,6 +57,8 @@ export const selectionFlags = {
     choices: REPLICATION_STATES,
     summary: `filter by replication state (comma-separated): ${REPLICATION_STATES.join(', ')}`
   }),
+  peer: string({ summary: 'list only pins that are allocated to this peer (name or ID)' }),
+  owner: string({ summary: 'list only the pins of this user' }),
   limit: int({ summary: 'maximum number of pins to list (0 for no limit)' }),
   newest: bool({ summary: 'list the newest pins first' }),
   count: bool({ summary: 'count the pins instead of listing them' })

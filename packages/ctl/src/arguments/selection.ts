@@ -6,6 +6,7 @@ import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-clust
 import { isExtended, requireExtended } from '../connection/extended.ts'
 import { selectionFlags } from './flags.ts'
 import { readMetadata } from './parse.ts'
+import { resolvePeer } from './peer-argument.ts'
 
 /** Items of a page. */
 const PAGE_SIZE = 1000
@@ -32,7 +33,7 @@ export async function* selectItems<T>(
   values: SelectionValues,
   { all, page }: Listing<T>
 ): AsyncGenerator<T, void, void> {
-  const { name, limit, newest } = values
+  const { name, peer, owner, limit, newest } = values
   const match = MATCHES.find((word) => word === values.match)
   if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
   if (limit < 0) throw new ExitError('error : --limit must not be negative')
@@ -47,6 +48,8 @@ export async function* selectItems<T>(
     ...(name !== '' && { name, match }),
     metadata,
     ...(replicas.length > 0 && { replicas }),
+    ...(peer !== '' && { peer: await resolvePeer(client, peer) }),
+    ...(owner !== '' && { owner }),
     ...(newest && { order: 'newest' as const })
   }
   let left = limit === 0 ? Infinity : limit
@@ -63,8 +66,8 @@ export async function* selectItems<T>(
   } while (cursor !== undefined && left > 0)
 }
 
-function isSelecting({ name, meta, replicas, limit, newest }: SelectionValues): boolean {
-  return name !== '' || meta.length > 0 || replicas !== '' || newest || limit !== 0
+function isSelecting({ name, meta, replicas, peer, owner, limit, newest }: SelectionValues): boolean {
+  return [name, replicas, peer, owner].some((text) => text !== '') || meta.length > 0 || newest || limit !== 0
 }
 
 function readReplicas(text: string): ReplicationState[] {

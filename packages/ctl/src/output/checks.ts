@@ -3,7 +3,8 @@ import type { Printer } from './printer.ts'
 import { countOf, shortTime } from './text/humanize.ts'
 import type { Tone } from './text/paint.ts'
 
-const TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }
+/** Tones by the state of a health check. */
+export const SEVERITY_TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }
 
 /** Prints a summary, and then each check with its problem and its fix. */
 export const checksPrinter: Printer<readonly HealthCheck[]> = {
@@ -14,7 +15,7 @@ export const checksPrinter: Printer<readonly HealthCheck[]> = {
     {
       head: ['STATE', 'CHECK', 'DETAILS'],
       details: checks.map(({ name, state, text, advice, since }) => [
-        [{ text: state, tone: TONES[state] }, name],
+        [{ text: state, tone: SEVERITY_TONES[state] }, name],
         since.isZero ? text : `${text} (since ${shortTime(since)})`,
         advice && `Fix: ${advice}`
       ])

@@ -1,3 +1,5 @@
+import type { PeerId } from '@ipfs-cluster/api'
+
 /** Comparison of names: equal or contained, and case-sensitive or not (`i`). */
 export type Match = 'exact' | 'iexact' | 'partial' | 'ipartial'
 export const MATCHES: readonly Match[] = ['exact', 'iexact', 'partial', 'ipartial']
@@ -12,6 +14,8 @@ export interface PinFilter {
   readonly after: number
   /** Entries that the metadata of the pin must have. */
   readonly metadata: ReadonlyMap<string, string>
+  /** A peer that the pin must be allocated to. Only `scan` applies it. @default any peer */
+  readonly peer?: PeerId
 }
 
 /** Fields of a pin that are searched. */

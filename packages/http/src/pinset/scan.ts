@@ -44,6 +44,7 @@ export async function* scan(
     for (const line of linesWith(required, text, ignoresCase)) {
       const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } = JSON.parse(line) as PinJson
       if (types !== 0 && (typeBitsOf({ type, maxDepth }) & types) === 0) continue
+      if (filter.peer !== undefined && allocations.length > 0 && !allocations.includes(filter.peer)) continue
       const key = keyOfCidText(cid)
       const created = creationTime(key, Time.parse(timestamp)).toMilliseconds()
       if (matches({ name, metadata: new Map(Object.entries(metadata ?? {})) }, created)) {

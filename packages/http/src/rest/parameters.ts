@@ -1,6 +1,7 @@
 import {
   addParamsFromQuery,
   ClusterError,
+  getText,
   givenPinOptionsFromQuery,
   parseCid,
   parsePeerId,
@@ -313,4 +314,15 @@ export const addParams: QueryGroup<AddParams> = {
 
 function readCid(text: string): CID {
   return parseArgument('error decoding Cid', () => parseCid(text))
+}
+
+/** The optional query parameter `peer`. */
+export function peerQuery(doc: string): QueryGroup<PeerId | undefined> {
+  return {
+    parameters: [{ name: 'peer', type: 'peer-id', doc }],
+    read: (query) => {
+      const text = getText(query, 'peer')
+      return text === '' ? undefined : parseArgument('error decoding Peer ID', () => parsePeerId(text))
+    }
+  }
 }

@@ -29,7 +29,7 @@ const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover reco
   deletePinByRequestId aliasSet aliasRollback aliasRemove`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
-  denylist denylistExport overview healthChecks safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
+  denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
   stateExport sync policies`)
 const LOGS = names('logs logLevels')
 const OPERATE =

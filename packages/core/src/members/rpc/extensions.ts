@@ -1,3 +1,4 @@
+import type { LogLine } from '@ipfs-cluster/api'
 import { defineService, streaming, unary } from '@ipfs-cluster/gorpc'
 import { msgpack } from '../../codec/index.ts'
 import { changeResultMsgpack, forwardedChangeMsgpack } from '../../consensus/raft/index.ts'
@@ -12,9 +13,24 @@ const MAX_BLOCK_REPLY = 4 * 1024 * 1024
 /** Enough for `MAX_LISTED_HOLDINGS` keys of unusually long CIDs. */
 const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
 
+/** Enough for 1,000 entries of 2,000 characters. */
+const MAX_LOGS_REPLY = 8 * 1024 * 1024
+
+const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
+  level: msgpack.optional('l', msgpack.text),
+  time: msgpack.optional('t', msgpack.text),
+  component: msgpack.optional('c', msgpack.text),
+  message: msgpack.optional('m', msgpack.text),
+  traceId: msgpack.optional('ti', msgpack.text),
+  spanId: msgpack.optional('si', msgpack.text)
+})
+
 /** RPC methods that only peers of this implementation have. They have a protocol of their own. */
 export const EXTENSIONS = {
-  Cluster: defineService('Cluster', { Report: unary(msgpack.empty, peerReportMsgpack, 'trusted') }),
+  Cluster: defineService('Cluster', {
+    Report: unary(msgpack.empty, peerReportMsgpack, 'trusted'),
+    Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
+  }),
   IPFSConnector: defineService('IPFSConnector', {
     LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })
   }),

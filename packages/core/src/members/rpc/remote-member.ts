@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Id, IpfsRepoStat, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import type { RpcClient, StreamingMethod, UnaryMethod } from '@ipfs-cluster/gorpc'
 import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
@@ -104,6 +104,12 @@ export class RemoteMember implements Member {
     const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
     if (extensions === undefined) return { repoStat: await this.repoStat(options) }
     return extensions.rpc.call(this.#peer, EXTENSIONS.Cluster.Report, {}, options)
+  }
+
+  async logs({ signal }: AbortOptions = {}): Promise<LogLine[]> {
+    return withDeadline(MEMBER_TIMEOUT, signal, (end) =>
+      this.#callExtension(EXTENSIONS.Cluster.Logs, {}, { signal: end })
+    )
   }
 
   async swarmPeers(options?: AbortOptions): Promise<PeerId[]> {

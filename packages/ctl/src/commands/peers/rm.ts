@@ -11,6 +11,7 @@ the removal.
 
 Clusters that use CRDT consensus, the default, have no fixed membership. To
 remove a peer from a CRDT cluster, run "peers drain" and then stop the peer.
+It is listed as down for another hour, unless you then run this command.
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }

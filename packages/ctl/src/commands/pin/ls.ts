@@ -17,8 +17,8 @@ Lists the pins and the peers that they are allocated to. Pass a CID to show a
 single pin. To check whether the peers have actually pinned the content, run
 "status".
 
-To search the pinset, use --name, --meta or --replicas. To select pins by
-type, use --filter with these values:
+To search the pinset, use --name, --meta, --replicas, --peer or --owner. To
+select pins by type, use --filter with these values:
 
   - all: every type (default)
   - pin: ordinary pins

@@ -32,7 +32,7 @@ export async function selectedStatuses(
   signal: AbortSignal
 ): Promise<Reply> {
   const list: ListStatuses = (keys) => withDamaged(statuses.list(keys), statuses)
-  const options = { types: 0, signal }
+  const options = { types: selected.types ?? 0, signal }
   const { limit, order } = selected
   if (limit === undefined) {
     return pageLines(statusLines(listGroups(groupKeys(listSelected(source, selected, options)), list)), undefined)

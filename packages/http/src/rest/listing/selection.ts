@@ -1,10 +1,12 @@
-import { ClusterError, REPLICATION_STATES, getInteger, getText } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { ClusterError, getInteger, getText, REPLICATION_STATES } from '@ipfs-cluster/api'
 import type { ReplicationState, QueryParams } from '@ipfs-cluster/api'
 import { MATCHES } from '../../pinset/pin-predicate.ts'
 import type { PinFilter } from '../../pinset/pin-predicate.ts'
 import type { QueryGroup } from '../../routing/route.ts'
 import { ORDERS, parseCursor } from './cursor.ts'
 import type { Order, Place } from './cursor.ts'
+import { peerQuery } from '../parameters.ts'
 
 /** Largest number of pins on a page. */
 export const MAX_LIMIT = 1000
@@ -16,6 +18,10 @@ export interface Selection {
   readonly behind?: Place
   /** Number of pins on a page. @default all, as a stream */
   readonly limit?: number
+  /** User whose pin requests to list instead of the pinset. @default none */
+  readonly owner?: string
+  /** Sum of `PinTypeBits`. @default all types */
+  readonly types?: number
   /** @default any pin */
   readonly filter?: SelectionFilter
 }
@@ -25,6 +31,8 @@ export interface SelectionFilter extends PinFilter {
   /** @default any number of replicas */
   readonly replicas?: ReadonlySet<ReplicationState>
 }
+
+const allocatedPeer = peerQuery('Return only pins that are allocated to this peer, or to every peer')
 
 /** Query parameters that the Go release does not have; undefined if there are none. */
 export const selection: QueryGroup<Selection | undefined> = {
@@ -52,6 +60,12 @@ export const selection: QueryGroup<Selection | undefined> = {
       choices: REPLICATION_STATES,
       doc: 'Return only pins in one of these replication states'
     },
+    ...allocatedPeer.parameters,
+    {
+      name: 'owner',
+      type: 'string',
+      doc: 'Return the pins of this user, with the names and metadata that the user gave them. Cannot be combined with `replicas`'
+    },
     {
       name: 'order',
       type: 'string',
@@ -59,10 +73,21 @@ export const selection: QueryGroup<Selection | undefined> = {
       default: 'key',
       doc:
         'Sort order. `newest` and `oldest` sort by creation time and require `limit`. If you sort by time and ' +
-        'also filter by `name`, `meta-<key>` or `replicas`, the peer scans the entire pinset for each page'
+        'also filter by `name`, `meta-<key>`, `peer` or `replicas`, the peer scans the entire pinset for each page'
     }
   ],
   read: readSelection
+}
+
+/**
+ * The cluster whose pins a selection lists. Every role but `user` may read the pin requests of all users.
+ *
+ * @throws ClusterError `ERR_FORBIDDEN` if a user names another one
+ */
+export function viewFor(cluster: Cluster, { owner }: Pick<Selection, 'owner'> = {}): Cluster {
+  if (owner === undefined || owner === cluster.requests?.owner) return cluster
+  if (cluster.requests === undefined) return cluster.as({ api: 'restapi', role: 'user', user: owner })
+  throw new ClusterError('ERR_FORBIDDEN', 'the role "user" can access only its own pins. Omit the parameter owner')
 }
 
 function readSelection(query: QueryParams): Selection | undefined {
@@ -73,9 +98,14 @@ function readSelection(query: QueryParams): Selection | undefined {
   if (order !== 'key' && limit === undefined) {
     throw new ClusterError('ERR_BAD_REQUEST', `order=${order} requires a limit`)
   }
-  if (limit === undefined && cursor === '' && filter === undefined) return undefined
+  const owner = getText(query, 'owner')
+  if (owner !== '' && filter?.replicas !== undefined) {
+    throw new ClusterError('ERR_BAD_REQUEST', 'parameters owner and replicas cannot be combined')
+  }
+  if (limit === undefined && cursor === '' && owner === '' && filter === undefined) return undefined
   return {
     order,
+    ...(owner !== '' && { owner }),
     ...(cursor !== '' && { behind: parseCursor(cursor, order) }),
     ...(limit !== undefined && { limit }),
     ...(filter !== undefined && { filter })
@@ -99,8 +129,17 @@ function readFilter(query: QueryParams): SelectionFilter | undefined {
     if (each.startsWith('meta-') && each !== 'meta-') metadata.set(each.slice('meta-'.length), getText(query, each))
   }
   const replicas = readReplicas(query)
-  if (name === '' && metadata.size === 0 && replicas === undefined) return undefined
-  return { name, match, metadata, before: Infinity, after: -Infinity, ...(replicas && { replicas }) }
+  const peer = allocatedPeer.read(query)
+  if (name === '' && metadata.size === 0 && replicas === undefined && peer === undefined) return undefined
+  return {
+    name,
+    match,
+    metadata,
+    before: Infinity,
+    after: -Infinity,
+    ...(replicas && { replicas }),
+    ...(peer !== undefined && { peer })
+  }
 }
 
 function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undefined {
@@ -116,7 +155,7 @@ function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undef
 }
 
 /** Reads one of several values, of which the first is the default. */
-function readChoice<T extends string>(query: QueryParams, name: string, choices: readonly T[]): T {
+export function readChoice<T extends string>(query: QueryParams, name: string, choices: readonly T[]): T {
   const text = getText(query, name)
   const choice = text === '' ? choices[0] : choices.find((each) => each === text)
   if (choice === undefined) {

@@ -5,7 +5,7 @@ import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { PAGE_HEADERS, pageLines } from '../listing/page-lines.ts'
 import { listSelected, readPage } from '../listing/page.ts'
-import { selection } from '../listing/selection.ts'
+import { selection, viewFor } from '../listing/selection.ts'
 import { pinLines, sizedPinLines, storedPinLines } from '../stored-pins.ts'
 import { checkedPinOptions, cidParameter, pinTypeFilter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED, NOT_PINNED } from '../route.ts'
@@ -27,7 +27,8 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
       { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (cluster, { types, selected, size }, { signal }) => {
+    handle: async (shared, { types, selected, size }, { signal }) => {
+      const cluster = viewFor(shared, selected)
       const options = { types, signal }
       const { state, sizes } = cluster
       const encode: typeof storedPinLines = size ? (batches) => sizedPinLines(batches, sizes) : storedPinLines

@@ -1,4 +1,5 @@
-import { LogLine, stringify } from '@ipfs-cluster/api'
+import { Readable } from 'node:stream'
+import { ClusterError, LogLine, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
@@ -6,9 +7,10 @@ import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { readObject } from '../batch.ts'
-import { BAD_ARGUMENT, clusterRoute } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
+import { peerQuery } from '../parameters.ts'
 
 const NO_LOG: PeerLog = { levels: () => ({}), setLevels: () => {}, async *lines() {} }
 
@@ -21,15 +23,28 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       path: '/logs',
       access: 'logs:read',
       isExtension: true,
-      summary: 'Returns up to 1,000 recent log entries of this peer',
-      query: { follow: flag('follow', 'Keep the response open and stream new entries') },
+      summary: 'Returns up to 1,000 recent log entries of a peer',
+      query: {
+        follow: flag('follow', 'Keep the response open and stream new entries'),
+        peer: peerQuery(
+          'Return the log of this trusted peer instead of the contacted one. Cannot be combined with `follow`'
+        )
+      },
       responses: [
         { status: 200, doc: 'A stream of log entries, oldest first', type: LogLine, form: 'lines' },
         { status: 204, doc: 'The log is empty' }
       ],
-      errors: {},
-      handle: (_cluster, { follow }, request) => {
+      errors: { 400: BAD_ARGUMENT, 500: FAILED },
+      handle: async (cluster, { follow, peer = cluster.peerId }, request) => {
         const signal = AbortSignal.any([request.signal, request.closing])
+        if (peer !== cluster.peerId) {
+          if (follow)
+            throw new ClusterError(
+              'ERR_BAD_REQUEST',
+              'cannot follow the log of another peer. Send the request to that peer'
+            )
+          return lines(mapStream(Readable.from(await cluster.members.logs(peer, { signal })), LogLine.toLine))
+        }
         return {
           ...lines(mapStream(log.lines({ follow, signal }), LogLine.toLine)),
           eager: follow,

@@ -1,10 +1,22 @@
-import { getText, HealthCheck, Overview, parsePeerId, Safety, stringify } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import {
+  getText,
+  HealthCheck,
+  Overview,
+  parsePeerId,
+  Safety,
+  stringify,
+  TimelineEntry,
+  TREND_RANGES,
+  Trends
+} from '@ipfs-cluster/api'
+import type { PeerId, TrendRange } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import { document } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { readChoice } from '../listing/selection.ts'
+import { peerQuery } from '../parameters.ts'
 
 const withoutPeers: QueryGroup<readonly PeerId[]> = {
   parameters: [
@@ -21,6 +33,11 @@ const withoutPeers: QueryGroup<readonly PeerId[]> = {
 const byTag: QueryGroup<string | undefined> = {
   parameters: [{ name: 'by', type: 'string', doc: 'Name of a tag by which to group the peers, such as `region`' }],
   read: (query) => getText(query, 'by') || undefined
+}
+
+const trendRange: QueryGroup<TrendRange> = {
+  parameters: [{ name: 'range', type: 'string', choices: TREND_RANGES, default: 'hour', doc: 'Period to return' }],
+  read: (query) => readChoice(query, 'range', TREND_RANGES)
 }
 
 /** Routes that answer whether all is well. */
@@ -49,6 +66,31 @@ export const overviewRoutes: readonly Route<Cluster>[] = [
     errors: { 500: FAILED },
     handle: async (cluster, _values, { signal }) =>
       document(stringify((await cluster.members.healthChecks({ signal })).map(HealthCheck.toJSON)))
+  }),
+  clusterRoute({
+    name: 'healthTrends',
+    method: 'GET',
+    path: '/health/trends',
+    access: 'cluster:read',
+    isExtension: true,
+    summary: 'Returns the pins, bytes, queue and failures of the last hour or day',
+    query: { range: trendRange, peer: peerQuery('Return the figures of this trusted peer instead of the cluster') },
+    responses: [{ status: 200, doc: 'The samples that this peer has recorded since its start', type: Trends }],
+    errors: { 400: BAD_ARGUMENT },
+    handle: ({ members }, { range, peer }) => document(Trends.toText({ samples: members.trends(range, peer) }))
+  }),
+  clusterRoute({
+    name: 'healthTimeline',
+    method: 'GET',
+    path: '/health/timeline',
+    access: 'cluster:read',
+    isExtension: true,
+    summary: 'Returns the last 200 changes of peers, health checks, aliases and erasure-coded pins',
+    responses: [
+      { status: 200, doc: 'The changes since the start of this peer, newest first', type: TimelineEntry, form: 'list' }
+    ],
+    errors: {},
+    handle: ({ members }) => document(stringify(members.timeline().map(TimelineEntry.toJSON)))
   }),
   clusterRoute({
     name: 'safety',

@@ -88,7 +88,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     method: 'DELETE',
     path: '/peers/{peer}',
     access: 'admin:write',
-    summary: 'Removes a peer from the cluster',
+    summary: 'Removes a peer from the cluster. With CRDT consensus, the peer must be drained and down',
     params: { peer: peerParameter },
     responses: [{ status: 204, doc: 'The peer was removed' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },

@@ -5,6 +5,7 @@ import {
   parseIpfsPath,
   Pin,
   PinCountsInfo,
+  PinTypeBits,
   ReplacementInfo,
   stringify
 } from '@ipfs-cluster/api'
@@ -20,7 +21,7 @@ import { changeBatch, readChanges, readObject } from '../batch.ts'
 import { explainedInfo } from '../explanation.ts'
 import { PAGE_HEADERS } from '../listing/page-lines.ts'
 import { selectedStatuses } from '../listing/selected-statuses.ts'
-import { selection } from '../listing/selection.ts'
+import { selection, viewFor } from '../listing/selection.ts'
 import { statusLines } from '../listing/status-lines.ts'
 import {
   checkedPinOptions,
@@ -37,6 +38,8 @@ import type { PinRequest } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, NOT_PINNED } from '../route.ts'
 import { mapUnordered, mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
+import type { Selection } from '../listing/selection.ts'
+import { flag } from '../../routing/route.ts'
 
 const STATUS_LINES = [
   { status: 200, doc: 'A stream of pin statuses', type: GlobalPinInfo, form: 'lines' },
@@ -51,7 +54,12 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     path: '/pins',
     access: 'pins:read',
     summary: 'Lists the status of each pin on each peer',
-    query: { items: statusSelection, local: localFlag, selected: selection },
+    query: {
+      items: statusSelection,
+      local: localFlag,
+      selected: selection,
+      hidesShards: flag('hide-shards', 'Omit shards and cluster DAGs, so that sharded content has only one entry')
+    },
     responses: [
       {
         status: 200,
@@ -65,7 +73,10 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (cluster, { items, local, selected }, { signal }) => {
+    handle: async (shared, { items, local, hidesShards, selected: given }, { signal }) => {
+      const types = PinTypeBits.pin | PinTypeBits['meta-pin']
+      const selected: Selection | undefined = hidesShards ? { order: 'key', ...given, types } : given
+      const cluster = viewFor(shared, selected)
       const fetch = (cid: CID): Promise<GlobalPinInfo> => statusOf(cluster, cid, local, signal)
       if ('cids' in items) return infoLines(mapUnordered(items.cids, fetch))
       const { filter } = items
