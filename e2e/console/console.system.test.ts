@@ -84,9 +84,9 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows('holiday.png')
     await until(async () => (await page.getByRole('row').count()) === 2)
     expect(await browser.barriers()).toEqual([])
-    // Past the button, to the link of the row.
-    await press('Tab', 'Tab', 'Enter')
-    await page.getByRole('cell', { name: 'pinned' }).nth(1).waitFor()
+    // Out of the search field, and to the link of the row.
+    await press('Tab', 'j', 'Enter')
+    await page.locator('.tile', { hasText: 'pinned' }).nth(1).waitFor()
     await isAccessible()
     await page.getByRole('button', { name: 'Edit' }).focus()
     await press('Enter', 'ControlOrMeta+a')
@@ -97,11 +97,9 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
   })
 
   it('shows content as an image or as text, never as a page', async () => {
-    await openContent()
     await until(async () => (await page.evaluate('document.querySelector("main img")?.naturalWidth')) === 1)
     await browser.goTo('Pins')
     await page.getByRole('link', { name: HOSTILE.html }).click()
-    await openContent()
     await shows('<script>alert(1)</script>')
     await isAccessible()
   })
@@ -213,6 +211,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     killed = cluster.peers.find((peer) => peer !== cluster.at(0) && allocations.includes(peer.id)) ?? cluster.at(1)
     await killed.kill()
     await shows(/(1 pin is|2 pins are) under-replicated\./)
+    await page.getByText('How to fix it').first().click()
     await shows(/restart peer\d/i)
     await page.getByRole('link', { name: 'Show problems' }).click()
     await page
@@ -282,7 +281,6 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
       .waitFor()
     await page.getByLabel('Choose a directory').setInputFiles(directory.path)
     await page.getByRole('link', { name: basename(directory.path) }).click()
-    await openContent()
     await page.getByRole('link', { name: 'plan.txt' }).click()
     await shows(plan)
   })
@@ -323,10 +321,6 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await fitsWidth()
     expect(await browser.barriers()).toEqual([])
     expect(await browser.unreachable()).toEqual([])
-  }
-
-  async function openContent(): Promise<void> {
-    await page.locator('summary', { hasText: 'Content' }).press('Enter')
   }
 
   /** @returns a token of the peer with users. @param lifetime - such as `1s` */

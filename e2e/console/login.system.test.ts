@@ -127,9 +127,8 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
       .getByLabel('Choose files')
       .setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('my notes') })
     expect(page.url()).toBe(`${peer.rest}/console/#/add`)
-    expect(await screens()).toEqual(['Pins', 'Add', 'Settings'])
+    expect(await screens()).toEqual(['Pins', 'Add', 'Aliases', 'Tokens', 'Settings'])
     await page.getByRole('link', { name: 'notes.txt' }).click()
-    await page.locator('summary', { hasText: 'Content' }).click()
     await shows('my notes')
     await shows(/^[1-9]\d*\sB$/)
     await click('Edit…')
@@ -159,8 +158,20 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await click('Log in')
     await shows(/peers? up.*1 pin of unknown size/)
     expect(await sessionToken()).not.toBe(token)
-    expect(await screens()).toEqual(['Overview', 'Pins', 'Problems', 'Peers', 'Rebalancing', 'Settings'])
-    for (const screen of ['Problems', 'Peers', 'Settings']) {
+    expect(await screens()).toEqual([
+      'Overview',
+      'Problems',
+      'Pins',
+      'Aliases',
+      'Policies',
+      'Denylist',
+      'Topology',
+      'Peers',
+      'Rebalancing',
+      'Tokens',
+      'Settings'
+    ])
+    for (const screen of ['Problems', 'Aliases', 'Policies', 'Denylist', 'Peers', 'Settings']) {
       await browser.goTo(screen)
       await hasNoActions(screen)
     }
@@ -178,6 +189,23 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await shows('the token was revoked')
     await page.keyboard.press('Escape')
     await page.getByRole('heading', { name: 'Log in' }).waitFor()
+  })
+
+  it('creates a token that outlives the session only with the password', async () => {
+    await page.goto(`${peer.rest}/console/#/users`)
+    await page.reload()
+    await page.getByLabel('Username').fill('root')
+    await page.getByLabel('Password or token').fill('secret')
+    await click('Log in')
+    await click('New token deploy')
+    await page.getByLabel('Your password or token').fill('wrong')
+    await click('Create')
+    await shows('Incorrect username or password.')
+    await page.getByLabel('Your password or token').fill('secret')
+    await click('Create')
+    const auth = { token: await page.getByLabel('Secret').inputValue() }
+    const { name, token } = await browserClient({ host: new URL(peer.rest), auth }).access.whoami()
+    expect([name, token?.expires.isZero]).toEqual(['deploy', true])
   })
 
   const ctl = (args: string[], host = peer.rest, stdin = '') =>

@@ -1,8 +1,10 @@
+import { peerIdFromBytes } from '@ipfs-cluster/api'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { chromium } from 'playwright-core'
 import type { Browser, Page } from 'playwright-core'
 import type { AxeResults } from 'axe-core'
+import { rawCid } from './cids.ts'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
@@ -45,7 +47,10 @@ export class ConsolePage implements AsyncDisposable {
 
   /** Opens a screen by its link in the navigation. */
   async goTo(screen: string): Promise<void> {
-    await this.page.getByRole('navigation').getByRole('link', { name: screen, exact: true }).click()
+    await this.page
+      .getByRole('navigation', { name: 'IPFS Cluster' })
+      .getByRole('link', { name: screen, exact: true })
+      .click()
   }
 
   /** Barriers that axe finds on the current screen, in the light and in the dark theme. */
@@ -90,4 +95,27 @@ export class ConsolePage implements AsyncDisposable {
       if (origin !== new URL(this.page.url()).origin) this.faults.push(`request to ${request.url()}`)
     })
   }
+}
+
+/**
+ * Makes a page see a cluster of many peers in five regions, which no test machine can run. Peers 13 and 42 are down, peer 27
+ * is cordoned, and peer 7 is not connected to the peers 20 to 22.
+ */
+export async function simulatePeers(page: Page, count: number): Promise<void> {
+  const ids = Array.from({ length: count }, (_, n) => peerIdFromBytes(rawCid(`peer ${n}`).multihash.bytes))
+  const regions = ['ap-south', 'eu-central', 'eu-west', 'us-east', 'us-west']
+  const peers = ids.map((id, n) => ({
+    id,
+    peername: `node-${String(n).padStart(3, '0')}`,
+    tags: { region: regions[n % regions.length] },
+    allocated: 30_000 + 37 * n,
+    ...([13, 42].includes(n)
+      ? { state: 'down' }
+      : { state: 'up', repo_size: (30 + ((n * 37) % 65)) * 8e10, storage_max: 8e12, in_progress: 0, failed: 0 }),
+    ...(n === 27 && { scheduling_state: 'cordon' })
+  }))
+  const isCut = (a: number, b: number): boolean => a === 7 && b >= 20 && b <= 22
+  const links = ids.map((id, a) => [id, ids.filter((_, b) => !isCut(a, b) && !isCut(b, a))])
+  await page.route('**/overview', (route) => route.fulfill({ json: { peers } }))
+  await page.route('**/health/graph', (route) => route.fulfill({ json: { cluster_links: Object.fromEntries(links) } }))
 }

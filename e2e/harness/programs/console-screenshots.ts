@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathOf } from '../../../scripts/lib/testing/prerequisites.ts'
-import { ConsolePage } from '../console-page.ts'
-import { exampleCluster, TEXT_PIN } from '../example-cluster.ts'
+import { ConsolePage, simulatePeers } from '../console-page.ts'
+import { CODED_PIN, exampleCluster, TEXT_PIN } from '../example-cluster.ts'
 
 const DIRECTORY = join(import.meta.dirname, '../../../docs/images/console')
-const DESKTOP = { width: 1200, height: 720 }
+const DESKTOP = { width: 1360, height: 860 }
 const PHONE = { width: 360, height: 720 }
 
 /** Compresses a screenshot; only the browser can write WebP. */
@@ -54,10 +54,62 @@ await take('drain', async () => {
   await page.getByText('will move to').waitFor()
 })
 await page.keyboard.press('Escape')
+for (const [name, screen] of [
+  ['aliases', 'Aliases'],
+  ['policies', 'Policies'],
+  ['denylist', 'Denylist'],
+  ['users', 'Users'],
+  ['tokens', 'Tokens'],
+  ['webhooks', 'Webhooks']
+] as const) {
+  await take(name, async () => {
+    await browser.goTo(screen)
+    await page.getByRole('heading', { name: screen, level: 1 }).waitFor()
+    if (name === 'aliases') await page.getByRole('link', { name: 'www' }).click()
+    await page
+      .getByRole('cell', name === 'aliases' ? { name: 'Launch' } : {})
+      .first()
+      .waitFor()
+  })
+}
+await take('policy', async () => {
+  await browser.goTo('Policies')
+  await page.getByRole('button', { name: 'Edit two-regions' }).click()
+  await page.getByLabel('Forbidden tags').fill('region=eu-north')
+  await page.getByRole('button', { name: 'Dry run' }).click()
+  await page.getByRole('button', { name: 'Apply' }).waitFor()
+})
+await page.keyboard.press('Escape')
 await cluster.at(2).kill()
 await take('overview', async () => {
   await browser.goTo('Overview')
-  await page.getByText('pins are under-replicated').first().waitFor()
+  await page.locator('.timeline').getByText('porto is down').waitFor()
+})
+await take('topology', async () => {
+  await browser.goTo('Topology')
+  await page.getByRole('button', { name: /^oslo/ }).click()
+  await page.getByText('Connected to all').waitFor()
+})
+await take('topology-100', async () => {
+  await simulatePeers(page, 100)
+  await page.reload()
+  await page.getByRole('button', { name: /^node-007/ }).click()
+  await page.getByText('Not connected to').waitFor()
+})
+await page.unrouteAll({ behavior: 'ignoreErrors' })
+await take('peer', async () => {
+  await browser.goTo('Peers')
+  await page.getByRole('link', { name: 'oslo' }).click()
+  await page.getByRole('searchbox').waitFor()
+})
+await take('coded', async () => {
+  await browser.goTo('Pins')
+  await page.getByRole('link', { name: CODED_PIN, exact: true }).click()
+  await page.getByText('parity shards per group').waitFor()
+})
+await take('trends', async () => {
+  await browser.goTo('Overview')
+  await page.getByRole('figure').first().waitFor()
 })
 await take('problems', async () => {
   await browser.goTo('Problems')
@@ -65,12 +117,12 @@ await take('problems', async () => {
 })
 await take('pins', async () => {
   await browser.goTo('Pins')
-  await page.getByRole('link', { name: TEXT_PIN }).waitFor()
+  await page.getByRole('checkbox', { name: TEXT_PIN }).check()
+  await page.getByRole('cell', { name: 'alice', exact: true }).waitFor()
 })
 await take('pin', async () => {
   await browser.goTo('Pins')
   await page.getByRole('link', { name: TEXT_PIN }).click()
-  await page.locator('summary', { hasText: 'Content' }).click()
   await page.getByText('Bergen').waitFor()
 })
 for (const [name, screen] of [
@@ -96,6 +148,12 @@ async function take(name: string, open: () => Promise<void>): Promise<void> {
   if (wanted.length > 0 && !wanted.includes(name)) return
   await page.setViewportSize(DESKTOP)
   await open()
+  await page.locator('p.loading').first().waitFor({ state: 'detached' })
+  await page.evaluate(
+    name === 'trends'
+      ? 'scrollBy(0, document.querySelector(".charts").getBoundingClientRect().top - 80)'
+      : 'scrollTo(0, 0)'
+  )
   // Messages about what was done are shown for some seconds.
   const messages = page.getByRole('status').getByRole('button', { name: 'Close' })
   while ((await messages.count()) > 0) await messages.first().click()

@@ -10,7 +10,7 @@ describe('the form of a pin', () => {
   })
 
   it('sends only entries of the metadata that were edited or removed', () => {
-    const metadata = 'app=films\nowner=ann=bob\nno entry'
+    const metadata = 'app=films\nowner=ann=bob\n'
     expect(changesOf(BEFORE, { ...BEFORE, metadata })).toEqual({ metadata: { year: null, owner: 'ann=bob' } })
   })
 

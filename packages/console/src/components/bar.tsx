@@ -4,10 +4,18 @@ import type { JSX } from 'preact'
 const NEARLY_FULL = 0.9
 
 /** How much of a space is used. The text beside it has the same in numbers. */
-export function Bar({ used, total }: { used: number; total: number }): JSX.Element {
+export function Bar({
+  used,
+  total,
+  isProgress = false
+}: {
+  used: number
+  total: number
+  isProgress?: boolean
+}): JSX.Element {
   const share = total === 0 ? 0 : Math.min(1, used / total)
   return (
-    <span class={share > NEARLY_FULL ? 'bar full' : 'bar'} aria-hidden="true">
+    <span class={share > NEARLY_FULL && !isProgress ? 'bar full' : 'bar'} aria-hidden="true">
       <span style={{ width: `${share * 100}%` }} />
     </span>
   )

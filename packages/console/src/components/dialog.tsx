@@ -1,43 +1,57 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { attempt } from '../state/notices.ts'
+import { plainText } from '../logic/plain-text.ts'
+import { attempt, notify } from '../state/notices.ts'
 import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 export interface DialogProps {
   readonly title: string
-  /** Word on the button that does it. */
+  /** Label of the submit button. */
   readonly action: string
   /** True if the action removes something or moves data. */
   readonly isDangerous?: boolean
   /** Called with the form. The dialog stays open if it rejects, and shows the error. */
   readonly onSubmit: (form: FormData) => Promise<unknown>
-  /** Message for a success. */
-  readonly done: string
+  /** Message for a success. Undefined for an intermediate step, after which the dialog stays open. */
+  readonly done: string | undefined
+  /** Called when the user edits the form. */
+  readonly onInput?: () => void
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
 
 /** A question with a form. The browser keeps the focus in it, and closes it with Escape. */
-export function Dialog(props: DialogProps): JSX.Element {
-  const { title, action, isDangerous = false, onSubmit, done, onClose, children } = props
-  const dialog = useRef<HTMLDialogElement>(null)
+export function Dialog({
+  title,
+  action,
+  isDangerous = false,
+  onSubmit,
+  done,
+  onInput,
+  onClose,
+  children
+}: DialogProps): JSX.Element {
+  const dialog = useModal()
   const heading = useId()
   const [failure, setFailure] = useState<string>()
-  // Before the next key arrives: what is typed belongs into the form.
-  useLayoutEffect(() => dialog.current?.showModal(), [])
+  const [isBusy, setIsBusy] = useState(false)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
-    if (!(event.target instanceof HTMLFormElement)) return
+    if (isBusy || !(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
+    setIsBusy(true)
     const reason = await attempt(() => onSubmit(form), done)
-    setFailure(reason)
-    if (reason === undefined) onClose()
+    setIsBusy(false)
+    if (reason === undefined && done !== undefined) onClose()
+    // The user can close the dialog while the request runs.
+    else if (reason !== undefined && dialog.current === null) notify(reason, true)
+    else setFailure(reason)
   }
   return (
     <dialog ref={dialog} aria-labelledby={heading} onClose={onClose}>
-      <form onSubmit={(event) => void submit(event)}>
-        <h2 id={heading}>{title}</h2>
+      <form onSubmit={(event) => void submit(event)} onInput={onInput}>
+        <h2 id={heading}>{plainText(title, 120)}</h2>
         {children}
         <div role="alert" class="failure">
           <Untrusted text={failure ?? ''} max={1000} />
@@ -46,11 +60,84 @@ export function Dialog(props: DialogProps): JSX.Element {
           <button type="button" onClick={onClose}>
             {texts.value.cancel}
           </button>
-          <button type="submit" class={isDangerous ? 'danger' : 'main'}>
+          <button type="submit" class={isDangerous ? 'danger' : 'main'} aria-busy={isBusy}>
             {action}
           </button>
         </footer>
       </form>
     </dialog>
   )
+}
+
+interface DialogButtonProps extends Omit<DialogProps, 'action' | 'onClose'> {
+  readonly label: string
+  /** Name of the item, which distinguishes the buttons of different rows for screen readers. */
+  readonly subject?: string
+  /** @default the label */
+  readonly action?: string
+  readonly isMain?: boolean
+}
+
+/** A button that opens a dialog. */
+export function DialogButton({
+  label,
+  subject,
+  action = label,
+  isMain = false,
+  ...props
+}: DialogButtonProps): JSX.Element {
+  const [isOpen, setIsOpen] = useState(false)
+  return (
+    <>
+      <button
+        type="button"
+        class={isMain ? 'main' : undefined}
+        aria-label={subject && `${label} ${plainText(subject, 80)}`}
+        onClick={() => setIsOpen(true)}
+      >
+        {label}
+      </button>
+      {isOpen && <Dialog {...props} action={action} onClose={() => setIsOpen(false)} />}
+    </>
+  )
+}
+
+/** Shows a secret that the peer returns only once. */
+export function SecretDialog({
+  title,
+  secret,
+  onClose
+}: {
+  title: string
+  secret: string
+  onClose: () => void
+}): JSX.Element {
+  const t = texts.value
+  const heading = useId()
+  return (
+    <dialog ref={useModal()} aria-labelledby={heading} onClose={onClose}>
+      <h2 id={heading}>{title}</h2>
+      <p>{t.secret.once}</p>
+      <label>
+        {t.secret.label}
+        <input class="cid" readOnly value={secret} onFocus={({ currentTarget }) => currentTarget.select()} />
+      </label>
+      <footer>
+        <button type="button" class="main" onClick={onClose}>
+          {t.close}
+        </button>
+      </footer>
+    </dialog>
+  )
+}
+
+/** Opens a dialog before the next key arrives, and returns the focus to its opener afterward. */
+function useModal(): { current: HTMLDialogElement | null } {
+  const dialog = useRef<HTMLDialogElement>(null)
+  useLayoutEffect(() => {
+    const element = dialog.current
+    element?.showModal()
+    return () => element?.close()
+  }, [])
+  return dialog
 }

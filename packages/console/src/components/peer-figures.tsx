@@ -1,45 +1,35 @@
-import type { JSX } from 'preact'
 import type { PeerOverview } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { ageInCluster } from '../state/ages.ts'
 import { formatCount } from '../texts/format.ts'
 import { texts } from '../texts/index.ts'
+import type { Column } from './layout.tsx'
+import { peerTone } from './peer-tone.ts'
 import { Space } from './space.tsx'
+import { State } from './state.tsx'
 
-/** Headings of {@link PeerFigures}. */
-export function PeerFigureHeadings(): JSX.Element {
+/** Columns with the storage and the pins of a peer. @param everywhere - number of pins that all peers have */
+export function peerFigures(everywhere: number): Column<PeerOverview>[] {
   const { peers } = texts.value
-  return (
-    <>
-      <th>{peers.space}</th>
-      <th class="number">{peers.pins}</th>
-      <th class="number">{peers.inProgress}</th>
-      <th class="number">{peers.failed}</th>
-    </>
-  )
+  const count = (value: number | undefined): string => (value === undefined ? '–' : formatCount(value))
+  return [
+    [peers.space, (peer) => <Space peer={peer} />],
+    [peers.pins, ({ allocated }) => count(allocated + everywhere), 'number'],
+    [peers.inProgress, ({ inProgress }) => count(inProgress), 'number'],
+    [peers.failed, ({ failed }) => count(failed), 'number']
+  ]
 }
 
-interface PeerFiguresProps {
-  readonly peer: PeerOverview
-  /** Number of pins that all peers have. */
-  readonly everywhere: number
-}
-
-/** Cells with the space and the pins of a peer. */
-export function PeerFigures({ peer, everywhere }: PeerFiguresProps): JSX.Element {
-  const { peers } = texts.value
+/** Whether a peer is up, and its scheduling state. */
+export function PeerState({ peer }: { peer: PeerOverview }): JSX.Element {
+  const t = texts.value
   return (
-    <>
-      <td data-label={peers.space}>
-        <Space peer={peer} />
-      </td>
-      <td data-label={peers.pins} class="number">
-        {formatCount(peer.allocated + everywhere)}
-      </td>
-      <td data-label={peers.inProgress} class="number">
-        {peer.inProgress === undefined ? '–' : formatCount(peer.inProgress)}
-      </td>
-      <td data-label={peers.failed} class="number">
-        {peer.failed === undefined ? '–' : formatCount(peer.failed)}
-      </td>
-    </>
+    <State tone={peerTone(peer)}>
+      {t.peerState(peer.state)}
+      {peer.schedulingState !== '' && `, ${t.schedulingStates(peer.schedulingState)}`}
+      {peer.state === 'down' &&
+        !peer.lastSeen.isZero &&
+        `, ${t.peer.lastSeen(ageInCluster(peer.lastSeen.toMilliseconds()))}`}
+    </State>
   )
 }

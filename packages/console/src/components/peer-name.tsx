@@ -1,15 +1,27 @@
-import type { JSX } from 'preact'
 import type { PeerId } from '@ipfs-cluster/api'
-import { Untrusted } from './untrusted.tsx'
+import type { JSX } from 'preact'
+import { plainText } from '../logic/plain-text.ts'
+import { can } from '../state/api.ts'
+import { linkTo } from '../state/route.ts'
 
-/** Characters at the end of an ID that tell peers apart. */
+/** Characters at the end of an ID that distinguish peers. */
 const SHORT_ID = 8
 
 /** Name of a peer, or the end of its ID if it has none. */
+export function peerLabel(id: PeerId, name = ''): string {
+  return name === '' ? `…${id.slice(-SHORT_ID)}` : plainText(name, 40)
+}
+
+/** The label of a peer, as a link to its screen if the caller may open that. */
 export function PeerName({ id, name }: { id: PeerId; name: string }): JSX.Element {
-  return (
+  const label = <bdi>{peerLabel(id, name)}</bdi>
+  return can('cluster:read') ? (
+    <a class="peer" title={id} href={linkTo('peer', id)}>
+      {label}
+    </a>
+  ) : (
     <span class="peer" title={id}>
-      {name === '' ? `…${id.slice(-SHORT_ID)}` : <Untrusted text={name} max={40} />}
+      {label}
     </span>
   )
 }

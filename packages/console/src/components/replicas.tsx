@@ -1,10 +1,14 @@
-import type { JSX } from 'preact'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { plainText } from '../logic/plain-text.ts'
 import { codedStateOf, replicasOf } from '../logic/replicas.ts'
 import { texts } from '../texts/index.ts'
 import { State } from './state.tsx'
 
 const TONES = { healthy: 'good', degraded: 'warn', unreadable: 'bad' } as const
+
+/** A pin for every peer can have a hundred replicas. */
+const MAX_BOXES = 8
 
 /** Replicas of a pin as a row of boxes, and as a number. An erasure-coded item has a state instead. */
 export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCoded?: boolean }): JSX.Element {
@@ -15,9 +19,13 @@ export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCod
   return (
     <span class="replicas">
       <span aria-hidden="true">
-        {replicas.map(({ peer, peername, state }) => (
-          <i key={peer} class={state} title={peername} />
-        ))}
+        {replicas
+          .toSorted((a, b) => Number(a.state === 'there') - Number(b.state === 'there'))
+          .slice(0, MAX_BOXES)
+          .toReversed()
+          .map(({ peer, peername, state }) => (
+            <i key={peer} class={state} title={plainText(peername, 40)} />
+          ))}
       </span>{' '}
       {texts.value.replicasOf(there, replicas.length)}
     </span>

@@ -2,10 +2,8 @@ import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { goTo } from '../state/route.ts'
 import { areShortcutsOn } from '../state/shortcuts.ts'
+import type { ScreenName } from '../texts/en.ts'
 import { texts } from '../texts/index.ts'
-import type { Texts } from '../texts/en.ts'
-
-type ScreenName = keyof Texts['screens']
 
 /** Screens by the key that follows `g`. */
 const SCREEN_KEYS: Readonly<Partial<Record<ScreenName, string>>> = {
@@ -16,6 +14,7 @@ const SCREEN_KEYS: Readonly<Partial<Record<ScreenName, string>>> = {
   peers: 'e',
   rebalancing: 'b',
   logs: 'l',
+  topology: 't',
   settings: 's'
 }
 
@@ -48,9 +47,11 @@ export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.
         <Keys keys="/" meaning={t.search} />
         <Keys keys="j k" meaning={t.rows} />
         <Keys keys="Enter" meaning={t.open} />
-        {screens.map((name) => (
-          <Keys key={name} keys={`g ${SCREEN_KEYS[name] ?? ''}`} meaning={t.go(texts.value.screens[name])} />
-        ))}
+        {screens
+          .filter((name) => name in SCREEN_KEYS)
+          .map((name) => (
+            <Keys key={name} keys={`g ${SCREEN_KEYS[name] ?? ''}`} meaning={t.go(texts.value.screens[name])} />
+          ))}
         <Keys keys="?" meaning={t.help} />
       </dl>
       <form method="dialog">
@@ -91,7 +92,7 @@ function focusSearch(): void {
 
 /** Moves the focus to the link of the next or previous row of a list. */
 function focusRow(step: 1 | -1): void {
-  const links = [...document.querySelectorAll<HTMLAnchorElement>('table[data-rows] td:first-child a')]
+  const links = [...document.querySelectorAll('table[data-rows] tr')].flatMap((row) => row.querySelector('a') ?? [])
   const current = links.findIndex((link) => link === document.activeElement)
   links[current === -1 ? 0 : Math.min(links.length - 1, Math.max(0, current + step))]?.focus()
 }

@@ -1,11 +1,9 @@
-import type { JSX } from 'preact'
 import type { PeerOverview } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { UNLIMITED } from '../logic/topology.ts'
 import { formatBytes } from '../texts/format.ts'
 import { texts } from '../texts/index.ts'
 import { Bar } from './bar.tsx'
-
-/** Kubo reports a larger limit if it has none. */
-const UNLIMITED = 2n ** 60n
 
 /** Used and total space of the IPFS node of a peer. */
 export function Space({ peer: { repoSize, storageMax } }: { peer: PeerOverview }): JSX.Element {

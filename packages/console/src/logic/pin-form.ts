@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { POLICY_KEY, Time } from '@ipfs-cluster/api'
 import type { Pin, PinChanges } from '@ipfs-cluster/api'
 
 const FIELDS = ['name', 'min', 'max', 'expiry', 'metadata'] as const
@@ -14,7 +14,7 @@ export function formOfPin({ name, replicationFactorMin, replicationFactorMax, ex
     max: String(replicationFactorMax),
     expiry: expireAt.isZero ? '' : localTime(expireAt.toMilliseconds()),
     metadata: Object.entries(metadata ?? {})
-      .map(([key, value]) => `${key}=${value}`)
+      .map(([key, value]) => `${quoted(key, /^["\s]|\s$|^$|[=\n\r]/)}=${quoted(value, /^"|[\n\r]/)}`)
       .join('\n')
   }
 }
@@ -50,6 +50,16 @@ export function changesOf(before: PinForm, edited: PinForm): PinChanges {
   }
 }
 
+/** Changes for several pins. An empty field changes nothing, and metadata is added to that of each pin. */
+export function bulkChangesOf(read: (field: string) => string): PinChanges {
+  const before = { name: '', min: '', max: '', expiry: '', metadata: '' }
+  const metadata = [read('metadata'), read('policy') && `${POLICY_KEY}=${read('policy')}`]
+    .join('\n')
+    .replaceAll('\r', '')
+    .trim()
+  return changesOf(before, { ...before, min: read('min'), max: read('max'), expiry: read('expiry'), metadata })
+}
+
 /** Entries that differ; null for those that were removed. */
 function metadataChanges(
   before: ReadonlyMap<string, string>,
@@ -59,11 +69,27 @@ function metadataChanges(
   return Object.fromEntries([...removed, ...[...after].filter(([key, value]) => before.get(key) !== value)])
 }
 
-function readEntries(lines: string): ReadonlyMap<string, string> {
+/** Writes a text as a JSON string if it would otherwise be read differently, for example as two entries. */
+function quoted(text: string, ambiguous: RegExp): string {
+  return ambiguous.test(text) ? JSON.stringify(text) : text
+}
+
+function unquoted(text: string): string {
+  try {
+    return text.startsWith('"') ? String(JSON.parse(text)) : text
+  } catch {
+    return text
+  }
+}
+
+/** @throws Error for a line that is no entry */
+function readEntries(text: string): ReadonlyMap<string, string> {
+  const lines = text.split('\n').filter((line) => line.trim() !== '')
   return new Map(
-    lines.split('\n').flatMap((line) => {
-      const [, key = '', value = ''] = /^([^=]+)=(.*)$/.exec(line) ?? []
-      return key.trim() === '' ? [] : [[key.trim(), value] as const]
+    lines.map((line) => {
+      const [, key, value = ''] = /^\s*("(?:[^"\\]|\\.)*"|[^=\s][^=]*)=(.*)$/s.exec(line) ?? []
+      if (key === undefined) throw new Error(`invalid metadata ${JSON.stringify(line)}. Write key=value`)
+      return [unquoted(key.trim()), unquoted(value)]
     })
   )
 }

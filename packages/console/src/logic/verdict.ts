@@ -5,17 +5,27 @@ export type Verdict =
   | { readonly kind: 'empty' }
   | { readonly kind: 'safe' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'; readonly pins: number }
 
-/** Summarizes the replicas of all pins. What is not known is never reported as safe. */
-export function verdictOf({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Verdict {
+/** Health of a pin, whether it is replicated or erasure-coded. */
+export type Health = Exclude<Verdict['kind'], 'empty'>
+
+const WORST_FIRST = ['unavailable', 'atRisk', 'uncertain', 'reduced', 'safe'] as const
+
+/** Number of pins by health, the best first. What is not known never counts as safe. */
+export function pinsByHealth({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Record<Health, number> {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
-  const total = pins.total + coded.total
-  if (total === 0) return { kind: 'empty' }
-  const counts = [
-    ['unavailable', pins.unavailable + coded.lost],
-    ['atRisk', pins.underReplicated + coded.critical],
-    ['uncertain', pins.uncertain + coded.unknown],
-    ['reduced', pins.reduced + coded.reduced]
-  ] as const
-  const [kind, count] = counts.find(([, number]) => number > 0) ?? (['safe', total] as const)
-  return { kind, pins: count }
+  const others = {
+    reduced: pins.reduced + coded.reduced,
+    uncertain: pins.uncertain + coded.unknown,
+    atRisk: pins.underReplicated + coded.critical,
+    unavailable: pins.unavailable + coded.lost
+  }
+  const safe = Object.values(others).reduce((left, count) => left - count, pins.total + coded.total)
+  return { safe: Math.max(0, safe), ...others }
+}
+
+/** The worst health of any pin, and the number of such pins. */
+export function verdictOf(overview: Pick<Overview, 'pins' | 'erasure'>): Verdict {
+  const counts = pinsByHealth(overview)
+  const kind = WORST_FIRST.find((each) => counts[each] > 0)
+  return kind === undefined ? { kind: 'empty' } : { kind, pins: counts[kind] }
 }

@@ -68,9 +68,13 @@ export async function loadCaller(signal: AbortSignal): Promise<void> {
 
 /** Trades a password or the token of a user for a session token, so that the browser stores neither. */
 export async function logIn(username: string, password: string): Promise<void> {
+  await startSession(await clientFor(username, password).token({ for: LOGIN_TIME }))
+}
+
+/** A client with the credentials themselves instead of a session. @param username - empty if the password is a token */
+export function clientFor(username: string, password: string): ClusterClient {
   const isToken = username === '' && password.trim().startsWith(TOKEN_PREFIX)
-  const auth = isToken ? { token: password.trim() } : { username, password }
-  await startSession(await browserClient({ ...PAGE_CLIENT, auth }).token({ for: LOGIN_TIME }))
+  return browserClient({ ...PAGE_CLIENT, auth: isToken ? { token: password.trim() } : { username, password } })
 }
 
 /**

@@ -1,5 +1,6 @@
 import { TrackerStatusBits } from '@ipfs-cluster/api'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import { take } from '../logic/take.ts'
 import { client } from './api.ts'
 
 const FAILED = TrackerStatusBits.pin_error | TrackerStatusBits.unpin_error | TrackerStatusBits.unexpectedly_unpinned
@@ -8,8 +9,6 @@ const FAILED = TrackerStatusBits.pin_error | TrackerStatusBits.unpin_error | Tra
 export const MAX_FAILURES = 500
 
 /** Pins that have failed on some peer, with only those peers. */
-export async function loadFailures(signal: AbortSignal): Promise<readonly GlobalPinInfo[]> {
-  const found: GlobalPinInfo[] = []
-  for await (const pin of client.value.statusAll(FAILED, { signal })) if (found.push(pin) === MAX_FAILURES) break
-  return found
+export function loadFailures(signal: AbortSignal, count: number = MAX_FAILURES): Promise<readonly GlobalPinInfo[]> {
+  return take(client.value.statusAll(FAILED, { signal }), count)
 }

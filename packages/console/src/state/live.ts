@@ -31,6 +31,7 @@ const EVENTS = [
   'peer:left',
   'alert',
   'check:changed',
+  'alias:changed',
   'erasure:critical',
   'erasure:healthy'
 ] as const

@@ -29,13 +29,13 @@ export function dismiss(notice: Notice): void {
 /**
  * Performs an action of the user, and reloads what is shown.
  *
- * @param done - message for a success
+ * @param done - message for a success, if it has one
  * @returns why it failed; undefined if it succeeded
  */
-export async function attempt(action: () => Promise<unknown>, done: string): Promise<string | undefined> {
+export async function attempt(action: () => Promise<unknown>, done: string | undefined): Promise<string | undefined> {
   try {
     await action()
-    notify(done)
+    if (done !== undefined) notify(done)
     return undefined
   } catch (error) {
     return requireLoginFor(error) ? texts.value.login.repeat : messageOf(error)

@@ -1,6 +1,7 @@
 import type { ContentEntry } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
+import { take } from '../logic/take.ts'
 import { client } from './api.ts'
 
 /** Entries of a directory that are shown, and bytes that are read of a text and of an image. */
@@ -18,7 +19,8 @@ export type Preview =
 /** Reads the start of a file, or the first entries of a directory. @param path - a CID, with a path below it */
 export async function loadPreview(path: string, signal: AbortSignal): Promise<Preview> {
   const start = await readFile(path, MAX_TEXT, signal)
-  if (start === undefined) return { kind: 'directory', entries: await readDirectory(path, signal) }
+  if (start === undefined)
+    return { kind: 'directory', entries: await take(client.value.contentList(path, { signal }), MAX_ENTRIES) }
   const type = imageTypeOf(start)
   if (type === undefined) {
     const text = textOf(start)
@@ -27,12 +29,6 @@ export async function loadPreview(path: string, signal: AbortSignal): Promise<Pr
   const image = start.length < MAX_TEXT ? start : await readFile(path, MAX_IMAGE, signal)
   if (image === undefined || image.length === MAX_IMAGE) return { kind: 'other' }
   return { kind: 'image', image: new Blob([image], { type }) }
-}
-
-async function readDirectory(path: string, signal: AbortSignal): Promise<readonly ContentEntry[]> {
-  const entries: ContentEntry[] = []
-  for await (const entry of client.value.contentList(path, { signal })) if (entries.push(entry) === MAX_ENTRIES) break
-  return entries
 }
 
 /** Reads at most `length` bytes. @returns undefined for a directory */

@@ -1,3 +1,4 @@
+import type { AddParams } from '@ipfs-cluster/api'
 import { signal } from '@preact/signals'
 import type { CID } from 'multiformats/cid'
 import { changedFile } from '../logic/changed-file.ts'
@@ -8,7 +9,12 @@ import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
 
-export interface Upload extends UploadSource {
+/** Content to add, with the options that were chosen for it. */
+interface Job extends UploadSource {
+  readonly params: Partial<AddParams>
+}
+
+export interface Upload extends Job {
   readonly id: number
   readonly state: 'waiting' | 'sending' | 'added' | 'failed'
   /** Bytes sent so far. At `size`, the peer is still building the DAG. */
@@ -29,8 +35,8 @@ let queue = Promise.resolve()
 callerName.subscribe(() => uploads.value.forEach(({ id }) => cancelUpload(id)))
 
 /** Adds files and directories, one after the other. */
-export function upload(sources: readonly UploadSource[]): void {
-  for (const source of sources) {
+export function upload(sources: readonly UploadSource[], params: Partial<AddParams>): void {
+  for (const source of sources.map((each) => ({ ...each, params }))) {
     const id = ++lastId
     uploads.value = [{ ...source, id, state: 'waiting', sent: 0, error: '' }, ...uploads.value]
     enqueue(id, source)
@@ -59,13 +65,13 @@ export function isUploading(): boolean {
   return uploads.value.some(({ state }) => state === 'sending' || state === 'waiting')
 }
 
-function enqueue(id: number, source: UploadSource): void {
+function enqueue(id: number, source: Job): void {
   const abort = new AbortController()
   aborts.set(id, abort)
   queue = queue.then(() => send(id, source, abort.signal))
 }
 
-async function send(id: number, source: UploadSource, signal: AbortSignal): Promise<void> {
+async function send(id: number, source: Job, signal: AbortSignal): Promise<void> {
   try {
     const cid = await addOnceAccepted(id, source, signal)
     const changed = await changedFile(source.entries)
@@ -81,7 +87,7 @@ async function send(id: number, source: UploadSource, signal: AbortSignal): Prom
 }
 
 /** Waits for the user if a login has expired. Only then are the files sent: a refusal might come after gigabytes. */
-async function addOnceAccepted(id: number, source: UploadSource, signal: AbortSignal): Promise<CID> {
+async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Promise<CID> {
   for (;;) {
     await untilAccepted(signal)
     change(id, { state: 'sending', sent: 0 })
@@ -95,13 +101,13 @@ async function addOnceAccepted(id: number, source: UploadSource, signal: AbortSi
   }
 }
 
-async function add(id: number, { name, entries, size }: UploadSource, signal: AbortSignal): Promise<CID> {
+async function add(id: number, { name, entries, size, params: chosen }: Job, signal: AbortSignal): Promise<CID> {
   const client = openClient(
     uploadFetch((sent) => change(id, { sent })),
     0
   )
   let root: CID | null = null
-  const params = { name, streamChannels: false, sizeHint: size }
+  const params = { ...chosen, name, streamChannels: false, sizeHint: size }
   for await (const { cid } of client.add(entries, params, { signal })) root = cid ?? root
   if (root === null) throw new Error('the peer has added nothing')
   return root

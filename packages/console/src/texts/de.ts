@@ -20,6 +20,11 @@ const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
 
 export const de: Texts = {
   actions: 'Aktionen',
+  create: 'Anlegen',
+  edit: 'Ändern',
+  remove: 'Entfernen',
+  removeNamed: (name) => `${name} entfernen?`,
+  truncated: (number, command) => `Die ersten ${formatCount(number)}. Alle zeigt: ipfs-cluster-ctl ${command}`,
   cancel: 'Abbrechen',
   close: 'Schließen',
   loading: 'Lädt …',
@@ -56,7 +61,14 @@ export const de: Texts = {
     peers: 'Peers',
     rebalancing: 'Umverteilung',
     logs: 'Protokoll',
-    settings: 'Einstellungen'
+    settings: 'Einstellungen',
+    aliases: 'Aliasse',
+    policies: 'Richtlinien',
+    denylist: 'Sperrliste',
+    topology: 'Topologie',
+    users: 'Benutzer',
+    tokens: 'Tokens',
+    webhooks: 'Webhooks'
   },
   login: {
     title: 'Anmelden',
@@ -111,7 +123,10 @@ export const de: Texts = {
   },
   checks: {
     title: 'Prüfungen',
-    passed: (number) => `${count(number, 'Prüfung', 'Prüfungen')} bestanden`
+    passed: (number) => `${count(number, 'Prüfung', 'Prüfungen')} bestanden`,
+    advice: 'So beheben Sie es',
+    none: 'Keine Probleme gefunden.',
+    noneOfPeer: 'Keine fehlgeschlagene Prüfung nennt diesen Peer.'
   },
   work: {
     title: 'In Arbeit',
@@ -119,7 +134,10 @@ export const de: Texts = {
     pins: (number) => `${pins(number)} in Arbeit oder in der Warteschlange`,
     repair: (done, left) => `Verlorene Kopien ersetzen: ${formatCount(done)} fertig, ${formatCount(left)} übrig`,
     rebalance: (done, total) => `Ausgleichen: ${formatCount(done)} von ${formatCount(total)} Pins umgezogen`,
-    sync: (missing) => `Änderungen anderer Peers holen: ${formatCount(missing)} fehlen`
+    sync: (missing) => `Änderungen anderer Peers holen: ${formatCount(missing)} fehlen`,
+    drain: (name, left) => `${name} räumen: ${pins(left)} übrig`,
+    estimate: (rate, end) => `${formatCount(rate)} pro Minute, fertig ${end}`,
+    noEstimate: 'Noch kein Fortschritt gemessen'
   },
   peers: {
     name: 'Peer',
@@ -184,17 +202,15 @@ export const de: Texts = {
     search: 'Name, CID, oder Schlüssel=Wert der Metadaten',
     find: 'Suchen',
     silent: (names) => `${names.join(', ')} ${names.length === 1 ? 'antwortet' : 'antworten'} nicht`,
-    only: {
-      uncertain: 'Nur Pins mit unbekannten Kopien.',
-      unavailable: 'Nur Pins ohne Kopie.',
-      under_replicated: 'Nur Pins mit zu wenigen Kopien.',
-      reduced: 'Nur Pins mit weniger Kopien als gewünscht.'
-    },
     all: 'Alle Pins zeigen',
     pages: 'Seiten',
     first: 'Erste Seite',
     back: 'Zurück',
-    next: 'Nächste Seite'
+    next: 'Nächste Seite',
+    add: 'Inhalt hinzufügen',
+    owner: 'Besitzer',
+    policy: 'Richtlinie',
+    empty: 'Es gibt noch keine Pins. Laden Sie eine Datei hoch, oder pinnen Sie eine CID.'
   },
   pin: {
     badCid: 'Das ist keine CID.',
@@ -228,16 +244,21 @@ export const de: Texts = {
     everywhereHint: '-1 in beiden: eine Kopie auf jedem Peer.',
     metadataHint: 'Ein Schlüssel=Wert je Zeile.',
     blocks: (blocks) => `${blocks} Blöcke bisher`,
-    nextTry: (when) => `nächster Versuch ${when}`
+    nextTry: (when) => `nächster Versuch ${when}`,
+    allocator: 'Details der Zuteilung',
+    removesForUsers: 'Das entfernt ihn auch für alle Benutzer, die ihn gepinnt haben.'
   },
   content: {
     title: 'Inhalt',
-    up: 'Nach oben',
     empty: 'Der Ordner ist leer.',
     image: 'Inhalt dieses Pins',
     first: (size) => `Die ersten ${size}.`,
     firstEntries: (number) => `Die ersten ${formatCount(number)} Einträge.`,
-    other: (command) => `Diese Datei ist weder Text noch ein Bild, das gezeigt werden kann. Speichern mit: ${command}`
+    other: (command) => `Diese Datei ist weder Text noch ein Bild, das gezeigt werden kann. Speichern mit: ${command}`,
+    gateway: 'Im Gateway öffnen',
+    path: 'Pfad',
+    root: 'Wurzel',
+    notStored: 'Kein laufender Peer hat diesen Inhalt. Deshalb gibt es keine Vorschau.'
   },
   coded: {
     title: (number) => `${count(number, 'erasure-codiertes Element', 'erasure-codierte Elemente')} in Gefahr`,
@@ -281,7 +302,8 @@ export const de: Texts = {
     pinTitle: 'Inhalt aus dem IPFS-Netz pinnen',
     path: 'CID oder Pfad',
     pin: 'Pinnen',
-    pinned: 'Gepinnt: die Peers holen den Inhalt jetzt.'
+    pinned: 'Gepinnt: die Peers holen den Inhalt jetzt.',
+    uploadTitle: 'Hochladen'
   },
   rebalancing: {
     rebalance: 'Belegten Platz ausgleichen',
@@ -305,7 +327,8 @@ export const de: Texts = {
     last: (done, total, failed) => `Letztes Mal: ${done} von ${total} umgezogen, ${failed} fehlgeschlagen.`,
     drains: 'Räumungen',
     drained: 'geräumt: der Peer kann entfernt werden',
-    left: (number) => `${pins(number)} übrig`
+    left: (number) => `${pins(number)} übrig`,
+    lead: 'Verschieben Sie Pins, um den Speicher auszugleichen und Richtlinien einzuhalten. Sie prüfen zuerst den Plan.'
   },
   logs: {
     find: 'Stufe, Komponente oder Text',
@@ -318,7 +341,8 @@ export const de: Texts = {
     levelsHint: 'Bis der Peer anhält. Seine Konfiguration bleibt, wie sie ist.',
     all: 'alle Komponenten',
     setLevel: 'Setzen',
-    levelSet: (component, level) => `${component}: ${level}`
+    levelSet: (component, level) => `${component}: ${level}`,
+    lead: 'Das laufende Protokoll dieses Peers. Die Seite jedes Peers zeigt sein eigenes.'
   },
   settings: {
     console: 'Diese Seite',
@@ -331,7 +355,8 @@ export const de: Texts = {
     setting: 'Einstellung',
     value: 'Wert',
     origin: 'Gesetzt durch',
-    hidden: 'verborgen'
+    hidden: 'verborgen',
+    gateway: 'Gateway für Links'
   },
   keys: {
     title: 'Tastenkürzel',
@@ -340,5 +365,313 @@ export const de: Texts = {
     open: 'Zeile öffnen',
     go: (screen) => `zu ${screen}`,
     help: 'diese Liste'
+  },
+  sections: {
+    status: 'Status',
+    content: 'Inhalte',
+    cluster: 'Cluster',
+    administration: 'Verwaltung'
+  },
+  secret: {
+    once: 'Kopieren Sie das Geheimnis jetzt. Es wird nicht noch einmal angezeigt.',
+    label: 'Geheimnis'
+  },
+  health: {
+    title: 'Pins nach Zustand',
+    kinds: {
+      safe: 'intakt',
+      reduced: 'mit weniger Redundanz',
+      uncertain: 'unbekannt',
+      atRisk: 'mit zu wenigen Kopien',
+      unavailable: 'nicht verfügbar'
+    }
+  },
+  capacity: {
+    title: 'Belegter Speicher',
+    of: (share, total, free) => `${share} von ${total} · ${free} frei`,
+    unlimited: 'Keine Speichergrenze',
+    without: (number) => `Ohne ${count(number, 'Peer', 'Peers')} ohne Angaben.`
+  },
+  trends: {
+    title: 'Verlauf',
+    range: 'Zeitraum',
+    ranges: { hour: 'Letzte Stunde', day: 'Letzter Tag' },
+    figures: { pins: 'Pins', bytes: 'Belegt', queued: 'Warteschlange', failed: 'Fehler', degraded: 'Zu reparieren' },
+    summary: (title, min, max) => `${title}: Minimum ${min}, Maximum ${max}`,
+    none: 'Die Diagramme erscheinen bis zu eine Minute nach dem Start des Peers.',
+    noneOfPeer: 'Dieser Peer hat noch keine Werte gemeldet. Go-Peers und Follower melden keine.'
+  },
+  timeline: {
+    title: 'Ereignisse',
+    none: 'Keine Ereignisse seit dem Start dieses Peers.',
+    older: (number) => `${count(number, 'älteres Ereignis', 'ältere Ereignisse')}`,
+    noneOfPeer: 'Keine neueren Ereignisse betreffen diesen Peer.'
+  },
+  remedies: {
+    open: (name) => `${name} öffnen`,
+    drain: (name) => `${name} räumen …`,
+    partly: (reasons) => `Die Aktion war nicht überall erfolgreich: ${reasons}`,
+    waiting: 'ein Shard liegt auf einem Peer in Wartung',
+    retry: {
+      label: 'Alle wiederholen',
+      title: 'Alle fehlgeschlagenen Pins wiederholen?',
+      meaning: 'Alle Peers wiederholen jetzt ihre fehlgeschlagenen Operationen.',
+      done: 'Fehlgeschlagene Pins werden wiederholt.'
+    },
+    rebuild: {
+      label: 'Shards wiederherstellen',
+      title: 'Verlorene Shards wiederherstellen?',
+      meaning:
+        'Laufende Peers berechnen die verlorenen Shards aus den übrigen. Dabei wird der Inhalt über das Netz gelesen.',
+      done: 'Die Wiederherstellung ist beendet.'
+    },
+    collect: {
+      label: 'Speicher bereinigen',
+      title: 'Alle IPFS-Knoten bereinigen?',
+      meaning: 'Die IPFS-Knoten löschen alle Blöcke, die zu keinem Pin gehören.',
+      done: 'Die Bereinigung ist beendet.'
+    },
+    verify: {
+      label: 'Prüfen und reparieren',
+      title: 'Alle Pins prüfen?',
+      meaning:
+        'Die Peers lesen alle Inhalte und reparieren beschädigte Blöcke. Das kann Stunden dauern. Lassen Sie diese Seite geöffnet.',
+      done: 'Alle Kopien sind intakt.'
+    },
+    acceptLoss: {
+      label: 'Verlust hinnehmen',
+      title: 'Fehlende Änderungen überspringen?',
+      meaning:
+        'Der Peer dieser Seite wartet nicht mehr auf Änderungen, die kein verbundener Peer hat. Tun Sie das nur, wenn die Peers mit diesen Änderungen endgültig verloren sind.',
+      done: 'Die fehlenden Änderungen wurden übersprungen.'
+    }
+  },
+  topology: {
+    lead: 'Peers nach Tag, mit Zustand, Speicher und Verbindungen.',
+    groupBy: 'Nach Tag gruppieren',
+    untagged: 'Ohne dieses Tag',
+    select: 'Wählen Sie einen Peer, um die Folgen seines Ausfalls zu sehen.',
+    connections: 'Verbindungen',
+    allLinks: 'Mit allen laufenden Peers verbunden',
+    unknownLinks: 'Seine Verbindungen sind unbekannt',
+    missingLinks: (names) => `Nicht verbunden mit ${names}`,
+    full: (share) => `${share} voll`
+  },
+  peer: {
+    details: 'Details',
+    tags: 'Tags',
+    lastSeen: (age) => `zuletzt ${age}`,
+    unknown: 'Dieser Peer gehört nicht zum Cluster.',
+    showPins: 'Pins zeigen',
+    noLog: 'Das Protokoll ist nur verfügbar, solange der Peer läuft.',
+    remove: 'Peer entfernen',
+    removeTitle: (name) => `${name} aus dem Cluster entfernen?`,
+    removed: (name) => `${name} wurde entfernt.`,
+    removeFromRaft: 'Der Peer verlässt den Raft-Cluster und hält an. Um zurückzukehren, muss er erneut beitreten.',
+    removeFromCrdt:
+      'Der Cluster meldet diesen Peer nicht mehr als ausgefallen. Damit er nicht zurückkehrt, entfernen Sie ihn auch aus trusted_peers.',
+    notDrained: (number) =>
+      `Der Peer ist nicht geräumt und hat ${pins(number)}. Räumen Sie ihn zuerst, um alle Kopien zu behalten.`
+  },
+  filters: {
+    any: 'Alle',
+    states: {
+      failed: 'Fehlgeschlagen',
+      unavailable: 'Nicht verfügbar',
+      under_replicated: 'Zu wenige Kopien',
+      reduced: 'Weniger Kopien als gewünscht',
+      uncertain: 'Unbekannt'
+    }
+  },
+  bulk: {
+    select: (name) => `${name} auswählen`,
+    selectAll: 'Alle Pins dieser Seite auswählen',
+    selected: (number) => `${pins(number)} ausgewählt`,
+    clear: 'Auswahl aufheben',
+    editTitle: (number) => `${pins(number)} ändern`,
+    editHint: 'Leere Felder ändern nichts. Metadaten werden zu den vorhandenen hinzugefügt.',
+    unchanged: 'Unverändert',
+    nothing: 'Füllen Sie mindestens ein Feld aus.',
+    edited: (number) => `${pins(number)} geändert.`,
+    unpinTitle: (number) => `${pins(number)} entfernen?`,
+    unpinned: (number) => `${pins(number)} entfernt.`,
+    failed: (failed, total) => `Die Aktion ist bei ${formatCount(failed)} von ${pins(total)} fehlgeschlagen.`
+  },
+  shards: {
+    title: 'Shards',
+    code: (data, parity) => `${data} Daten- und ${parity} Paritäts-Shards pro Gruppe`,
+    stored: (stored, all) => `${stored} von ${count(all, 'Shard', 'Shards')} gespeichert`,
+    legend: 'D: Daten-Shard. P: Paritäts-Shard. I: Index-Shard mit den Blöcken seiner Gruppe.'
+  },
+  addOptions: {
+    title: 'Optionen',
+    protection: 'Redundanz',
+    byDefault: 'Standard des Clusters',
+    policy: (name) => `Richtlinie ${name}`,
+    replicas: 'Zahl der Kopien',
+    alias: 'Alias (optional)',
+    hint: 'Die Optionen gelten für Inhalte, die Sie ab jetzt hinzufügen. Mit einem Alias wird jeder Upload seine neue Version.',
+    uploadsOnly:
+      'Erasure Coding gilt nur für Uploads. Wählen Sie für gepinnte Inhalte eine Richtlinie mit Erasure Coding.'
+  },
+  redundancies: {
+    standard: 'Erasure Coding, übersteht 2 Ausfälle',
+    strong: 'Erasure Coding, übersteht 3 Ausfälle',
+    max: 'Erasure Coding, übersteht 4 Ausfälle'
+  },
+  users: {
+    lead: 'Benutzer melden sich mit Tokens an. Kontingente gelten für die Rolle user.',
+    none: 'Es gibt keine Benutzer. Legen Sie einen für jede Person und jedes Programm mit eigenen Pins oder Rechten an.',
+    add: 'Benutzer anlegen',
+    added: 'Benutzer angelegt. Erstellen Sie ein Token für die Anmeldung.',
+    editTitle: (name) => `${name} ändern`,
+    saved: 'Benutzer geändert.',
+    role: 'Rolle',
+    roles: {
+      user: 'verwaltet eigene Pins',
+      viewer: 'liest den Zustand des Clusters',
+      operator: 'verwaltet alle Pins und Peers',
+      admin: 'verwaltet auch Benutzer'
+    },
+    maxBytes: 'Speicherkontingent',
+    maxPins: 'Pin-Kontingent',
+    quotaHint: '0 bedeutet unbegrenzt.',
+    allowedPolicies: 'Weitere erlaubte Richtlinien, durch Kommas getrennt',
+    removeMeaning: 'Alle Tokens des Benutzers werden ungültig. Der Name bleibt reserviert.',
+    unpin: (number) => `Auch die Inhalte des Benutzers entfernen (${pins(number)})`,
+    removed: 'Benutzer entfernt.'
+  },
+  keysOf: {
+    label: 'Öffentliche Schlüssel',
+    title: (name) => `Öffentliche Schlüssel von ${name}`,
+    hint: 'Ein age-Empfänger je Zeile. Andere verschlüsseln Inhalte für diesen Benutzer mit diesen Schlüsseln.',
+    saved: 'Öffentliche Schlüssel gespeichert.'
+  },
+  tokens: {
+    lead: 'Tokens geben Programmen und Personen Zugriff auf die APIs.',
+    none: 'Es gibt keine Tokens. Jedes Token gehört einem Benutzer.',
+    forUser: 'Token für einen Benutzer erstellen',
+    add: 'Neues Token',
+    titleOf: (name) => `Neues Token für ${name}`,
+    added: 'Token erstellt.',
+    user: 'Benutzer',
+    scope: 'Umfang',
+    scopes: {
+      full: 'alles, was die Rolle erlaubt',
+      'read-only': 'keine Änderungen',
+      'add-only': 'nur Uploads',
+      deploy: 'Uploads und Aliasse'
+    },
+    lifetime: 'Gültigkeit',
+    active: 'aktiv',
+    current: 'diese Sitzung',
+    expired: 'abgelaufen',
+    revokedState: 'widerrufen',
+    revoke: 'Widerrufen',
+    revokeTitle: (name) => `${name} widerrufen?`,
+    revokeMeaning: 'Das Token und seine Sitzungen werden auf allen Peers ungültig. Das ist endgültig.',
+    endsSession: 'Das beendet auch Ihre aktuelle Sitzung.',
+    revoked: 'Token widerrufen.',
+    lifetimeHint: 'Zum Beispiel 12h oder 90d. Leer: so lange wie möglich.',
+    confirm: 'Ihr Passwort oder Token',
+    confirmHint: 'Ohne diese Angabe läuft das neue Token mit Ihrer Sitzung ab, spätestens in 12 Stunden.'
+  },
+  policies: {
+    lead: 'Richtlinien legen fest, wie viele Kopien ein Pin hat und welche Peers sie speichern dürfen.',
+    none: 'Es gibt keine Richtlinien. Legen Sie eine an, um Kopien in einer Region zu halten oder auf Standorte zu verteilen.',
+    add: 'Richtlinie anlegen',
+    editTitle: (name) => `Richtlinie ${name} ändern`,
+    rules: 'Regeln',
+    peers: 'Geeignete Peers',
+    isDefault: 'Standard',
+    compliant: 'keine Verstöße',
+    unsatisfiable: 'nicht erfüllbar',
+    violations: (number) => count(number, 'Verstoß', 'Verstöße'),
+    require: 'Nötige Tags',
+    forbid: 'Verbotene Tags',
+    spreadTag: 'Verteilen über Tag',
+    spreadAtLeast: 'Mindestzahl verschiedener Werte',
+    spreadOver: (number, tag) => `Verteilt über mindestens ${number} Werte von ${tag}`,
+    after: (age, name) => `Nach ${age}: Richtlinie ${name}`,
+    advanced: 'Übergänge und Vertrauen',
+    afterAge: 'Übergang nach',
+    afterPolicy: 'Nächste Richtlinie',
+    changesPerHour: 'Übergänge pro Stunde',
+    allowUntrusted: 'Tags nicht vertrauenswürdiger Peers akzeptieren',
+    dryRun: 'Probelauf',
+    apply: 'Anwenden',
+    applied: 'Richtlinie angewendet. Vorhandene Pins ziehen bei der Umverteilung um.',
+    eligible: (number) => `Probelauf: ${count(number, 'Peer ist', 'Peers sind')} geeignet.`,
+    noMoves: 'Kein vorhandener Pin muss umziehen.',
+    moves: (number, size, isComplete) =>
+      `Die Umverteilung bräuchte ${isComplete ? '' : 'mehr als '}${count(number, 'Umzug', 'Umzüge')} (${size}).`,
+    conflict:
+      'Nichts wurde gespeichert, weil es eine andere Version dieser Richtlinie gibt. Wiederholen Sie den Probelauf, um sie zu ersetzen.',
+    removedMeanwhile:
+      'Nichts wurde gespeichert, weil die Richtlinie entfernt wurde. Wiederholen Sie den Probelauf, um sie neu anzulegen.',
+    theirs: 'Version, die Sie ersetzen würden',
+    setDefault: 'Als Standard',
+    unsetDefault: 'Standard aufheben',
+    defaultMeaning: 'Die Standardrichtlinie gilt für neue Pins ohne Richtlinie und ohne Zahl der Kopien.',
+    defaultSaved: 'Standardrichtlinie geändert.',
+    removeMeaning: 'Sie können nur eine unbenutzte Richtlinie entfernen.',
+    removed: 'Richtlinie entfernt.',
+    nameTaken: 'Eine Richtlinie mit diesem Namen gibt es schon. Wählen Sie einen anderen, oder ändern Sie jene.'
+  },
+  aliases: {
+    lead: 'Ein Alias ist ein fester Name für wechselnde Inhalte, etwa eine Website.',
+    none: 'Es gibt keine Aliasse. Veröffentlichen Sie eine Version, oder nennen Sie beim Hochladen einen Alias.',
+    current: 'Aktuelle Version',
+    newest: 'Neueste Version',
+    deployed: 'Veröffentlicht',
+    versions: 'Versionen',
+    description: 'Beschreibung',
+    states: {
+      current: 'aktuell',
+      pending: 'ausstehend',
+      retrying: 'wird wiederholt',
+      previous: 'früher',
+      failed: 'fehlgeschlagen'
+    },
+    keeps: (number) => `Dieser Alias behält ${count(number, 'Version', 'Versionen')}.`,
+    deploy: 'Version veröffentlichen',
+    uploadHint: 'Lokale Dateien veröffentlichen Sie unter Hinzufügen.',
+    deploying: 'Version hinzugefügt. Der Alias wechselt, sobald der Inhalt repliziert ist.',
+    rollBack: 'Zurücksetzen',
+    rollBackTitle: (name, version) => `${name} auf Version ${version} zurücksetzen?`,
+    rollBackMeaning:
+      'Das fügt eine Version mit dem früheren Inhalt hinzu. Besucher erhalten sie, sobald ihre Kopien bestätigt sind.',
+    rolledBack: 'Zurücksetzen gestartet.',
+    removeMeaning: 'Websites mit diesem Alias funktionieren nicht mehr, und alle seine Versionen werden entfernt.',
+    removed: 'Alias entfernt.'
+  },
+  denylist: {
+    lead: 'Der Cluster pinnt diese CIDs nicht und liefert sie nicht aus. Regeln aus .deny-Dateien fehlen hier.',
+    none: 'Kein Inhalt ist gesperrt.',
+    add: 'Inhalt sperren',
+    reasonHint: 'Benutzer sehen den Grund nicht.',
+    unpin: 'Den Inhalt auch entfernen, damit die Peers ihn löschen können',
+    added: 'Inhalt gesperrt.',
+    stillPinned: (number) => `Der Inhalt ist gesperrt, aber noch gespeichert: ${pins(number)} nicht entfernt.`,
+    removeMeaning: 'Der Cluster nimmt diesen Inhalt wieder an und liefert ihn aus. Entfernte Pins kehren nicht zurück.',
+    removed: 'Eintrag entfernt.'
+  },
+  webhooks: {
+    lead: 'Webhooks senden signierte Ereignisse an Ihre eigenen Dienste.',
+    none: 'Es gibt keine Webhooks. Legen Sie einen an, um von fertigen Pins und fehlgeschlagenen Prüfungen zu erfahren.',
+    add: 'Webhook anlegen',
+    added: 'Webhook angelegt.',
+    secret: 'Signaturschlüssel',
+    events: 'Ereignisse',
+    noEvents: 'Wählen Sie mindestens ein Ereignis.',
+    states: { ok: 'ok', failing: 'schlägt fehl', dropped: 'Ereignisse verworfen', unknown: 'unbekannt' },
+    delivered: 'Zugestellt',
+    pending: 'Ausstehend',
+    dropped: 'Verworfen',
+    test: 'Test senden',
+    tested: 'Der Empfänger hat das Testereignis angenommen.',
+    testFailed: (reason) => `Das Testereignis wurde nicht zugestellt: ${reason}`,
+    removeMeaning: 'Seine ausstehenden Ereignisse werden verworfen.',
+    removed: 'Webhook entfernt.'
   }
 }

@@ -42,6 +42,12 @@ const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
 /** All texts of the console. Another language has the same members. */
 export const en = {
   actions: 'Actions',
+  create: 'Create',
+  edit: 'Edit',
+  remove: 'Remove',
+  removeNamed: (name: string) => `Remove ${name}?`,
+  truncated: (number: number, command: string) =>
+    `Showing the first ${formatCount(number)}. To list all, run: ipfs-cluster-ctl ${command}`,
   cancel: 'Cancel',
   close: 'Close',
   loading: 'Loading…',
@@ -63,7 +69,14 @@ export const en = {
     peers: 'Peers',
     rebalancing: 'Rebalancing',
     logs: 'Logs',
-    settings: 'Settings'
+    settings: 'Settings',
+    aliases: 'Aliases',
+    policies: 'Policies',
+    denylist: 'Denylist',
+    topology: 'Topology',
+    users: 'Users',
+    tokens: 'Tokens',
+    webhooks: 'Webhooks'
   },
   login: {
     title: 'Log in',
@@ -118,7 +131,10 @@ export const en = {
   },
   checks: {
     title: 'Health checks',
-    passed: (number: number) => `${count(number, 'check', 'checks')} passed`
+    passed: (number: number) => `${count(number, 'check', 'checks')} passed`,
+    advice: 'How to fix it',
+    none: 'No problems found.',
+    noneOfPeer: 'No failing check names this peer.'
   },
   work: {
     title: 'In progress',
@@ -127,7 +143,10 @@ export const en = {
     repair: (done: number, left: number) =>
       `Replacing lost replicas: ${formatCount(done)} done, ${formatCount(left)} left`,
     rebalance: (done: number, total: number) => `Rebalancing: ${formatCount(done)} of ${formatCount(total)} pins moved`,
-    sync: (missing: number) => `Fetching changes from other peers: ${formatCount(missing)} missing`
+    sync: (missing: number) => `Fetching changes from other peers: ${formatCount(missing)} missing`,
+    drain: (name: string, left: number) => `Draining ${name}: ${pins(left)} left`,
+    estimate: (rate: number, end: string) => `${formatCount(rate)} per minute, done ${end}`,
+    noEstimate: 'No progress measured yet'
   },
   peers: {
     name: 'Peer',
@@ -145,11 +164,11 @@ export const en = {
     distrusts: (names: readonly string[]) => `ignores changes from ${names.join(', ')}`
   },
   losses: {
-    title: 'Impact of failure',
+    title: 'If it fails',
     none: 'no pins affected',
     unknown: 'unknown',
-    underReplicated: (number: number) => `${pins(number)} under-replicated`,
-    unavailable: (number: number) => `${pins(number)} unavailable`
+    underReplicated: (number: number) => `${pins(number)} would be under-replicated`,
+    unavailable: (number: number) => `${pins(number)} would be unavailable`
   },
   manage: {
     title: (name: string) => `Manage ${name}`,
@@ -192,17 +211,15 @@ export const en = {
     search: 'Name, CID or metadata (key=value)',
     find: 'Search',
     silent: (names: readonly string[]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable`,
-    only: {
-      uncertain: 'Showing only pins with an unknown replica count.',
-      unavailable: 'Showing only unavailable pins.',
-      under_replicated: 'Showing only under-replicated pins.',
-      reduced: 'Showing only pins with fewer replicas than desired.'
-    },
     all: 'Show all pins',
     pages: 'Pages',
     first: 'First page',
     back: 'Back',
-    next: 'Next page'
+    next: 'Next page',
+    add: 'Add content',
+    owner: 'Owner',
+    policy: 'Policy',
+    empty: 'There are no pins yet. Upload a file, or pin content by its CID.'
   },
   pin: {
     badCid: 'This is not a valid CID.',
@@ -236,16 +253,21 @@ export const en = {
     everywhereHint: 'Set both to -1 to pin on every peer.',
     metadataHint: 'Enter one key=value pair per line.',
     blocks: (blocks: string) => `${blocks} blocks so far`,
-    nextTry: (when: string) => `next attempt ${when}`
+    nextTry: (when: string) => `next attempt ${when}`,
+    allocator: 'Allocator details',
+    removesForUsers: 'This also removes it for all users who have pinned it.'
   },
   content: {
     title: 'Content',
-    up: 'Up',
     empty: 'The directory is empty.',
     image: 'Content of this pin',
     first: (size: string) => `Showing the first ${size}.`,
     firstEntries: (number: number) => `Showing the first ${formatCount(number)} entries.`,
-    other: (command: string) => `No preview is available. To download the file, run: ${command}`
+    other: (command: string) => `No preview is available. To download the file, run: ${command}`,
+    gateway: 'Open in the gateway',
+    path: 'Path',
+    root: 'Root',
+    notStored: 'No running peer has this content, so there is no preview.'
   },
   coded: {
     title: (number: number) => `${count(number, 'erasure-coded pin', 'erasure-coded pins')} at risk`,
@@ -285,7 +307,8 @@ export const en = {
     pinTitle: 'Pin content from the IPFS network',
     path: 'CID or path',
     pin: 'Pin',
-    pinned: 'Pin added. The peers are fetching the content.'
+    pinned: 'Pin added. The peers are fetching the content.',
+    uploadTitle: 'Upload'
   },
   rebalancing: {
     rebalance: 'Balance storage across peers',
@@ -309,7 +332,8 @@ export const en = {
     last: (done: number, total: number, failed: number) => `Last run: ${done} of ${total} moved, ${failed} failed.`,
     drains: 'Drains',
     drained: 'drained, safe to remove',
-    left: (number: number) => `${pins(number)} left`
+    left: (number: number) => `${pins(number)} left`,
+    lead: 'Move pins to balance storage and to correct policy violations. You review the plan first.'
   },
   logs: {
     find: 'Level, component or text',
@@ -322,7 +346,8 @@ export const en = {
     levelsHint: 'Changes last until the peer restarts.',
     all: 'All components',
     setLevel: 'Set',
-    levelSet: (component: string, level: string) => `${component}: ${level}`
+    levelSet: (component: string, level: string) => `${component}: ${level}`,
+    lead: 'The live log of this peer. The page of each peer shows its own log.'
   },
   settings: {
     console: 'Console',
@@ -335,7 +360,8 @@ export const en = {
     setting: 'Setting',
     value: 'Value',
     origin: 'Set by',
-    hidden: 'hidden'
+    hidden: 'hidden',
+    gateway: 'Gateway for links'
   },
   keys: {
     title: 'Keyboard shortcuts',
@@ -344,8 +370,320 @@ export const en = {
     open: 'Open the selected row',
     go: (screen: string) => `Go to ${screen}`,
     help: 'Show keyboard shortcuts'
+  },
+  sections: {
+    status: 'Status',
+    content: 'Content',
+    cluster: 'Cluster',
+    administration: 'Administration'
+  },
+  secret: {
+    once: 'Copy the secret now. It is not shown again.',
+    label: 'Secret'
+  },
+  health: {
+    title: 'Pins by health',
+    kinds: {
+      safe: 'healthy',
+      reduced: 'with reduced redundancy',
+      uncertain: 'unknown',
+      atRisk: 'under-replicated',
+      unavailable: 'unavailable'
+    }
+  },
+  capacity: {
+    title: 'Storage used',
+    of: (share: string, total: string, free: string) => `${share} of ${total} · ${free} free`,
+    unlimited: 'No storage limit',
+    without: (number: number) => `Excludes ${count(number, 'peer', 'peers')} that did not report.`
+  },
+  trends: {
+    title: 'Trends',
+    range: 'Period',
+    ranges: { hour: 'Last hour', day: 'Last day' },
+    figures: { pins: 'Pins', bytes: 'Storage used', queued: 'Queue', failed: 'Failures', degraded: 'Pins to repair' },
+    summary: (title: string, min: string, max: string) => `${title}: minimum ${min}, maximum ${max}`,
+    none: 'The charts appear within a minute after the peer starts.',
+    noneOfPeer: 'This peer has reported no figures yet. Go peers and followers report none.'
+  },
+  timeline: {
+    title: 'Events',
+    none: 'No events since this peer started.',
+    older: (number: number) => `${count(number, 'older event', 'older events')}`,
+    noneOfPeer: 'No recent events concern this peer.'
+  },
+  remedies: {
+    open: (name: string) => `Open ${name}`,
+    drain: (name: string) => `Drain ${name}…`,
+    partly: (reasons: string) => `The action did not complete everywhere: ${reasons}`,
+    waiting: 'a shard is on a peer under maintenance',
+    retry: {
+      label: 'Retry all',
+      title: 'Retry all failed pins?',
+      meaning: 'All peers retry their failed pins and unpins now.',
+      done: 'Retrying all failed pins.'
+    },
+    rebuild: {
+      label: 'Rebuild shards',
+      title: 'Rebuild the lost shards?',
+      meaning:
+        'Running peers rebuild the lost shards from the remaining ones. This reads the content over the network.',
+      done: 'The rebuild has finished.'
+    },
+    collect: {
+      label: 'Collect garbage',
+      title: 'Collect garbage on all IPFS nodes?',
+      meaning: 'The IPFS nodes delete all blocks that no pin references.',
+      done: 'Garbage collection has finished.'
+    },
+    verify: {
+      label: 'Verify and repair',
+      title: 'Verify all pins?',
+      meaning:
+        'The peers read all content, and repair damaged blocks. Keep this page open until they finish, which can take hours.',
+      done: 'All replicas are intact.'
+    },
+    acceptLoss: {
+      label: 'Accept the loss',
+      title: 'Skip the missing changes?',
+      meaning:
+        'The peer that serves this page stops waiting for changes that no connected peer has. Do this only if the peers with those changes are permanently lost.',
+      done: 'The missing changes were skipped.'
+    }
+  },
+  topology: {
+    lead: 'Peers by tag, with their state, storage and connections.',
+    groupBy: 'Group by tag',
+    untagged: 'Without this tag',
+    select: 'Select a peer to see what its loss would cost.',
+    connections: 'Connections',
+    allLinks: 'Connected to all running peers',
+    unknownLinks: 'Its connections are unknown',
+    missingLinks: (names: string) => `Not connected to ${names}`,
+    full: (share: string) => `${share} full`
+  },
+  peer: {
+    details: 'Details',
+    tags: 'Tags',
+    lastSeen: (age: string) => `last seen ${age}`,
+    unknown: 'This peer is not a member of the cluster.',
+    showPins: 'Show pins',
+    noLog: 'The log is available only while the peer is up.',
+    remove: 'Remove peer',
+    removeTitle: (name: string) => `Remove ${name} from the cluster?`,
+    removed: (name: string) => `${name} was removed.`,
+    removeFromRaft: 'The peer leaves the Raft cluster and shuts down. It must join again to return.',
+    removeFromCrdt:
+      'The cluster stops reporting this peer as down. To keep it from returning, also remove it from trusted_peers.',
+    notDrained: (number: number) =>
+      `The peer is not drained, and has ${pins(number)}. Drain it first to keep all replicas.`
+  },
+  filters: {
+    any: 'Any',
+    states: {
+      failed: 'Failed',
+      unavailable: 'Unavailable',
+      under_replicated: 'Under-replicated',
+      reduced: 'Fewer replicas than desired',
+      uncertain: 'Unknown'
+    }
+  },
+  bulk: {
+    select: (name: string) => `Select ${name}`,
+    selectAll: 'Select all pins on this page',
+    selected: (number: number) => `${pins(number)} selected`,
+    clear: 'Clear selection',
+    editTitle: (number: number) => `Edit ${pins(number)}`,
+    editHint: 'Empty fields keep the value of each pin. Metadata is added to the existing entries.',
+    unchanged: 'Unchanged',
+    nothing: 'Fill in at least one field.',
+    edited: (number: number) => `${pins(number)} updated.`,
+    unpinTitle: (number: number) => `Unpin ${pins(number)}?`,
+    unpinned: (number: number) => `${pins(number)} removed.`,
+    failed: (failed: number, total: number) => `The action failed for ${formatCount(failed)} of ${pins(total)}.`
+  },
+  shards: {
+    title: 'Shards',
+    code: (data: number, parity: number) => `${data} data and ${parity} parity shards per group`,
+    stored: (stored: number, all: number) => `${stored} of ${count(all, 'shard', 'shards')} stored`,
+    legend: 'D: data shard. P: parity shard. I: index shard, which lists the blocks of its group.'
+  },
+  addOptions: {
+    title: 'Options',
+    protection: 'Redundancy',
+    byDefault: 'Default of the cluster',
+    policy: (name: string) => `Policy ${name}`,
+    replicas: 'Number of replicas',
+    alias: 'Alias (optional)',
+    hint: 'The options apply to content that you add from now on. With an alias, each upload becomes its new version.',
+    uploadsOnly:
+      'Erasure coding applies only to uploads. To convert pinned content, choose a policy with erasure coding.'
+  },
+  redundancies: {
+    standard: 'Erasure coding, survives 2 failures',
+    strong: 'Erasure coding, survives 3 failures',
+    max: 'Erasure coding, survives 4 failures'
+  },
+  users: {
+    lead: 'Users log in with tokens. Quotas apply to the role “user”.',
+    none: 'There are no users. Add one for each person or program that needs its own pins, quota or role.',
+    add: 'Add user',
+    added: 'User added. Create a token so that the user can log in.',
+    editTitle: (name: string) => `Edit ${name}`,
+    saved: 'User updated.',
+    role: 'Role',
+    roles: {
+      user: 'manages their own pins',
+      viewer: 'reads the state of the cluster',
+      operator: 'manages all pins and peers',
+      admin: 'also manages users'
+    },
+    maxBytes: 'Storage quota',
+    maxPins: 'Pin quota',
+    quotaHint: 'Give the storage with a unit, such as 10GB. Enter 0 for no limit.',
+    allowedPolicies: 'Other allowed policies, separated by commas',
+    removeMeaning: 'All tokens of the user stop working, and the name stays reserved.',
+    unpin: (number: number) => `Also unpin the content of the user (${pins(number)})`,
+    removed: 'User removed.'
+  },
+  keysOf: {
+    label: 'Public keys',
+    title: (name: string) => `Public keys of ${name}`,
+    hint: 'Enter one age recipient per line. Others encrypt content for this user to these keys.',
+    saved: 'Public keys saved.'
+  },
+  tokens: {
+    lead: 'Tokens give programs and people access to the APIs.',
+    none: 'There are no tokens. Each token belongs to a user.',
+    forUser: 'Create a token for a user',
+    add: 'New token',
+    titleOf: (name: string) => `New token for ${name}`,
+    added: 'Token created.',
+    user: 'User',
+    scope: 'Scope',
+    scopes: {
+      full: 'everything that the role permits',
+      'read-only': 'no changes',
+      'add-only': 'uploads only',
+      deploy: 'uploads and aliases'
+    },
+    lifetime: 'Lifetime',
+    active: 'active',
+    current: 'this session',
+    expired: 'expired',
+    revokedState: 'revoked',
+    revoke: 'Revoke',
+    revokeTitle: (name: string) => `Revoke ${name}?`,
+    revokeMeaning: 'The token and its sessions stop working on all peers. This cannot be undone.',
+    endsSession: 'This also ends your current session.',
+    revoked: 'Token revoked.',
+    lifetimeHint: 'For example 12h or 90d. Leave it empty for the longest possible lifetime.',
+    confirm: 'Your password or token',
+    confirmHint: 'Without it, the new token expires with your session, within 12 hours.'
+  },
+  policies: {
+    lead: 'Policies decide how many replicas a pin has, and which peers may store them.',
+    none: 'There are no policies. Add one to keep replicas in a region, or to spread them across sites.',
+    add: 'Add policy',
+    editTitle: (name: string) => `Edit policy ${name}`,
+    rules: 'Rules',
+    peers: 'Eligible peers',
+    isDefault: 'default',
+    compliant: 'no violations',
+    unsatisfiable: 'cannot be satisfied',
+    violations: (number: number) => count(number, 'violation', 'violations'),
+    require: 'Required tags',
+    forbid: 'Forbidden tags',
+    spreadTag: 'Spread across tag',
+    spreadAtLeast: 'Minimum different values',
+    spreadOver: (number: number, tag: string) => `Spread across at least ${number} values of ${tag}`,
+    after: (age: string, name: string) => `After ${age}: policy ${name}`,
+    advanced: 'Transitions and trust',
+    afterAge: 'Transition after',
+    afterPolicy: 'Next policy',
+    changesPerHour: 'Transitions per hour',
+    allowUntrusted: 'Accept the tags of untrusted peers',
+    dryRun: 'Dry run',
+    apply: 'Apply',
+    applied: 'Policy applied. Existing pins move when you rebalance.',
+    eligible: (number: number) => `Dry run: ${count(number, 'peer is', 'peers are')} eligible.`,
+    noMoves: 'No existing pin needs to move.',
+    moves: (number: number, size: string, isComplete: boolean) =>
+      `Rebalancing would make ${isComplete ? '' : 'more than '}${count(number, 'move', 'moves')} (${size}).`,
+    conflict: 'Nothing was saved, because another version of this policy exists. To replace it, repeat the dry run.',
+    removedMeanwhile:
+      'Nothing was saved, because the policy was removed meanwhile. To create it again, repeat the dry run.',
+    theirs: 'Version that you would replace',
+    setDefault: 'Make default',
+    unsetDefault: 'Unset default',
+    defaultMeaning: 'The default policy applies to new pins that specify neither a policy nor a number of replicas.',
+    defaultSaved: 'Default policy changed.',
+    removeMeaning: 'You can remove a policy only if it is not in use.',
+    removed: 'Policy removed.',
+    nameTaken: 'A policy with this name exists. Choose another name, or edit that policy.'
+  },
+  aliases: {
+    lead: 'An alias is a stable name for changing content, such as a website.',
+    none: 'There are no aliases. Deploy a version, or enter an alias when you upload a directory.',
+    current: 'Current version',
+    newest: 'Newest version',
+    deployed: 'Deployed',
+    versions: 'Versions',
+    description: 'Description',
+    states: {
+      current: 'current',
+      pending: 'pending',
+      retrying: 'retrying',
+      previous: 'previous',
+      failed: 'failed'
+    } as Readonly<Record<string, string>>,
+    keeps: (number: number) => `This alias keeps ${count(number, 'version', 'versions')}.`,
+    deploy: 'Deploy a version',
+    uploadHint: 'To deploy local files, use the Add screen.',
+    deploying: 'Version added. The alias switches when the content is replicated.',
+    rollBack: 'Roll back',
+    rollBackTitle: (name: string, version: string) => `Roll back ${name} to version ${version}?`,
+    rollBackMeaning:
+      'This adds a version with the earlier content. Visitors get it as soon as its replicas are confirmed.',
+    rolledBack: 'Rollback started.',
+    removeMeaning: 'Sites that use this alias stop working, and all its versions are unpinned.',
+    removed: 'Alias removed.'
+  },
+  denylist: {
+    lead: 'The cluster refuses to pin and to serve these CIDs. Rules from .deny files are not listed.',
+    none: 'No content is denied.',
+    add: 'Deny content',
+    reasonHint: 'Users do not see the reason.',
+    unpin: 'Also unpin the content, so that the peers can delete it',
+    added: 'Content denied.',
+    stillPinned: (number: number) => `The content is denied, but still stored: ${pinsAre(number)} not removed.`,
+    removeMeaning: 'The cluster accepts and serves this content again. Removed pins are not restored.',
+    removed: 'Entry removed.'
+  },
+  webhooks: {
+    lead: 'Webhooks send signed events to your own services.',
+    none: 'There are no webhooks. Add one to be notified when a pin completes or a health check fails.',
+    add: 'Add webhook',
+    added: 'Webhook added.',
+    secret: 'Signing secret',
+    events: 'Events',
+    noEvents: 'Select at least one event.',
+    states: { ok: 'ok', failing: 'failing', dropped: 'dropped events', unknown: 'unknown' } as Readonly<
+      Record<string, string>
+    >,
+    delivered: 'Delivered',
+    pending: 'Pending',
+    dropped: 'Dropped',
+    test: 'Send test',
+    tested: 'The receiver accepted the test event.',
+    testFailed: (reason: string) => `The test event was not delivered: ${reason}`,
+    removeMeaning: 'Its pending events are discarded.',
+    removed: 'Webhook removed.'
   }
 }
 
 /** All texts of one language; English is the model. */
 export type Texts = typeof en
+
+/** A screen in the navigation. */
+export type ScreenName = keyof Texts['screens']

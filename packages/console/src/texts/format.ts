@@ -65,3 +65,14 @@ export function formatDuration(milliseconds: number): string {
 export function formatTime(time: number): string {
   return new Intl.DateTimeFormat(language.value, { dateStyle: 'medium', timeStyle: 'medium' }).format(time)
 }
+
+/** `12,400`, but `1.2M` for a number that is too wide for the axis of a chart. */
+export function formatCompact(count: number): string {
+  if (count < 100_000) return formatCount(count)
+  return new Intl.NumberFormat(language.value, { notation: 'compact', maximumSignificantDigits: 4 }).format(count)
+}
+
+/** Hour and minute in the time zone of the user. */
+export function formatClock(time: number): string {
+  return new Intl.DateTimeFormat(language.value, { timeStyle: 'short', hourCycle: 'h23' }).format(time)
+}

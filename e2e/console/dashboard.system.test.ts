@@ -1,0 +1,3 @@
+import { testOperatorTasks } from './dashboard.shared.ts'
+
+testOperatorTasks('keyboard')

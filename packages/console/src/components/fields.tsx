@@ -1,0 +1,115 @@
+import type { JSX } from 'preact'
+import { useId, useState } from 'preact/hooks'
+import { plainText } from '../logic/plain-text.ts'
+
+interface FieldProps {
+  readonly label: string
+  readonly name: string
+  readonly value?: string | undefined
+  readonly hint?: string | undefined
+  readonly placeholder?: string
+  readonly type?: 'text' | 'number' | 'url' | 'password' | 'datetime-local' | 'lines'
+  readonly isRequired?: boolean
+  /** Smallest value of a number. */
+  readonly min?: number
+}
+
+/** A labeled input. `value` is only its initial value, so a reload of the screen keeps what was typed. */
+export function Field({
+  label,
+  name,
+  value = '',
+  hint,
+  placeholder,
+  type = 'text',
+  min,
+  isRequired = false
+}: FieldProps): JSX.Element {
+  const id = useId()
+  const [defaultValue] = useState(value)
+  const common = {
+    name,
+    defaultValue,
+    placeholder,
+    required: isRequired,
+    spellcheck: false,
+    'aria-describedby': hint && id
+  }
+  // The types of Preact accept no union of input types.
+  return (
+    <div>
+      <label>
+        {label}
+        {type === 'lines' ? (
+          <textarea rows={3} {...common} />
+        ) : (
+          <input {...({ type } as object)} min={min} autocomplete="off" {...common} />
+        )}
+      </label>
+      {hint && (
+        <p id={id} class="hint">
+          {hint}
+        </p>
+      )}
+    </div>
+  )
+}
+
+/** Values with their labels. */
+export type Choices = readonly (readonly [value: string, label: string])[]
+
+interface SelectProps {
+  readonly label: string
+  readonly name?: string
+  readonly value: string
+  readonly choices: Choices
+  /** If set, the caller keeps the value. Otherwise, `value` is only the initial one. */
+  readonly onChange?: (value: string) => void
+}
+
+/** A labeled selection. It always offers its value, so that saving a form never changes a value that is not listed. */
+export function Select({ label, name, value, choices, onChange }: SelectProps): JSX.Element {
+  const [own, setOwn] = useState(value)
+  const id = useId()
+  const all = choices.some(([each]) => each === value) ? choices : [...choices, [value, value] as const]
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select
+        id={id}
+        name={name}
+        value={onChange ? value : own}
+        onChange={({ currentTarget }) => (onChange ?? setOwn)(currentTarget.value)}
+      >
+        {all.map(([each, text]) => (
+          <option key={each} value={each}>
+            {plainText(text, 60)}
+          </option>
+        ))}
+      </select>
+    </div>
+  )
+}
+
+/** Choices that are their own labels, after an empty choice if that has a label. */
+export function choicesOf(values: readonly string[], emptyLabel?: string): Choices {
+  const choices = values.map((value) => [value, value] as const)
+  return emptyLabel === undefined ? choices : [['', emptyLabel], ...choices]
+}
+
+export function Checkbox({
+  label,
+  name,
+  isChecked = false
+}: {
+  label: string
+  name: string
+  isChecked?: boolean
+}): JSX.Element {
+  return (
+    <label class="choice">
+      <input type="checkbox" name={name} defaultChecked={isChecked} />
+      {label}
+    </label>
+  )
+}

@@ -1,0 +1,123 @@
+import type { LucideIcon } from 'lucide-preact'
+import type { ComponentChildren, JSX } from 'preact'
+import { MAX_ROWS } from '../logic/take.ts'
+import { texts } from '../texts/index.ts'
+import { Untrusted } from './untrusted.tsx'
+
+interface HeadingProps {
+  readonly title: ComponentChildren
+  /** One sentence about the purpose of the screen. */
+  readonly lead?: ComponentChildren
+  /** Actions. */
+  readonly children?: ComponentChildren
+}
+
+/** Title and main actions of a screen. */
+export function Heading({ title, lead, children }: HeadingProps): JSX.Element {
+  return (
+    <header class="heading">
+      <div>
+        <h1>{title}</h1>
+        {lead !== undefined && <p class="muted">{lead}</p>}
+      </div>
+      <div class="buttons">{children}</div>
+    </header>
+  )
+}
+
+interface CardProps {
+  readonly title?: ComponentChildren
+  readonly actions?: ComponentChildren
+  readonly children: ComponentChildren
+}
+
+/** A section of a screen. */
+export function Card({ title, actions, children }: CardProps): JSX.Element {
+  return (
+    <section class="card">
+      {title !== undefined && (
+        <header>
+          <h2>{title}</h2>
+          {actions}
+        </header>
+      )}
+      {children}
+    </section>
+  )
+}
+
+/** Explains an empty list, and how to fill it. */
+export function Empty({ icon: Icon, children }: { icon: LucideIcon; children: ComponentChildren }): JSX.Element {
+  return (
+    <div class="empty">
+      <Icon size={32} aria-hidden="true" />
+      <p>{children}</p>
+    </div>
+  )
+}
+
+/** A column of a {@link Table}. `false` omits it. */
+export type Column<T> = readonly [label: string, cell: (row: T) => ComponentChildren, className?: string] | false
+
+interface TableProps<T> {
+  readonly rows: readonly T[]
+  readonly keyOf: (row: T) => string
+  readonly columns: readonly Column<T>[]
+  /** Buttons at the end of a row. */
+  readonly actions?: ((row: T) => ComponentChildren) | false
+}
+
+/** A table whose rows become labeled lists on a phone. */
+export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.Element {
+  const shown = columns.filter((column) => column !== false)
+  return (
+    <table class="wide" data-rows>
+      <thead>
+        <tr>
+          {shown.map(([label, , className]) => (
+            <th key={label} class={className}>
+              {label}
+            </th>
+          ))}
+          {actions && (
+            <th>
+              <span class="hidden">{texts.value.actions}</span>
+            </th>
+          )}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={keyOf(row)}>
+            {shown.map(([label, cell, className]) => (
+              <td key={label} data-label={label} class={className}>
+                {cell(row)}
+              </td>
+            ))}
+            {actions && <td class="actions">{actions(row)}</td>}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+/** Reports that a list was cut at {@link MAX_ROWS}. */
+export function Truncated({ rows, command }: { rows: readonly unknown[]; command: string }): JSX.Element | null {
+  return rows.length < MAX_ROWS ? null : <p class="hint">{texts.value.truncated(MAX_ROWS, command)}</p>
+}
+
+/** Lines of untrusted text below a state. Omits empty ones. */
+export function Notes({ lines }: { lines: readonly string[] }): JSX.Element {
+  return (
+    <>
+      {[...new Set(lines)]
+        .filter((line) => line !== '')
+        .map((line) => (
+          <div key={line} class="note">
+            <Untrusted text={line} max={1000} />
+          </div>
+        ))}
+    </>
+  )
+}

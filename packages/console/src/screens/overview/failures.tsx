@@ -1,0 +1,78 @@
+import { cidToText } from '@ipfs-cluster/api'
+import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { Data } from '../../components/data.tsx'
+import { Card, Table } from '../../components/layout.tsx'
+import { PinLink } from '../../components/pin-link.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
+import { groupFailures } from '../../logic/failures.ts'
+import type { FailureGroup } from '../../logic/failures.ts'
+import { settleAll } from '../../logic/settle-all.ts'
+import { can, client, isRefusal } from '../../state/api.ts'
+import { loadFailures, MAX_FAILURES } from '../../state/failures.ts'
+import { perform } from '../../state/notices.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { texts } from '../../texts/index.ts'
+import { messageOf } from '../../texts/message.ts'
+
+/** Pins that are shown of each group. */
+const MAX_SHOWN = 20
+
+/** Pins that have failed on some peer, by reason. @param count - when it changes, they are listed again */
+export function Failures({ count }: { count: number }): JSX.Element {
+  const loaded = useLoaded(loadFailures, [client.value, count], { isRenewed: false })
+  return (
+    <Data of={loaded}>
+      {(pins) => (
+        <>
+          {groupFailures(pins).map((group) => (
+            <Group key={group.reason} group={group} />
+          ))}
+          {pins.length === MAX_FAILURES && <p class="hint">{texts.value.problems.first(MAX_FAILURES)}</p>}
+        </>
+      )}
+    </Data>
+  )
+}
+
+function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Element {
+  const t = texts.value
+  return (
+    <Card title={t.problems.failed(pins.length)}>
+      <p class="buttons">
+        <Untrusted text={reason} />
+        {can('pins:write') && (
+          <button type="button" onClick={() => void perform(() => retryAll(pins), t.problems.retried(pins.length))}>
+            {t.problems.retry}
+          </button>
+        )}
+      </p>
+      <Table
+        rows={pins.slice(0, MAX_SHOWN)}
+        keyOf={({ cid }) => cidToText(cid)}
+        columns={[
+          [t.pins.name, (pin) => <PinLink pin={pin} />, 'name'],
+          [
+            t.problems.failedOn,
+            ({ peerMap }) => (
+              <Untrusted
+                text={Object.values(peerMap)
+                  .map(({ peername }) => peername)
+                  .join(', ')}
+              />
+            )
+          ]
+        ]}
+      />
+      {pins.length > MAX_SHOWN && <p class="muted">{t.problems.more(pins.length - MAX_SHOWN)}</p>}
+    </Card>
+  )
+}
+
+async function retryAll(pins: readonly GlobalPinInfo[]): Promise<void> {
+  const failures = await settleAll(pins, ({ cid }) => client.value.recover(cid))
+  const [first] = failures
+  if (first === undefined) return
+  if (isRefusal(first.error)) throw first.error
+  throw new Error(`${texts.value.bulk.failed(failures.length, pins.length)} ${messageOf(first.error)}`)
+}

@@ -1,0 +1,88 @@
+import { POLICY_KEY, REDUNDANCIES } from '@ipfs-cluster/api'
+import type { AddParams } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { Select } from '../../components/fields.tsx'
+import type { Choices } from '../../components/fields.tsx'
+import { Card } from '../../components/layout.tsx'
+import { can } from '../../state/api.ts'
+import { usePolicyNames } from '../../state/names.ts'
+import { texts } from '../../texts/index.ts'
+
+/** Placement and alias of new content, as the texts of their fields. */
+export interface AddOptions {
+  /** Empty, `replicas`, a redundancy level, or `policy:` with a name. A policy decides the replicas itself. */
+  readonly protection: string
+  readonly replicas: string
+  readonly alias: string
+}
+
+export const NO_OPTIONS: AddOptions = { protection: '', replicas: '3', alias: '' }
+
+const POLICY_PREFIX = 'policy:'
+
+export function AddOptionFields({
+  options,
+  onChange
+}: {
+  options: AddOptions
+  onChange: (options: AddOptions) => void
+}): JSX.Element {
+  const t = texts.value
+  const policies = usePolicyNames().map((name) => [POLICY_PREFIX + name, t.addOptions.policy(name)] as const)
+  // The placement of a user's pins is up to the operator.
+  const explicit: Choices = can('cluster:write')
+    ? [['replicas', t.pins.replicas], ...Object.entries(t.redundancies)]
+    : []
+  const choices: Choices = [['', t.addOptions.byDefault], ...policies, ...explicit]
+  return (
+    <Card title={t.addOptions.title}>
+      <div class="toolbar">
+        {choices.length > 1 && (
+          <Select
+            label={t.addOptions.protection}
+            value={options.protection}
+            choices={choices}
+            onChange={(protection) => onChange({ ...options, protection })}
+          />
+        )}
+        {options.protection === 'replicas' && (
+          <label>
+            {t.addOptions.replicas}
+            <input
+              type="number"
+              min="1"
+              value={options.replicas}
+              onInput={({ currentTarget }) => onChange({ ...options, replicas: currentTarget.value })}
+            />
+          </label>
+        )}
+        {can('aliases:write') && (
+          <label>
+            {t.addOptions.alias}
+            <input
+              placeholder="www"
+              spellcheck={false}
+              value={options.alias}
+              onInput={({ currentTarget }) => onChange({ ...options, alias: currentTarget.value })}
+            />
+          </label>
+        )}
+      </div>
+      <p class="hint">{t.addOptions.hint}</p>
+    </Card>
+  )
+}
+
+/** The parameters that the options set. */
+export function addParamsOf({ protection, replicas, alias }: AddOptions): Partial<AddParams> {
+  const redundancy = REDUNDANCIES.find((level) => level === protection)
+  return {
+    ...(protection.startsWith(POLICY_PREFIX) && { metadata: { [POLICY_KEY]: protection.slice(POLICY_PREFIX.length) } }),
+    ...(protection === 'replicas' && {
+      replicationFactorMin: Number(replicas),
+      replicationFactorMax: Number(replicas)
+    }),
+    ...(redundancy && { redundancy }),
+    ...(alias.trim() !== '' && { alias: { name: alias.trim() } })
+  }
+}

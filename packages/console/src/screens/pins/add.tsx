@@ -1,0 +1,200 @@
+import { cidToText } from '@ipfs-cluster/api'
+import type { AddParams } from '@ipfs-cluster/api'
+import { UploadIcon } from 'lucide-preact'
+import type { CID } from 'multiformats/cid'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { Bar } from '../../components/bar.tsx'
+import { Card, Heading } from '../../components/layout.tsx'
+import { Replicas } from '../../components/replicas.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
+import { Usage } from '../../components/usage.tsx'
+import { sourcesOfDrop, sourcesOfFiles } from '../../logic/dropped.ts'
+import type { UploadSource } from '../../logic/dropped.ts'
+import { formText } from '../../logic/form-text.ts'
+import { client } from '../../state/api.ts'
+import { perform } from '../../state/notices.ts'
+import { linkTo } from '../../state/route.ts'
+import { cancelUpload, canRetry, retryUpload, upload, uploads } from '../../state/uploads.ts'
+import type { Upload } from '../../state/uploads.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { formatBytes, formatShare } from '../../texts/format.ts'
+import { texts } from '../../texts/index.ts'
+import { AddOptionFields, addParamsOf, NO_OPTIONS } from './add-options.tsx'
+
+/** Makes a field choose a directory. Preact has no type for it, as no standard has it; all browsers know it. */
+const DIRECTORY = { webkitdirectory: true }
+
+/** Adds files and directories of the user, and pins content that is elsewhere. */
+export function AddScreen(): JSX.Element {
+  const t = texts.value
+  const [options, setOptions] = useState(NO_OPTIONS)
+  const params = addParamsOf(options)
+  return (
+    <>
+      <Heading title={t.screens.add} />
+      <Usage />
+      <AddOptionFields options={options} onChange={setOptions} />
+      <Card title={t.add.uploadTitle}>
+        <DropZone onFiles={(sources) => upload(sources, params)} />
+        {uploads.value.length > 0 && <Uploads />}
+      </Card>
+      <Card title={t.add.pinTitle}>
+        <PinForm params={params} />
+      </Card>
+    </>
+  )
+}
+
+function DropZone({ onFiles }: { onFiles: (sources: readonly UploadSource[]) => void }): JSX.Element {
+  const t = texts.value.add
+  const [isOver, setIsOver] = useState(false)
+  const drop = (event: DragEvent): void => {
+    event.preventDefault()
+    setIsOver(false)
+    if (event.dataTransfer) void sourcesOfDrop(event.dataTransfer).then(onFiles)
+  }
+  const choose = ({ currentTarget }: { currentTarget: HTMLInputElement }): void => {
+    onFiles(sourcesOfFiles([...(currentTarget.files ?? [])]))
+    currentTarget.value = ''
+  }
+  return (
+    <div
+      class={isOver ? 'drop over' : 'drop'}
+      onDragOver={(event) => {
+        event.preventDefault()
+        setIsOver(true)
+      }}
+      onDragLeave={() => setIsOver(false)}
+      onDrop={drop}
+    >
+      <UploadIcon size={32} aria-hidden="true" />
+      <p>{t.drop}</p>
+      <label class="button">
+        {t.files}
+        <input type="file" multiple onChange={choose} />
+      </label>
+      <label class="button">
+        {t.directory}
+        <input type="file" {...DIRECTORY} onChange={choose} />
+      </label>
+    </div>
+  )
+}
+
+function Uploads(): JSX.Element {
+  const t = texts.value
+  return (
+    <table class="wide">
+      <thead>
+        <tr>
+          <th>{t.pins.name}</th>
+          <th>{t.peers.state}</th>
+          <th class="number">{t.add.size}</th>
+          <th>
+            <span class="hidden">{t.actions}</span>
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {uploads.value.map((each) => (
+          <tr key={each.id}>
+            <td data-label={t.pins.name}>
+              {each.cid === undefined ? (
+                <Untrusted text={each.name} max={80} />
+              ) : (
+                <a href={linkTo('pin', cidToText(each.cid))}>
+                  <Untrusted text={each.name} max={80} />
+                </a>
+              )}
+            </td>
+            <td data-label={t.peers.state}>
+              <UploadState upload={each} />
+            </td>
+            <td data-label={t.add.size} class="number">
+              {formatBytes(each.size)}
+            </td>
+            <td class="actions">
+              {canRetry(each) && (
+                <button type="button" aria-label={t.add.retryNamed(each.name)} onClick={() => retryUpload(each)}>
+                  {t.add.retry}
+                </button>
+              )}
+              <button type="button" aria-label={t.add.removeNamed(each.name)} onClick={() => cancelUpload(each.id)}>
+                {each.state === 'sending' || each.state === 'waiting' ? t.cancel : t.add.forget}
+              </button>
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Upload }): JSX.Element {
+  const t = texts.value.add
+  if (state === 'failed' || cid !== undefined) {
+    return (
+      <>
+        {cid && <ReplicasOf cid={cid} />}
+        {error !== '' && (
+          <div class="failure">
+            <Untrusted text={error} max={500} />
+          </div>
+        )}
+      </>
+    )
+  }
+  if (state === 'waiting') return <>{t.waiting}</>
+  return (
+    <span class="space">
+      <Bar used={sent} total={size} isProgress />
+      {sent >= size ? t.building : t.sent(formatShare(sent, size))}
+    </span>
+  )
+}
+
+/** Replicas of an added item, until all of them are there. */
+function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
+  const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
+  return value === undefined ? <>{texts.value.loading}</> : <Replicas info={value} />
+}
+
+function PinForm({ params: { alias, redundancy, ...placement } }: { params: Partial<AddParams> }): JSX.Element {
+  const t = texts.value
+  const submit = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault()
+    const form = event.target
+    if (!(form instanceof HTMLFormElement)) return
+    const fields = new FormData(form)
+    const path = formText(fields, 'path').trim()
+    const name = formText(fields, 'name')
+    const fullPath = path.startsWith('/') ? path : `/ipfs/${path}`
+    const pin = async (): Promise<unknown> => {
+      if (redundancy !== undefined) throw new Error(t.addOptions.uploadsOnly)
+      if (alias === undefined) return client.value.pinPath(fullPath, { ...placement, name }, { keep: true })
+      return client.value.aliases.set(alias.name, {
+        ...placement,
+        metadata: placement.metadata ?? undefined,
+        name,
+        target: fullPath
+      })
+    }
+    if (await perform(pin, t.add.pinned)) form.reset()
+  }
+  return (
+    <form class="row" onSubmit={(event) => void submit(event)}>
+      <label>
+        {t.add.path}
+        <input name="path" required placeholder="bafy…" spellcheck={false} />
+      </label>
+      <label>
+        {t.pins.name}
+        <input name="name" />
+      </label>
+      <button type="submit" class="main">
+        {t.add.pin}
+      </button>
+    </form>
+  )
+}

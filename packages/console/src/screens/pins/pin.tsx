@@ -1,0 +1,154 @@
+import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import type { ExplainedPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
+import { ApiError } from '@ipfs-cluster/client'
+import { Inbox } from 'lucide-preact'
+import type { CID } from 'multiformats/cid'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { Data } from '../../components/data.tsx'
+import { Card, Empty, Heading, Notes } from '../../components/layout.tsx'
+import { PinSize } from '../../components/pin-size.tsx'
+import { Replicas } from '../../components/replicas.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
+import { lacksReplicas, replicasOf } from '../../logic/replicas.ts'
+import { can, client } from '../../state/api.ts'
+import { perform } from '../../state/notices.ts'
+import { route } from '../../state/route.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { formatTime } from '../../texts/format.ts'
+import { texts } from '../../texts/index.ts'
+import { ChangePin } from './change-pin.tsx'
+import { Content } from './content.tsx'
+import { PinPeers } from './pin-peers.tsx'
+import { ownersOf, useRequests } from './pin-table.tsx'
+import { ReplicaPlacement, ShardPlacement } from './placement.tsx'
+import { RemovePin } from './remove-pin.tsx'
+
+interface PinDetails {
+  readonly info: ExplainedPinInfo
+  /** undefined if the CID is not in the pinset. */
+  readonly pin: SizedPin | undefined
+}
+
+/** One pin: its content, where its replicas or shards are, and what can be changed. */
+export function PinScreen(): JSX.Element {
+  const cid = tryParseCid(route.value.item)
+  if (cid === undefined) return <p class="failure">{texts.value.pin.badCid}</p>
+  return <PinOf key={route.value.item} cid={cid} />
+}
+
+function PinOf({ cid }: { cid: CID }): JSX.Element {
+  const loaded = useLoaded((signal) => loadPin(cid, signal), [client.value])
+  // The pin as it was when the dialog was opened: what is typed must not be lost if another user unpins it.
+  const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: Pin }>()
+  const t = texts.value
+  const text = cidToText(cid)
+  const { pin, info } = loaded.value ?? {}
+  const requests = useRequests(pin ? [pin] : []).get(text) ?? []
+  const close = (): void => setDialog(undefined)
+  const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), t.pin.retried)
+  const title =
+    pin === undefined ? t.screens.pins : <Untrusted text={pin.name || requests[0]?.name || t.pins.unnamed} />
+  return (
+    <>
+      <Heading title={title} lead={<span class="cid">{text}</span>}>
+        {pin && info && can('pins:write') && (
+          <>
+            {lacksReplicas(info) && (
+              <button type="button" class="main" onClick={() => void retry()}>
+                {t.pin.retry}
+              </button>
+            )}
+            <button type="button" onClick={() => setDialog({ kind: 'change', pin })}>
+              {t.pin.change}
+            </button>
+            <button type="button" class="danger" onClick={() => setDialog({ kind: 'remove', pin })}>
+              {t.pin.remove}
+            </button>
+          </>
+        )}
+      </Heading>
+      <Data of={loaded}>
+        {(details) =>
+          pin === undefined ? (
+            <Empty icon={Inbox}>{t.pin.notPinned}</Empty>
+          ) : (
+            <Sections pin={pin} info={details.info} owners={ownersOf(requests)} />
+          )
+        }
+      </Data>
+      {dialog?.kind === 'change' && <ChangePin pin={dialog.pin} onClose={close} />}
+      {dialog?.kind === 'remove' && <RemovePin pin={dialog.pin} onClose={close} />}
+    </>
+  )
+}
+
+function Sections({ pin, info, owners }: { pin: SizedPin; info: ExplainedPinInfo; owners: string }): JSX.Element {
+  const t = texts.value
+  const isCoded = pin.type === 'meta-pin' && pin.mode === 'recursive'
+  const isStored = replicasOf(info).some(({ state }) => state === 'there')
+  return (
+    <>
+      {can('content:read') && <Content cid={cidToText(pin.cid)} isStored={isStored} />}
+      <Card title={isCoded ? t.shards.title : t.pins.replicas} actions={<Replicas info={info} isCoded={isCoded} />}>
+        {isCoded ? <ShardPlacement cid={pin.cid} /> : <ReplicaPlacement info={info} />}
+        <Notes lines={info.policy?.problems ?? []} />
+      </Card>
+      <Card title={t.peer.details}>
+        <Facts pin={pin} owners={owners} isCoded={isCoded} />
+      </Card>
+      {can('cluster:read') && !isCoded && (
+        <details class="card">
+          <summary>{t.pin.allocator}</summary>
+          <PinPeers info={info} />
+        </details>
+      )}
+    </>
+  )
+}
+
+async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
+  const [info, pin] = await Promise.all([
+    can('cluster:read') ? client.value.explain(cid, { signal }) : client.value.status(cid, { signal }),
+    client.value.allocation(cid, { signal, size: true }).catch((error: unknown) => {
+      if (error instanceof ApiError && error.status === 404) return undefined
+      throw error
+    })
+  ])
+  return { info, pin }
+}
+
+function Facts({ pin, owners, isCoded }: { pin: SizedPin; owners: string; isCoded: boolean }): JSX.Element {
+  const t = texts.value.pin
+  const { timestamp, expireAt, metadata, replicationFactorMin: min, replicationFactorMax: max } = pin
+  return (
+    <dl>
+      <dt>{texts.value.size.title}</dt>
+      <dd>
+        <PinSize pin={pin} />
+      </dd>
+      {owners !== '' && [
+        <dt key="dt">{texts.value.pins.owner}</dt>,
+        <dd key="dd">
+          <Untrusted text={owners} />
+        </dd>
+      ]}
+      <dt>{t.created}</dt>
+      <dd>{formatTime(timestamp.toMilliseconds())}</dd>
+      <dt>{t.expires}</dt>
+      <dd>{expireAt.isZero ? t.never : formatTime(expireAt.toMilliseconds())}</dd>
+      {!isCoded && [
+        <dt key="dt">{t.wantedReplicas}</dt>,
+        <dd key="dd">{max === -1 ? t.everywhere : t.range(min, max)}</dd>
+      ]}
+      {Object.entries(metadata ?? {}).flatMap(([key, value]) => [
+        <dt key={`key ${key}`}>
+          <Untrusted text={key} max={60} />
+        </dt>,
+        <dd key={`value ${key}`}>
+          <Untrusted text={value} max={10_000} />
+        </dd>
+      ])}
+    </dl>
+  )
+}

@@ -1,0 +1,205 @@
+import { POLICY_KEY, REPLICATION_STATES, tryParseCid } from '@ipfs-cluster/api'
+import type { GlobalPinInfo } from '@ipfs-cluster/api'
+import type { Page, PageOptions } from '@ipfs-cluster/client'
+import { Inbox } from 'lucide-preact'
+import type { JSX } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { Data } from '../../components/data.tsx'
+import { choicesOf, Select } from '../../components/fields.tsx'
+import type { Choices } from '../../components/fields.tsx'
+import { Card, Empty, Heading } from '../../components/layout.tsx'
+import { peerLabel } from '../../components/peer-name.tsx'
+import { Usage } from '../../components/usage.tsx'
+import { formText } from '../../logic/form-text.ts'
+import { take } from '../../logic/take.ts'
+import { can, client } from '../../state/api.ts'
+import { loadFailures } from '../../state/failures.ts'
+import { usePeerNames, usePolicyNames, useUserNames } from '../../state/names.ts'
+import { goTo, linkTo, route } from '../../state/route.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { texts } from '../../texts/index.ts'
+import { BulkActions, useSelection } from './bulk-actions.tsx'
+import { PinTable } from './pin-table.tsx'
+
+/** Pins on a page: more than a screen shows, and few enough to be there at once. Only one page is in memory. */
+const PAGE_SIZE = 50
+
+const FILTERS = ['search', 'state', 'peer', 'owner', 'policy'] as const
+type Filters = Readonly<Record<(typeof FILTERS)[number], string>>
+
+/** The pinset, newest first, in pages. */
+export function PinsScreen(): JSX.Element {
+  const t = texts.value
+  const { query } = route.value
+  const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ''])) as Filters
+  const isFiltered = Object.values(filters).some((value) => value !== '')
+  const cursor = query.get('cursor') ?? ''
+  const place = linkTo('pins', '', { ...filters, cursor })
+  const options = { ...pageOptionsOf(filters), ...(cursor !== '' && { cursor }) }
+  // Shards have their own peers and states, so these filters include them.
+  const hideShards = filters.state === '' && filters.peer === ''
+  // A filter may read millions of pins, so its result is reloaded only after an action.
+  const [actions, setActions] = useState(0)
+  const loaded = useLoaded(
+    async (signal): Promise<Page<GlobalPinInfo>> =>
+      filters.state === 'failed'
+        ? loadFailedPage(signal)
+        : client.value.statusPage(0, { signal, ...options, hideShards }),
+    [client.value, place, actions],
+    { isRenewed: !isFiltered }
+  )
+  // Statuses have no sizes. These load afterward, so that they do not delay a search.
+  const sizes = useLoaded(
+    async (signal) => {
+      const pins = loaded.value?.items ?? []
+      if (pins.length === 0 || filters.state === 'failed') return []
+      return (
+        await client.value.allocationPage(hideShards ? ['pin', 'meta-pin'] : ['all'], {
+          signal,
+          ...options,
+          limit: pins.length,
+          size: true
+        })
+      ).items
+    },
+    [loaded.value],
+    { isRenewed: false }
+  )
+  const selection = useSelection(place)
+  // The rows of an owner are requests, but the actions of an operator change the pin that all owners share.
+  const canSelect = can('pins:write') && filters.owner === ''
+  useEffect(() => scrollTo(0, 0), [cursor])
+  return (
+    <>
+      <Heading title={t.screens.pins}>
+        {can('pins:write') && (
+          <a class="button main" href={linkTo('add')}>
+            {t.pins.add}
+          </a>
+        )}
+      </Heading>
+      <Usage />
+      <Card>
+        <div class="toolbar">
+          <SearchForm filters={filters} />
+          {can('cluster:read') && <FilterFields filters={filters} />}
+          {isFiltered && <a href={linkTo('pins')}>{t.pins.all}</a>}
+          <span class="loading" role="status">
+            {loaded.isOutdated === true && t.loading}
+          </span>
+        </div>
+        {canSelect && <BulkActions selection={selection} onDone={() => setActions((count) => count + 1)} />}
+        <Data of={loaded}>
+          {({ items, next }) => (
+            <>
+              {items.length === 0 ? (
+                <Empty icon={Inbox}>{isFiltered || cursor !== '' ? t.pins.none : t.pins.empty}</Empty>
+              ) : (
+                <PinTable
+                  pins={items}
+                  sizes={filters.state === 'failed' ? undefined : (sizes.value ?? [])}
+                  owner={filters.owner}
+                  selection={canSelect ? selection : undefined}
+                />
+              )}
+              {filters.state === 'failed' && items.length === PAGE_SIZE && (
+                <p class="hint">{t.problems.first(PAGE_SIZE)}</p>
+              )}
+              <nav class="pages" aria-label={t.pins.pages}>
+                {next !== undefined && (
+                  <a class="button" href={linkTo('pins', '', { ...filters, cursor: next })}>
+                    {t.pins.next}
+                  </a>
+                )}
+                {cursor !== '' && (
+                  <button type="button" onClick={() => history.back()}>
+                    {t.pins.back}
+                  </button>
+                )}
+                {cursor !== '' && <a href={linkTo('pins', '', filters)}>{t.pins.first}</a>}
+              </nav>
+            </>
+          )}
+        </Data>
+      </Card>
+    </>
+  )
+}
+
+/** A listing by status has entries only for the peers that failed, so the complete statuses are a second request. */
+async function loadFailedPage(signal: AbortSignal): Promise<Page<GlobalPinInfo>> {
+  const cids = (await loadFailures(signal, PAGE_SIZE)).map(({ cid }) => cid)
+  return { items: cids.length === 0 ? [] : await take(client.value.statusOf(cids, { signal })) }
+}
+
+function SearchForm({ filters }: { filters: Filters }): JSX.Element {
+  const t = texts.value
+  const field = useRef<HTMLInputElement>(null)
+  // Set as a property, so that the field keeps the focus when a search begins.
+  useEffect(() => {
+    if (field.current !== null) field.current.value = filters.search
+  }, [filters.search])
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault()
+    if (!(event.target instanceof HTMLFormElement)) return
+    const search = formText(new FormData(event.target), 'search').trim()
+    if (tryParseCid(search) === undefined) setFilter(filters, 'search', search)
+    else goTo('pin', search)
+  }
+  return (
+    <form role="search" class="search" onSubmit={submit}>
+      <input ref={field} type="search" name="search" aria-label={t.pins.search} placeholder={t.pins.search} />
+      <button type="submit">{t.pins.find}</button>
+    </form>
+  )
+}
+
+function FilterFields({ filters }: { filters: Filters }): JSX.Element {
+  const t = texts.value
+  const [peers, users, policies] = [usePeerNames(), useUserNames(), usePolicyNames()]
+  const any = ['', t.filters.any] as const
+  const select = (name: keyof Filters, label: string, choices: Choices): JSX.Element | false =>
+    (choices.length > 0 || filters[name] !== '') && (
+      <Select
+        label={label}
+        value={filters[name]}
+        choices={[any, ...choices]}
+        onChange={(value) => setFilter(filters, name, value)}
+      />
+    )
+  return (
+    <>
+      {select('state', t.peers.state, Object.entries(t.filters.states))}
+      {select(
+        'peer',
+        t.peers.name,
+        Array.from(peers, ([id, name]) => [id, peerLabel(id, name)])
+      )}
+      {select('owner', t.pins.owner, choicesOf(users))}
+      {select('policy', t.pins.policy, choicesOf(policies))}
+    </>
+  )
+}
+
+/** Clears the filters that the peer cannot combine with the new one. */
+function setFilter(filters: Filters, name: keyof Filters, value: string): void {
+  const next = { ...filters, [name]: value }
+  if (name === 'state' && value === 'failed') goTo('pins', '', { state: value })
+  else if (name === 'state') goTo('pins', '', { ...next, ...(value !== '' && { owner: '' }) })
+  else goTo('pins', '', { ...next, ...((next.state === 'failed' || name === 'owner') && { state: '' }) })
+}
+
+/** A search for `key=value` matches the metadata, and any other search the names. */
+function pageOptionsOf({ search, state, peer, owner, policy }: Filters): PageOptions {
+  const [, key, value = ''] = /^([^=\s]+)=(.*)$/.exec(search) ?? []
+  const replicas = REPLICATION_STATES.filter((each) => each === state)
+  return {
+    order: 'newest',
+    limit: PAGE_SIZE,
+    metadata: { ...(key !== undefined && { [key]: value }), ...(policy !== '' && { [POLICY_KEY]: policy }) },
+    ...(key === undefined && search !== '' && { name: search, match: 'ipartial' }),
+    ...(replicas.length > 0 && { replicas }),
+    ...(peer !== '' && { peer }),
+    ...(owner !== '' && { owner })
+  }
+}

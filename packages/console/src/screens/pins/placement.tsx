@@ -1,0 +1,133 @@
+import type { CodedShardInfo, CodedStatusInfo, ExplainedPinInfo, PeerId } from '@ipfs-cluster/api'
+import { HardDrive } from 'lucide-preact'
+import type { CID } from 'multiformats/cid'
+import type { JSX } from 'preact'
+import { Data } from '../../components/data.tsx'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Notes } from '../../components/layout.tsx'
+import { PeerName } from '../../components/peer-name.tsx'
+import { State } from '../../components/state.tsx'
+import type { Tone } from '../../components/state.tsx'
+import { replicasOf } from '../../logic/replicas.ts'
+import { can, client } from '../../state/api.ts'
+import { usePeerNames } from '../../state/names.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { texts } from '../../texts/index.ts'
+import { CodedState } from '../overview/coded-at-risk.tsx'
+import { rebuildShards } from '../overview/remedies.tsx'
+import { Reasons } from './pin-peers.tsx'
+
+const REPLICA_TONES = { there: 'good', busy: 'busy', failed: 'bad', missing: 'bad' } as const
+const SHARD_TONES: Readonly<Record<string, Tone>> = {
+  healthy: 'good',
+  repairing: 'busy',
+  suspect: 'unknown',
+  reduced: 'warn',
+  lost: 'bad'
+}
+
+/** Shards that a peer's tile draws. Those with a problem come first. */
+const MAX_SHARDS = 24
+
+/** The replicas of a pin on their peers, each with the reason if it is not stored yet. */
+export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Element {
+  const t = texts.value
+  const names = usePeerNames()
+  return (
+    <div class="tiles wide">
+      {replicasOf(info).map(({ peer, peername, state }) => {
+        const entry = info.peerMap[peer]
+        return (
+          <div key={peer} class={`tile ${REPLICA_TONES[state]}`}>
+            <b>
+              <HardDrive size={16} aria-hidden="true" />{' '}
+              <PeerName id={peer} name={peername || (names.get(peer) ?? '')} />
+            </b>
+            <State tone={REPLICA_TONES[state]}>{t.statuses[entry?.status ?? 'cluster_error']}</State>
+            {entry && <Reasons entry={entry} />}
+          </div>
+        )
+      })}
+    </div>
+  )
+}
+
+/** The shards of an erasure-coded pin on their peers. */
+export function ShardPlacement({ cid }: { cid: CID }): JSX.Element {
+  const t = texts.value
+  const loaded = useLoaded((signal) => client.value.codedStatus(cid, { signal }), [client.value])
+  return (
+    <Data of={loaded}>
+      {(status) => (
+        <>
+          <div class="buttons">
+            <span>{t.shards.code(status.data, status.parity)}</span>
+            <CodedState item={status} />
+            {can('cluster:write') && status.shards.some(({ state }) => state === 'lost' || state === 'reduced') && (
+              <DialogButton {...t.remedies.rebuild} isMain onSubmit={() => rebuildShards(cid)}>
+                <p>{t.remedies.rebuild.meaning}</p>
+              </DialogButton>
+            )}
+          </div>
+          <div class="tiles wide">
+            {[...shardsByPeer(status)].map(([peer, placed]) => (
+              <Holder key={peer} placed={placed} />
+            ))}
+          </div>
+          <p class="hint">{t.shards.legend}</p>
+        </>
+      )}
+    </Data>
+  )
+}
+
+type Placed = {
+  readonly shard: CodedShardInfo
+  readonly holder: CodedShardInfo['holders'][number]
+  readonly tone: Tone
+}
+
+function shardsByPeer({ shards }: CodedStatusInfo): Map<PeerId, Placed[]> {
+  const placed = shards.flatMap((shard) =>
+    shard.holders.map((holder): Placed => {
+      const isIntact = holder.status === 'pinned' && holder.damaged === 0
+      const tone = SHARD_TONES[shard.state] ?? 'unknown'
+      return {
+        shard,
+        holder,
+        tone: isIntact ? 'good' : holder.status === 'down' ? 'bad' : tone === 'good' ? 'unknown' : tone
+      }
+    })
+  )
+  return Map.groupBy(
+    placed.toSorted((a, b) => a.holder.peername.localeCompare(b.holder.peername)),
+    ({ holder }) => holder.peer
+  )
+}
+
+function Holder({ placed }: { placed: readonly Placed[] }): JSX.Element | null {
+  const t = texts.value
+  const sorted = placed.toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'))
+  const [worst] = sorted
+  if (worst === undefined) return null
+  const { peer, peername, domain, status, detail } = worst.holder
+  const stored = placed.filter(({ tone }) => tone === 'good').length
+  return (
+    <div class={`tile ${worst.tone}`}>
+      <b>
+        <HardDrive size={16} aria-hidden="true" /> <PeerName id={peer} name={peername} />
+      </b>
+      <div class="shards" aria-hidden="true">
+        {sorted.slice(0, MAX_SHARDS).map(({ shard: { kind, group, index }, tone }) => (
+          <i key={`${group}.${index}`} class={`${kind} ${tone}`}>
+            {kind.charAt(0).toUpperCase()}
+          </i>
+        ))}
+      </div>
+      <State tone={worst.tone}>
+        {status === 'down' ? t.peerState(status) : t.shards.stored(stored, placed.length)}
+      </State>
+      <Notes lines={[domain, worst.tone === 'good' ? '' : detail]} />
+    </div>
+  )
+}

@@ -1,0 +1,150 @@
+import type { LogLine, PeerId } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { Data } from '../../components/data.tsx'
+import { Card, Heading } from '../../components/layout.tsx'
+import { State } from '../../components/state.tsx'
+import type { Tone } from '../../components/state.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
+import { plainText } from '../../logic/plain-text.ts'
+import { take } from '../../logic/take.ts'
+import { can, client } from '../../state/api.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { texts } from '../../texts/index.ts'
+import { messageOf } from '../../texts/message.ts'
+import { LogLevels } from './log-levels.tsx'
+
+/** Lines that are kept, the newest. */
+const MAX_LINES = 1000
+
+/** Milliseconds for which new lines are collected before they are shown. */
+const PACE = 250
+
+/** Levels that stand out. */
+const TONES: Readonly<Record<string, Tone>> = { warn: 'warn', error: 'bad' }
+
+/** Component that logs each request, also those of this page. Shown only if it is searched for. */
+const ACCESS_LOG = 'restapilog'
+
+/** The log of the peer that serves this page, as it is written. */
+export function LogsScreen(): JSX.Element {
+  const t = texts.value
+  const { lines, error } = useLog()
+  return (
+    <>
+      <Heading title={t.screens.logs} lead={t.logs.lead} />
+      <Card>
+        {can('cluster:write') && <LogLevels />}
+        {error !== undefined && <p class="failure">{messageOf(error)}</p>}
+        <LogTable lines={lines} />
+      </Card>
+    </>
+  )
+}
+
+/** The recent log of any trusted peer. */
+export function PeerLog({ peer }: { peer: PeerId }): JSX.Element {
+  const load = async (signal: AbortSignal): Promise<LogLine[]> =>
+    (await take(client.value.logs({ peer, signal }), MAX_LINES)).reverse()
+  const loaded = useLoaded(load, [client.value, peer])
+  return (
+    <Data of={loaded}>
+      {(lines) => (
+        <div class="files" role="region" aria-label={texts.value.screens.logs} tabIndex={0}>
+          <LogTable lines={lines} />
+        </div>
+      )}
+    </Data>
+  )
+}
+
+/** @param lines - the newest first */
+function LogTable({ lines }: { lines: readonly LogLine[] }): JSX.Element {
+  const t = texts.value
+  const [search, setSearch] = useState('')
+  const words = search.toLowerCase()
+  const isFound = ({ level, component, message }: LogLine): boolean =>
+    (component !== ACCESS_LOG || words.includes(ACCESS_LOG)) &&
+    `${level} ${component} ${message}`.toLowerCase().includes(words)
+  return (
+    <>
+      <div class="toolbar">
+        <div class="search">
+          <input
+            type="search"
+            aria-label={t.logs.find}
+            placeholder={t.logs.find}
+            onInput={({ currentTarget }) => setSearch(currentTarget.value)}
+          />
+        </div>
+        <p class="hint">{t.logs.hint(ACCESS_LOG)}</p>
+      </div>
+      <table class="wide log">
+        <thead>
+          <tr>
+            <th>{t.logs.time}</th>
+            <th>{t.logs.level}</th>
+            <th>{t.logs.component}</th>
+            <th>{t.logs.message}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {lines.filter(isFound).map((line, index) => (
+            <tr key={lines.length - index}>
+              <td>{plainText(line.time.slice('yyyy-mm-ddT'.length, -1), 20)}</td>
+              <td>
+                <Level level={plainText(line.level, 10)} />
+              </td>
+              <td>{plainText(line.component, 30)}</td>
+              <td>
+                <Untrusted text={line.message} max={2000} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </>
+  )
+}
+
+function Level({ level }: { level: string }): JSX.Element {
+  const tone = TONES[level]
+  return tone === undefined ? <span class="muted">{level}</span> : <State tone={tone}>{level}</State>
+}
+
+interface Log {
+  /** The newest first. */
+  readonly lines: readonly LogLine[]
+  readonly error?: unknown
+}
+
+/** Follows the log while the screen is open. */
+function useLog(): Log {
+  const [log, setLog] = useState<Log>({ lines: [] })
+  useEffect(() => {
+    const abort = new AbortController()
+    let pending: LogLine[] = []
+    const timer = setInterval(() => {
+      if (pending.length === 0) return
+      const added = pending.toReversed()
+      pending = []
+      setLog(({ lines }) => ({ lines: [...added, ...lines].slice(0, MAX_LINES) }))
+    }, PACE)
+    const follow = async (): Promise<void> => {
+      try {
+        for await (const line of client.value.logs({ follow: true, signal: abort.signal })) {
+          pending.push(line)
+          if (pending.length > MAX_LINES) pending.shift()
+        }
+      } catch (error) {
+        if (!abort.signal.aborted) setLog(({ lines }) => ({ lines, error }))
+      }
+    }
+    void follow()
+    return () => {
+      abort.abort()
+      clearInterval(timer)
+    }
+  }, [])
+  return log
+}
