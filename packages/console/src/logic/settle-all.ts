@@ -1,3 +1,5 @@
+import pMap, { pMapSkip } from 'p-map'
+
 /** Requests at a time. Browsers open only six connections, and the event stream needs one. */
 const CONCURRENCY = 4
 
@@ -12,11 +14,10 @@ export async function settleAll<T>(
   items: readonly T[],
   action: (item: T) => Promise<unknown>
 ): Promise<Rejection<T>[]> {
-  const errors = new Map<number, unknown>()
-  const waiting = items.entries()
-  const work = async (): Promise<void> => {
-    for (const [index, item] of waiting) await action(item).catch((error: unknown) => errors.set(index, error))
-  }
-  await Promise.all(Array.from({ length: CONCURRENCY }, work))
-  return items.flatMap((item, index) => (errors.has(index) ? [{ item, error: errors.get(index) }] : []))
+  const attempt = (item: T): Promise<Rejection<T> | typeof pMapSkip> =>
+    action(item).then(
+      () => pMapSkip,
+      (error: unknown) => ({ item, error })
+    )
+  return pMap(items, attempt, { concurrency: CONCURRENCY })
 }
