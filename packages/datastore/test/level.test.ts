@@ -28,11 +28,7 @@ describe('levelDatastore iteration', () => {
     ['a few keys', (store: Datastore, i: number) => store.getMany([`/k/${i}`, `/k/${i + 1}`])]
   ])('yields to the event loop during immediately available reads of %s', async (_, read) => {
     await using stack = new AsyncDisposableStack()
-    const location = await temporaryDirectory()
-    stack.defer(() => removeDirectory(location))
-    const store = levelDatastore({ location })
-    await store.open()
-    stack.defer(() => store.close())
+    const { store } = await openStore(stack)
     await store.put('/k/0', Buffer.from('value'))
     let turns = 0
     const turn = (): void => {
@@ -90,11 +86,7 @@ describe('levelDatastore that was written with a large buffer', () => {
 describe('levelDatastore that has deleted a range', () => {
   it('frees its disk space, even if LevelDB compacted it during the deletion', async () => {
     await using stack = new AsyncDisposableStack()
-    const location = await temporaryDirectory()
-    stack.defer(() => removeDirectory(location))
-    const store = levelDatastore({ location })
-    await store.open()
-    stack.defer(() => store.close())
+    const { store } = await openStore(stack)
     const range = { prefix: '/k/' }
     await store.batch(
       Array.from({ length: 3000 }, (_, i) => ({ type: 'put', key: `/k/${i}`, value: randomBytes(500) }))
@@ -285,3 +277,13 @@ describe('levelDatastore on a disk that fails', () => {
     await again.close()
   })
 })
+
+/** Opens a store in a temporary directory. The stack closes and removes it. */
+async function openStore(stack: AsyncDisposableStack): Promise<{ store: Datastore; location: string }> {
+  const location = await temporaryDirectory()
+  stack.defer(() => removeDirectory(location))
+  const store = levelDatastore({ location })
+  await store.open()
+  stack.defer(() => store.close())
+  return { store, location }
+}
