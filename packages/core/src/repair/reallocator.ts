@@ -342,8 +342,9 @@ export class Reallocator {
     const { states, holdings } = this.#components
     const key = keyOfCid(pin.cid)
     if (this.#waiting.get(key)?.isRequested === true) return true
-    // Only this peer knows of its moves: one that has become responsible since would keep both replicas for an hour.
-    if (plan.action === 'trim' && this.#leaving.has(key)) return true
+    // This peer completes its own repairs and moves. A peer that has become responsible since cannot tell them from the
+    // change of a user, and would keep the surplus replicas for an hour.
+    if (plan.action === 'trim' && (this.#waiting.has(key) || this.#leaving.has(key))) return true
     const now = performance.now()
     const down = (pin.allocations ?? []).map((peer) => states.downFor(peer, now)).filter((time) => time > 0)
     const isRecent = plan.action === 'allocate' && down.length > 0 && down.every((time) => time < OVERDUE_AFTER)

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
+import { Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../../src/codec/index.ts'
 import { PEERS, Simulation } from './simulation.ts'
@@ -132,6 +133,20 @@ describe('Repair', () => {
     await until('three allocations are left', async () => (await cluster.allocations(cid!)).length === 3)
     expect((await cluster.allocations(cid!)).sort()).toEqual([A, B, C].sort())
     expect(cluster.holders(cid!).sort()).toEqual([A, B, C].sort())
+  })
+
+  it('completes its repairs even if the responsibility passes to a peer that has returned', async () => {
+    cluster = new Simulation()
+    cluster.isFast = false
+    const cids = cluster.pin(20, [A, B], TWO_REPLICAS)
+    await cluster.kill(A, D, E)
+    await cluster.start([B, C])
+    await until('all pins are reallocated', () => cluster.writes === cids.length)
+    // After a partition, peers detect the return at different times, so a repair can be newer than the return.
+    const timestamp = Time.fromDate(new Date(Date.now() + 60_000))
+    for (const cid of cids) cluster.state.put({ ...cluster.state.now(cid)!, timestamp })
+    await cluster.startOne(A)
+    await until('the surplus allocations are removed', () => cluster.isSettled(cids, 2))
   })
 
   it('reports its progress and failures', async () => {
