@@ -12,7 +12,7 @@ import {
   REDUNDANCY_CODES,
   STATUS_FILTER_WORDS
 } from '@ipfs-cluster/api'
-import type { AddParams, PeerId, PinChanges, PinOptions, StatusFilter } from '@ipfs-cluster/api'
+import type { AddParams, PeerId, PinChanges, PinOptions, QueryParams, StatusFilter } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { parseArgument } from '../routing/parse-argument.ts'
 import { flag } from '../routing/route.ts'
@@ -325,4 +325,14 @@ export function peerQuery(doc: string): QueryGroup<PeerId | undefined> {
       return text === '' ? undefined : parseArgument('error decoding Peer ID', () => parsePeerId(text))
     }
   }
+}
+
+/** Reads one of several values, of which the first is the default. */
+export function readChoice<T extends string>(query: QueryParams, name: string, choices: readonly T[]): T {
+  const text = getText(query, name)
+  const choice = text === '' ? choices[0] : choices.find((each) => each === text)
+  if (choice === undefined) {
+    throw new ClusterError('ERR_BAD_REQUEST', `parameter ${name} must be one of ${choices.join(', ')}`)
+  }
+  return choice
 }

@@ -6,7 +6,7 @@ import type { PinFilter } from '../../pinset/pin-predicate.ts'
 import type { QueryGroup } from '../../routing/route.ts'
 import { ORDERS, parseCursor } from './cursor.ts'
 import type { Order, Place } from './cursor.ts'
-import { peerQuery } from '../parameters.ts'
+import { peerQuery, readChoice } from '../parameters.ts'
 
 /** Largest number of pins on a page. */
 export const MAX_LIMIT = 1000
@@ -152,14 +152,4 @@ function readReplicas(query: QueryParams): ReadonlySet<ReplicationState> | undef
     'ERR_BAD_REQUEST',
     `parameter replicas must be one or more of ${REPLICATION_STATES.join(', ')}`
   )
-}
-
-/** Reads one of several values, of which the first is the default. */
-export function readChoice<T extends string>(query: QueryParams, name: string, choices: readonly T[]): T {
-  const text = getText(query, name)
-  const choice = text === '' ? choices[0] : choices.find((each) => each === text)
-  if (choice === undefined) {
-    throw new ClusterError('ERR_BAD_REQUEST', `parameter ${name} must be one of ${choices.join(', ')}`)
-  }
-  return choice
 }

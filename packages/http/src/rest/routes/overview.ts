@@ -15,8 +15,7 @@ import { parseArgument } from '../../routing/parse-argument.ts'
 import { document } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
-import { readChoice } from '../listing/selection.ts'
-import { peerQuery } from '../parameters.ts'
+import { peerQuery, readChoice } from '../parameters.ts'
 
 const withoutPeers: QueryGroup<readonly PeerId[]> = {
   parameters: [
