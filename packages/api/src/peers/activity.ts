@@ -23,6 +23,11 @@ export const TrendSample = struct('TrendSample', {
   queued: optional('queued', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried, on the same peers. */
   failed: optional('failed', absentable(integer)),
+  /**
+   * Number of trusted peers that `bytes`, `queued` and `failed` do not cover, because the peer or its IPFS node is down,
+   * or because it runs the Go release. If present, these figures are lower bounds.
+   */
+  omitted: optional('omitted', absentable(integer)),
   /** Number of pins that lack a replica or shard. Omitted for a peer, and while the health of any pin is unknown. */
   degraded: optional('degraded', absentable(integer))
 })

@@ -20,12 +20,14 @@ interface ChartProps {
   readonly times: readonly number[]
   /** Null for an unknown value, which leaves a gap. */
   readonly values: readonly (number | null)[]
+  /** True for each value that is only a lower bound. */
+  readonly isPartial: readonly boolean[]
   readonly format: (value: number) => string
   readonly tone: Tone
 }
 
 /** A time series. Its caption shows the latest value, or the one under the pointer. */
-export function Chart({ title, times, values, format, tone }: ChartProps): JSX.Element {
+export function Chart({ title, times, values, isPartial, format, tone }: ChartProps): JSX.Element {
   const t = texts.value
   const canvas = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>(null)
@@ -57,7 +59,10 @@ export function Chart({ title, times, values, format, tone }: ChartProps): JSX.E
         <span class="muted">
           {hovered === undefined ? title : `${title}, ${formatClock((times[index] ?? 0) * 1000)}`}
         </span>
-        <strong>{describe(values[index])}</strong>
+        <strong>
+          {isPartial[index] === true && values[index] !== null && '≥ '}
+          {describe(values[index])}
+        </strong>
       </figcaption>
       <div
         ref={canvas}

@@ -1,5 +1,5 @@
 import { TREND_RANGES } from '@ipfs-cluster/api'
-import type { PeerId, TrendRange } from '@ipfs-cluster/api'
+import type { PeerId, TrendRange, TrendSample } from '@ipfs-cluster/api'
 import { Activity } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -10,6 +10,8 @@ import { texts } from '../texts/index.ts'
 import { Chart } from './chart.tsx'
 import { Data } from './data.tsx'
 import { Card, Empty } from './layout.tsx'
+
+const SUMS: ReadonlySet<string> = new Set(['bytes', 'queued', 'failed'])
 
 const CHARTS = [
   ['pins', formatCompact, 'busy'],
@@ -42,21 +44,30 @@ export function Trends({ peer }: { peer?: PeerId }): JSX.Element {
           samples.length === 0 ? (
             <Empty icon={Activity}>{peer === undefined ? t.none : t.noneOfPeer}</Empty>
           ) : (
-            <div class="charts">
-              {CHARTS.filter(([name]) => peer === undefined || name !== 'degraded').map(([name, format, tone]) => (
-                <Chart
-                  key={name}
-                  title={t.figures[name]}
-                  times={samples.map(({ time }) => time.seconds)}
-                  values={samples.map((sample) => sample[name] ?? null)}
-                  format={format}
-                  tone={tone}
-                />
-              ))}
-            </div>
+            <>
+              <div class="charts">
+                {CHARTS.filter(([name]) => peer === undefined || name !== 'degraded').map(([name, format, tone]) => (
+                  <Chart
+                    key={name}
+                    title={t.figures[name]}
+                    times={samples.map(({ time }) => time.seconds)}
+                    values={samples.map((sample) => sample[name] ?? null)}
+                    isPartial={samples.map(({ omitted }) => omitted !== undefined && SUMS.has(name))}
+                    format={format}
+                    tone={tone}
+                  />
+                ))}
+              </div>
+              <OmittedPeers samples={samples} />
+            </>
           )
         }
       </Data>
     </Card>
   )
+}
+
+function OmittedPeers({ samples }: { samples: readonly TrendSample[] }): JSX.Element | null {
+  const peers = Math.max(...samples.map(({ omitted = 0 }) => omitted))
+  return peers === 0 ? null : <p class="hint">{texts.value.trends.omitted(peers)}</p>
 }

@@ -5,10 +5,10 @@ import type { ClusterState } from './interface.ts'
 
 type Figures = Omit<TrendSample, 'time'>
 
-const FIGURES = ['pins', 'bytes', 'queued', 'failed', 'degraded'] as const satisfies (keyof Figures)[]
+const FIGURES = ['pins', 'bytes', 'queued', 'failed', 'omitted', 'degraded'] as const satisfies (keyof Figures)[]
 
 /** Figures whose short peaks must survive in a long interval. */
-const PEAKS: ReadonlySet<keyof Figures> = new Set(['queued', 'failed', 'degraded'])
+const PEAKS: ReadonlySet<keyof Figures> = new Set(['queued', 'failed', 'omitted', 'degraded'])
 
 /** Milliseconds of each range, and of one sample in it. */
 const RESOLUTIONS = {
@@ -16,7 +16,7 @@ const RESOLUTIONS = {
   day: { length: 86_400_000, step: 600_000 }
 } as const satisfies Record<TrendRange, Resolution>
 
-/** Peers that have samples of their own. Each takes 16 kB. */
+/** Peers that have samples of their own. Each takes 18 kB. */
 export const MAX_TREND_PEERS = 200
 
 interface Resolution {
@@ -30,6 +30,7 @@ export class TrendRecorder {
   readonly #peers = new Map<PeerId, Rings>()
 
   /**
+   * @param state - with the trusted peers only
    * @param loads - of the trusted peers that have reported one
    * @param now - Unix milliseconds
    */
@@ -38,12 +39,13 @@ export class TrendRecorder {
     loads: ReadonlyMap<PeerId, PeerLoad>,
     now: number
   ): void {
-    addTo(this.#cluster, now, { ...pinFigures(state), ...sumOf([...loads.values()]) })
+    const omitted = state.peers.filter(({ id }) => !loads.has(id)).length
+    addTo(this.#cluster, now, { ...pinFigures(state), ...sumOf([...loads.values()]), ...(omitted > 0 && { omitted }) })
     const members = new Set(state.peers.map(({ id }) => id))
     for (const peer of this.#peers.keys()) if (!members.has(peer)) this.#peers.delete(peer)
     for (const { id, allocated } of state.peers) {
       const load = loads.get(id)
-      // Only a report creates a series, so followers cannot displace the trusted peers.
+      // Only a report creates a series, because Go peers send none.
       if (load !== undefined && !this.#peers.has(id) && this.#peers.size < MAX_TREND_PEERS)
         this.#peers.set(id, createRings())
       const rings = this.#peers.get(id)

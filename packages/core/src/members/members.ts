@@ -204,9 +204,10 @@ export class Members implements ClusterMembers, Startable {
 
   #record(state: ClusterState): void {
     const { peerId, consensus, loads } = this.#components
-    this.#trends.record(state, loads?.() ?? new Map(), Date.now())
     // Followers come and go.
-    this.#timeline.onMembers(state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id)))
+    const peers = state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id))
+    this.#trends.record({ ...state, peers }, loads?.() ?? new Map(), Date.now())
+    this.#timeline.onMembers(peers)
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {

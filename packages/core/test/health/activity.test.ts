@@ -36,7 +36,16 @@ describe('trends', () => {
     trends.record(state(), loads(0), START)
     trends.record(state({ total: 1, uncertain: 1 }), new Map(), START + MINUTE)
     const known = (id?: string) => Object.keys(trends.read('day', id, START + MINUTE)[0] ?? {})
-    expect([known(), known('a'), known('b')]).toEqual([['time', 'pins'], ['time', 'pins'], []])
+    expect([known(), known('a'), known('b')]).toEqual([['time', 'pins', 'omitted'], ['time', 'pins'], []])
+  })
+
+  it('count the peers that the totals omit, even if they report again within the interval', () => {
+    const trends = new TrendRecorder()
+    for (const [minute, ids] of [['a', 'b'], ['a'], ['a', 'b']].entries())
+      trends.record(state(), loads(0, ids), START + minute * MINUTE)
+    const read = (range: 'hour' | 'day') =>
+      trends.read(range, undefined, START + 2 * MINUTE).map(({ omitted }) => omitted)
+    expect([read('hour'), read('day')]).toEqual([[undefined, 1, undefined], [1]])
   })
 
   it('return only their period, also after the clock has jumped', () => {

@@ -18,8 +18,10 @@ const COLUMNS: Columns = {
 const printer: Printer<readonly TrendSample[]> = {
   json: (samples) => samples.map((sample) => TrendSample.toJSON(sample)),
   view(samples) {
-    const rows = samples.map(({ time, pins = '', bytes, queued = '', failed = '', degraded = '' }) => {
-      return [shortTime(time), pins, bytes === undefined ? '' : humanSize(BigInt(bytes)), queued, failed, degraded]
+    const rows = samples.map(({ time, pins = '', bytes, queued, failed, omitted, degraded = '' }) => {
+      const sums = [bytes === undefined ? undefined : humanSize(BigInt(bytes)), queued, failed]
+      const mark = omitted === undefined ? '' : '+'
+      return [shortTime(time), pins, ...sums.map((sum) => (sum === undefined ? '' : `${sum}${mark}`)), degraded]
     })
     return [rows.length === 0 ? 'No samples yet.' : { columns: COLUMNS, rows }]
   }
@@ -30,7 +32,9 @@ export class HealthTrendsCommand extends CtlCommand {
   static override description = `
 Lists the samples that the contacted peer has recorded since its start, oldest
 first. DEGRADED counts the pins that lack a replica or shard. A dash stands for
-an unknown figure. Storage, queue and failures omit Go peers and followers.
+an unknown figure. Storage, queue and failures cover the trusted peers. A plus
+sign means that some of them reported no figures: they are down, or run the Go
+release.
 `
   static override flags = {
     range: string({ default: 'hour', choices: TREND_RANGES, summary: 'period to show: hour or day' }),

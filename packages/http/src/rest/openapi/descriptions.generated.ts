@@ -357,6 +357,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "TrendSample.bytes": "Size of the IPFS repositories in bytes. The figure of the cluster covers the trusted peers that report it.",
   "TrendSample.queued": "Number of pins and unpins that are queued or in progress, on the same peers.",
   "TrendSample.failed": "Number of pins and unpins that failed and will be retried, on the same peers.",
+  "TrendSample.omitted": "Number of trusted peers that `bytes`, `queued` and `failed` do not cover, because the peer or its IPFS node is down, or because it runs the Go release. If present, these figures are lower bounds.",
   "TrendSample.degraded": "Number of pins that lack a replica or shard. Omitted for a peer, and while the health of any pin is unknown.",
   "Trends": "Recent figures, which the contacted peer keeps in memory. There are no samples from before its start.",
   "Trends.samples": "The samples, oldest first.",
