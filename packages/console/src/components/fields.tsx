@@ -1,6 +1,10 @@
+import { parseByteSize, parseDuration } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { plainText } from '../logic/plain-text.ts'
+import { texts } from '../texts/index.ts'
+
+const PARSERS = { duration: parseDuration, size: parseByteSize }
 
 interface FieldProps {
   readonly label: string
@@ -9,6 +13,8 @@ interface FieldProps {
   readonly hint?: string | undefined
   readonly placeholder?: string
   readonly type?: 'text' | 'number' | 'url' | 'password' | 'datetime-local' | 'lines'
+  /** Prevents the submission of a text that does not have this format. */
+  readonly format?: keyof typeof PARSERS
   readonly isRequired?: boolean
   /** Smallest value of a number. */
   readonly min?: number
@@ -22,6 +28,7 @@ export function Field({
   hint,
   placeholder,
   type = 'text',
+  format,
   min,
   isRequired = false
 }: FieldProps): JSX.Element {
@@ -43,7 +50,13 @@ export function Field({
         {type === 'lines' ? (
           <textarea rows={3} {...common} />
         ) : (
-          <input {...({ type } as object)} min={min} autocomplete="off" {...common} />
+          <input
+            {...({ type } as object)}
+            min={min}
+            autocomplete="off"
+            onInput={format && (({ currentTarget }) => validate(currentTarget, format))}
+            {...common}
+          />
         )}
       </label>
       {hint && (
@@ -53,6 +66,15 @@ export function Field({
       )}
     </div>
   )
+}
+
+function validate(input: HTMLInputElement, format: keyof typeof PARSERS): void {
+  try {
+    if (input.value.trim() !== '') PARSERS[format](input.value.trim())
+    input.setCustomValidity('')
+  } catch {
+    input.setCustomValidity(texts.value.formats[format])
+  }
 }
 
 /** Values with their labels. */

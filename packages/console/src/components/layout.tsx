@@ -1,6 +1,5 @@
 import type { LucideIcon } from 'lucide-preact'
 import type { ComponentChildren, JSX } from 'preact'
-import { MAX_ROWS } from '../logic/take.ts'
 import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
@@ -59,7 +58,7 @@ export function Empty({ icon: Icon, children }: { icon: LucideIcon; children: Co
 /** A column of a {@link Table}. `false` omits it. */
 export type Column<T> = readonly [label: string, cell: (row: T) => ComponentChildren, className?: string] | false
 
-interface TableProps<T> {
+export interface TableProps<T> {
   readonly rows: readonly T[]
   readonly keyOf: (row: T) => string
   readonly columns: readonly Column<T>[]
@@ -100,11 +99,6 @@ export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.
       </tbody>
     </table>
   )
-}
-
-/** Reports that a list was cut at {@link MAX_ROWS}. */
-export function Truncated({ rows, command }: { rows: readonly unknown[]; command: string }): JSX.Element | null {
-  return rows.length < MAX_ROWS ? null : <p class="hint">{texts.value.truncated(MAX_ROWS, command)}</p>
 }
 
 /** Lines of untrusted text below a state. Omits empty ones. */

@@ -25,6 +25,10 @@ export const de: Texts = {
   remove: 'Entfernen',
   removeNamed: (name) => `${name} entfernen?`,
   truncated: (number, command) => `Die ersten ${formatCount(number)}. Alle zeigt: ipfs-cluster-ctl ${command}`,
+  formats: {
+    duration: 'Geben Sie eine Dauer mit Einheit ein, etwa 30m, 12h oder 90d.',
+    size: 'Geben Sie eine Größe ein, etwa 500MB oder 2TiB.'
+  },
   cancel: 'Abbrechen',
   close: 'Schließen',
   loading: 'Lädt …',
@@ -399,11 +403,13 @@ export const de: Texts = {
     figures: { pins: 'Pins', bytes: 'Belegt', queued: 'Warteschlange', failed: 'Fehler', degraded: 'Zu reparieren' },
     summary: (title, min, max) => `${title}: Minimum ${min}, Maximum ${max}`,
     none: 'Die Diagramme erscheinen bis zu eine Minute nach dem Start des Peers.',
-    noneOfPeer: 'Dieser Peer hat noch keine Werte gemeldet. Go-Peers und Follower melden keine.'
+    noneOfPeer: 'Dieser Peer hat noch keine Werte gemeldet. Go-Peers und Follower melden keine.',
+    omitted: (peers) =>
+      `Zeitweise fehlten die Werte von ${count(peers, 'Peer', 'Peers')}. Speicher, Warteschlange und Fehler sind dann Mindestwerte.`
   },
   timeline: {
     title: 'Ereignisse',
-    none: 'Keine Ereignisse seit dem Start dieses Peers.',
+    none: 'Noch keine Ereignisse. Hier erscheinen Änderungen von Peers, Prüfungen und Aliasen.',
     older: (number) => `${count(number, 'älteres Ereignis', 'ältere Ereignisse')}`,
     noneOfPeer: 'Keine neueren Ereignisse betreffen diesen Peer.'
   },
@@ -539,7 +545,11 @@ export const de: Texts = {
     allowedPolicies: 'Weitere erlaubte Richtlinien, durch Kommas getrennt',
     removeMeaning: 'Alle Tokens des Benutzers werden ungültig. Der Name bleibt reserviert.',
     unpin: (number) => `Auch die Inhalte des Benutzers entfernen (${pins(number)})`,
-    removed: 'Benutzer entfernt.'
+    removed: 'Benutzer entfernt.',
+    promotion: {
+      operator: 'Ein Operator kann jeden Pin und jeden Peer entfernen.',
+      admin: 'Ein Administrator kann jeden Pin, Peer und Benutzer entfernen, auch Sie.'
+    }
   },
   keysOf: {
     label: 'Öffentliche Schlüssel',

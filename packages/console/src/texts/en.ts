@@ -48,6 +48,10 @@ export const en = {
   removeNamed: (name: string) => `Remove ${name}?`,
   truncated: (number: number, command: string) =>
     `Showing the first ${formatCount(number)}. To list all, run: ipfs-cluster-ctl ${command}`,
+  formats: {
+    duration: 'Enter a duration with a unit, such as 30m, 12h or 90d.',
+    size: 'Enter a size, such as 500MB or 2TiB.'
+  },
   cancel: 'Cancel',
   close: 'Close',
   loading: 'Loading…',
@@ -404,11 +408,13 @@ export const en = {
     figures: { pins: 'Pins', bytes: 'Storage used', queued: 'Queue', failed: 'Failures', degraded: 'Pins to repair' },
     summary: (title: string, min: string, max: string) => `${title}: minimum ${min}, maximum ${max}`,
     none: 'The charts appear within a minute after the peer starts.',
-    noneOfPeer: 'This peer has reported no figures yet. Go peers and followers report none.'
+    noneOfPeer: 'This peer has reported no figures yet. Go peers and followers report none.',
+    omitted: (peers: number) =>
+      `At times, ${count(peers, 'peer', 'peers')} reported no figures. The storage, queue and failures of those times are lower bounds.`
   },
   timeline: {
     title: 'Events',
-    none: 'No events since this peer started.',
+    none: 'No events yet. Changes of peers, health checks and aliases appear here.',
     older: (number: number) => `${count(number, 'older event', 'older events')}`,
     noneOfPeer: 'No recent events concern this peer.'
   },
@@ -544,7 +550,11 @@ export const en = {
     allowedPolicies: 'Other allowed policies, separated by commas',
     removeMeaning: 'All tokens of the user stop working, and the name stays reserved.',
     unpin: (number: number) => `Also unpin the content of the user (${pins(number)})`,
-    removed: 'User removed.'
+    removed: 'User removed.',
+    promotion: {
+      operator: 'An operator can remove every pin and every peer.',
+      admin: 'An administrator can remove every pin, peer and user, including you.'
+    }
   },
   keysOf: {
     label: 'Public keys',

@@ -5,12 +5,12 @@ import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Field } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Notes, Table, Truncated } from '../../components/layout.tsx'
+import { Card, Heading, Notes, Table } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
-import { MAX_ROWS } from '../../logic/take.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
@@ -39,45 +39,31 @@ function AliasList(): JSX.Element {
       <Heading title={t.screens.aliases} lead={t.aliases.lead}>
         {can('aliases:write') && <NewVersion />}
       </Heading>
-      <Card>
-        <Data of={loaded}>
-          {(aliases) =>
-            aliases.length === 0 ? (
-              <Empty icon={Link2}>{t.aliases.none}</Empty>
-            ) : (
-              <>
-                <Table
-                  rows={aliases.slice(0, MAX_ROWS)}
-                  keyOf={({ name }) => name}
-                  columns={[
-                    [
-                      t.pins.name,
-                      ({ name }) => (
-                        <a href={linkTo('aliases', name)}>
-                          <Untrusted text={name} />
-                        </a>
-                      ),
-                      'name'
-                    ],
-                    [t.aliases.current, ({ version }) => version ?? '–'],
-                    [
-                      t.aliases.newest,
-                      ({ versions: [newest], followError }) =>
-                        newest && <VersionState version={newest} note={followError} />
-                    ],
-                    [
-                      t.aliases.deployed,
-                      ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())
-                    ],
-                    [t.aliases.versions, ({ versions }) => formatCount(versions.length), 'number']
-                  ]}
-                />
-                <Truncated rows={aliases} command="alias ls" />
-              </>
-            )
-          }
-        </Data>
-      </Card>
+      <ListCard
+        of={loaded}
+        icon={Link2}
+        empty={t.aliases.none}
+        command="alias ls"
+        keyOf={({ name }) => name}
+        columns={[
+          [
+            t.pins.name,
+            ({ name }) => (
+              <a href={linkTo('aliases', name)}>
+                <Untrusted text={name} />
+              </a>
+            ),
+            'name'
+          ],
+          [t.aliases.current, ({ version }) => version ?? '–'],
+          [
+            t.aliases.newest,
+            ({ versions: [newest], followError }) => newest && <VersionState version={newest} note={followError} />
+          ],
+          [t.aliases.deployed, ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())],
+          [t.aliases.versions, ({ versions }) => formatCount(versions.length), 'number']
+        ]}
+      />
     </>
   )
 }

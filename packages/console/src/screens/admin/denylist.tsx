@@ -1,10 +1,10 @@
 import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import { Ban } from 'lucide-preact'
 import type { JSX } from 'preact'
-import { Data } from '../../components/data.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Table, Truncated } from '../../components/layout.tsx'
+import { Heading } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { take } from '../../logic/take.ts'
@@ -38,43 +38,33 @@ export function DenylistScreen(): JSX.Element {
           </DialogButton>
         )}
       </Heading>
-      <Card>
-        <Data of={loaded}>
-          {(entries) =>
-            entries.length === 0 ? (
-              <Empty icon={Ban}>{t.denylist.none}</Empty>
-            ) : (
-              <>
-                <Table
-                  rows={entries}
-                  keyOf={({ cid }) => cidToText(cid)}
-                  columns={[
-                    [t.pins.cid, ({ cid }) => cidToText(cid), 'cid'],
-                    [t.pin.why, ({ reason }) => <Untrusted text={reason} max={300} />, 'name'],
-                    [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())]
-                  ]}
-                  actions={
-                    can(WRITE) &&
-                    (({ cid }) => (
-                      <DialogButton
-                        label={t.remove}
-                        subject={cidToText(cid)}
-                        title={t.removeNamed(cidToText(cid))}
-                        isDangerous
-                        done={t.denylist.removed}
-                        onSubmit={() => client.value.denylist.remove(cid)}
-                      >
-                        <p>{t.denylist.removeMeaning}</p>
-                      </DialogButton>
-                    ))
-                  }
-                />
-                <Truncated rows={entries} command="denylist ls" />
-              </>
-            )
-          }
-        </Data>
-      </Card>
+      <ListCard
+        of={loaded}
+        icon={Ban}
+        empty={t.denylist.none}
+        command="denylist ls"
+        keyOf={({ cid }) => cidToText(cid)}
+        columns={[
+          [t.pins.cid, ({ cid }) => cidToText(cid), 'cid'],
+          [t.pin.why, ({ reason }) => <Untrusted text={reason} max={300} />, 'name'],
+          [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())]
+        ]}
+        actions={
+          can(WRITE) &&
+          (({ cid }) => (
+            <DialogButton
+              label={t.remove}
+              subject={cidToText(cid)}
+              title={t.removeNamed(cidToText(cid))}
+              isDangerous
+              done={t.denylist.removed}
+              onSubmit={() => client.value.denylist.remove(cid)}
+            >
+              <p>{t.denylist.removeMeaning}</p>
+            </DialogButton>
+          ))
+        }
+      />
     </>
   )
 }

@@ -4,10 +4,10 @@ import { ApiError } from '@ipfs-cluster/client'
 import { ShieldCheck } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { Data } from '../../components/data.tsx'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, Field, Select } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Notes, Table } from '../../components/layout.tsx'
+import { Heading, Notes } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { formOfPolicy, policyOfForm, tagLines } from '../../logic/policy-form.ts'
@@ -40,31 +40,23 @@ export function PoliciesScreen(): JSX.Element {
           </button>
         )}
       </Heading>
-      <Card>
-        <Data of={loaded}>
-          {(policies) =>
-            policies.length === 0 ? (
-              <Empty icon={ShieldCheck}>{t.policies.none}</Empty>
-            ) : (
-              <Table
-                rows={policies}
-                keyOf={({ policy }) => policy.name}
-                columns={[
-                  [t.pins.name, (info) => <PolicyName info={info} />, 'name'],
-                  [t.policies.rules, ({ policy }) => <Rules policy={policy} />],
-                  [t.policies.peers, ({ peers }) => formatCount(peers), 'number'],
-                  [t.peers.pins, ({ usage }) => (usage ? formatCount(usage.pins) : '–'), 'number'],
-                  [t.peers.state, (info) => <Compliance info={info} />]
-                ]}
-                actions={
-                  can(WRITE) &&
-                  ((info) => !info.removed && <PolicyActions info={info} onEdit={() => setEdited(info)} />)
-                }
-              />
-            )
-          }
-        </Data>
-      </Card>
+      <ListCard
+        of={loaded}
+        icon={ShieldCheck}
+        empty={t.policies.none}
+        command="policy ls"
+        keyOf={({ policy }) => policy.name}
+        columns={[
+          [t.pins.name, (info) => <PolicyName info={info} />, 'name'],
+          [t.policies.rules, ({ policy }) => <Rules policy={policy} />],
+          [t.policies.peers, ({ peers }) => formatCount(peers), 'number'],
+          [t.peers.pins, ({ usage }) => (usage ? formatCount(usage.pins) : '–'), 'number'],
+          [t.peers.state, (info) => <Compliance info={info} />]
+        ]}
+        actions={
+          can(WRITE) && ((info) => !info.removed && <PolicyActions info={info} onEdit={() => setEdited(info)} />)
+        }
+      />
       {edited && <PolicyEditor edited={edited} onClose={() => setEdited(undefined)} />}
     </>
   )
@@ -253,7 +245,13 @@ function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX
       >
         <summary>{t.policies.advanced}</summary>
         <div class="pair">
-          {field('afterAge', t.policies.afterAge, '90d')}
+          <Field
+            label={t.policies.afterAge}
+            name="afterAge"
+            value={form['afterAge']}
+            format="duration"
+            placeholder="90d"
+          />
           {field('afterPolicy', t.policies.afterPolicy, 'archive')}
         </div>
         {field('changesPerHour', t.policies.changesPerHour, '1000', 'number')}

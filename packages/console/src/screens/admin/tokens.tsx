@@ -6,7 +6,8 @@ import { useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
 import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Field, Select } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Table, Truncated } from '../../components/layout.tsx'
+import { Heading } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { Usage } from '../../components/usage.tsx'
@@ -23,7 +24,10 @@ import { texts } from '../../texts/index.ts'
 /** The tokens of the caller, or those of all users for an administrator. */
 export function TokensScreen(): JSX.Element {
   const t = texts.value
-  const loaded = useLoaded((signal) => take(client.value.access.tokens({ signal })), [client.value])
+  const loaded = useLoaded(
+    async (signal) => activeFirst(await take(client.value.access.tokens({ signal }))),
+    [client.value]
+  )
   const self = caller.value?.user?.name
   return (
     <>
@@ -41,38 +45,29 @@ export function TokensScreen(): JSX.Element {
         )}
       </Heading>
       <Usage />
-      <Card>
-        <Data of={loaded}>
-          {(tokens) =>
-            tokens.length === 0 ? (
-              <Empty icon={KeyRound}>{t.tokens.none}</Empty>
-            ) : (
-              <>
-                <Table
-                  rows={tokens.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)))}
-                  keyOf={({ id }) => id}
-                  columns={[
-                    [t.pins.name, ({ name }) => <Untrusted text={name || t.pins.unnamed} max={60} />, 'name'],
-                    can('admin:read') && [t.tokens.user, ({ user }) => user],
-                    [t.tokens.scope, ({ scope }) => <span class="badge">{scope}</span>],
-                    [t.peers.state, (token) => <TokenState token={token} />],
-                    [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())],
-                    [
-                      t.pin.expires,
-                      ({ expires }) => (expires.isZero ? t.pin.never : formatTime(expires.toMilliseconds()))
-                    ],
-                    ['ID', ({ id }) => id, 'cid']
-                  ]}
-                  actions={can('account:write') && ((token) => isActive(token) && <Revoke token={token} />)}
-                />
-                <Truncated rows={tokens} command="token ls" />
-              </>
-            )
-          }
-        </Data>
-      </Card>
+      <ListCard
+        of={loaded}
+        icon={KeyRound}
+        empty={t.tokens.none}
+        command="token ls"
+        keyOf={({ id }) => id}
+        columns={[
+          [t.pins.name, ({ name }) => <Untrusted text={name || t.pins.unnamed} max={60} />, 'name'],
+          can('admin:read') && [t.tokens.user, ({ user }) => user],
+          [t.tokens.scope, ({ scope }) => <span class="badge">{scope}</span>],
+          [t.peers.state, (token) => <TokenState token={token} />],
+          [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())],
+          [t.pin.expires, ({ expires }) => (expires.isZero ? t.pin.never : formatTime(expires.toMilliseconds()))],
+          ['ID', ({ id }) => id, 'cid']
+        ]}
+        actions={can('account:write') && ((token) => isActive(token) && <Revoke token={token} />)}
+      />
     </>
   )
+}
+
+function activeFirst(tokens: readonly TokenInfo[]): TokenInfo[] {
+  return tokens.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)))
 }
 
 function isActive({ revoked, expires }: TokenInfo): boolean {
@@ -149,7 +144,13 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
         value="full"
         choices={SCOPES.map((scope) => [scope, `${scope}: ${t.tokens.scopes[scope]}`])}
       />
-      <Field label={t.tokens.lifetime} name="lifetime" placeholder="90d" hint={t.tokens.lifetimeHint} />
+      <Field
+        label={t.tokens.lifetime}
+        name="lifetime"
+        format="duration"
+        placeholder="90d"
+        hint={t.tokens.lifetimeHint}
+      />
       {isLoggedIn.value && (
         <Field label={t.tokens.confirm} name="password" type="password" hint={t.tokens.confirmHint} />
       )}

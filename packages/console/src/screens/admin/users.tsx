@@ -3,10 +3,11 @@ import type { UserInfo, UserSettings } from '@ipfs-cluster/api'
 import { UsersIcon } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Data } from '../../components/data.tsx'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, choicesOf, Field, Select } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Table, Truncated } from '../../components/layout.tsx'
+import { Heading } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
+import { State } from '../../components/state.tsx'
 import { Quota } from '../../components/usage.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
 import { take } from '../../logic/take.ts'
@@ -43,36 +44,25 @@ export function UsersScreen(): JSX.Element {
           </DialogButton>
         )}
       </Heading>
-      <Card>
-        <Data of={loaded}>
-          {(users) =>
-            users.length === 0 ? (
-              <Empty icon={UsersIcon}>{t.users.none}</Empty>
-            ) : (
-              <>
-                <Table
-                  rows={users}
-                  keyOf={({ name }) => name}
-                  columns={[
-                    [
-                      t.pins.name,
-                      ({ name, role }) =>
-                        role === 'user' ? <a href={linkTo('pins', '', { owner: name })}>{name}</a> : name,
-                      'name'
-                    ],
-                    [t.users.role, ({ role }) => <span class="badge">{role}</span>],
-                    [t.usage.bytes, (user) => quota(user, user.usage.bytes, user.maxBytes, formatBytes)],
-                    [t.usage.pins, (user) => quota(user, user.usage.pins, user.maxPins, formatCount)],
-                    [t.pins.policy, ({ policy }) => policy || '–']
-                  ]}
-                  actions={can('admin:write') && ((user) => <UserActions user={user} />)}
-                />
-                <Truncated rows={users} command="user ls" />
-              </>
-            )
-          }
-        </Data>
-      </Card>
+      <ListCard
+        of={loaded}
+        icon={UsersIcon}
+        empty={t.users.none}
+        command="user ls"
+        keyOf={({ name }) => name}
+        columns={[
+          [
+            t.pins.name,
+            ({ name, role }) => (role === 'user' ? <a href={linkTo('pins', '', { owner: name })}>{name}</a> : name),
+            'name'
+          ],
+          [t.users.role, ({ role }) => <span class="badge">{role}</span>],
+          [t.usage.bytes, (user) => quota(user, user.usage.bytes, user.maxBytes, formatBytes)],
+          [t.usage.pins, (user) => quota(user, user.usage.pins, user.maxPins, formatCount)],
+          [t.pins.policy, ({ policy }) => policy || '–']
+        ]}
+        actions={can('admin:write') && ((user) => <UserActions user={user} />)}
+      />
     </>
   )
 }
@@ -133,18 +123,27 @@ function EditUser({ user }: { user: UserInfo }): JSX.Element {
 function UserFields({ user }: { user?: UserInfo }): JSX.Element {
   const t = texts.value
   const policies = usePolicyNames()
+  const [role, setRole] = useState<string>(user?.role ?? 'user')
+  const isPromotion = role !== user?.role && user?.role !== 'admin' && (role === 'operator' || role === 'admin')
   return (
     <>
       <Select
         label={t.users.role}
         name="role"
-        value={user?.role ?? 'user'}
-        choices={ROLES.map((role) => [role, `${role}: ${t.users.roles[role]}`])}
+        value={role}
+        choices={ROLES.map((each) => [each, `${each}: ${t.users.roles[each]}`])}
+        onChange={setRole}
       />
+      {isPromotion && (
+        <p role="status">
+          <State tone="warn">{t.users.promotion[role]}</State>
+        </p>
+      )}
       <div class="pair">
         <Field
           label={t.users.maxBytes}
           name="maxBytes"
+          format="size"
           value={user && formatByteSize(user.maxBytes)}
           placeholder="10GB"
           isRequired={user !== undefined}

@@ -3,10 +3,10 @@ import type { WebhookInfo } from '@ipfs-cluster/api'
 import { WebhookIcon } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Data } from '../../components/data.tsx'
 import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
-import { Card, Empty, Heading, Notes, Table } from '../../components/layout.tsx'
+import { Heading, Notes } from '../../components/layout.tsx'
+import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
@@ -62,45 +62,38 @@ export function WebhooksScreen(): JSX.Element {
           )
         )}
       </Heading>
-      <Card>
-        <Data of={loaded}>
-          {(webhooks) =>
-            webhooks.length === 0 ? (
-              <Empty icon={WebhookIcon}>{t.webhooks.none}</Empty>
-            ) : (
-              <Table
-                rows={webhooks}
-                keyOf={({ id }) => id}
-                columns={[
-                  [
-                    t.pins.name,
-                    ({ id, name, url, events }) => (
-                      <>
-                        {name || id}
-                        <Notes lines={[url, events.join(', ')]} />
-                      </>
-                    ),
-                    'name'
-                  ],
-                  [
-                    t.peers.state,
-                    ({ state, deliveries }) => (
-                      <>
-                        <State tone={TONES[state] ?? 'unknown'}>{t.webhooks.states[state] ?? state}</State>
-                        <Notes lines={deliveries.map(({ error }) => error)} />
-                      </>
-                    )
-                  ],
-                  [t.webhooks.delivered, (webhook) => total(webhook, 'delivered'), 'number'],
-                  [t.webhooks.pending, (webhook) => total(webhook, 'pending'), 'number'],
-                  [t.webhooks.dropped, (webhook) => total(webhook, 'dropped'), 'number']
-                ]}
-                actions={can('admin:write') && ((webhook) => <WebhookActions webhook={webhook} />)}
-              />
+      <ListCard
+        of={loaded}
+        icon={WebhookIcon}
+        empty={t.webhooks.none}
+        command="webhook ls"
+        keyOf={({ id }) => id}
+        columns={[
+          [
+            t.pins.name,
+            ({ id, name, url, events }) => (
+              <>
+                {name || id}
+                <Notes lines={[url, events.join(', ')]} />
+              </>
+            ),
+            'name'
+          ],
+          [
+            t.peers.state,
+            ({ state, deliveries }) => (
+              <>
+                <State tone={TONES[state] ?? 'unknown'}>{t.webhooks.states[state] ?? state}</State>
+                <Notes lines={deliveries.map(({ error }) => error)} />
+              </>
             )
-          }
-        </Data>
-      </Card>
+          ],
+          [t.webhooks.delivered, (webhook) => total(webhook, 'delivered'), 'number'],
+          [t.webhooks.pending, (webhook) => total(webhook, 'pending'), 'number'],
+          [t.webhooks.dropped, (webhook) => total(webhook, 'dropped'), 'number']
+        ]}
+        actions={can('admin:write') && ((webhook) => <WebhookActions webhook={webhook} />)}
+      />
     </>
   )
 }

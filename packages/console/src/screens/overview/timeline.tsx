@@ -1,7 +1,8 @@
 import type { PeerId, TimelineEntry } from '@ipfs-cluster/api'
+import { History } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
-import { Card } from '../../components/layout.tsx'
+import { Card, Empty } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
@@ -25,7 +26,7 @@ export function Timeline({ peer }: { peer?: PeerId }): JSX.Element {
       <Data of={loaded}>
         {(all) => {
           const entries = all.filter(({ peers }) => peer === undefined || peers.includes(peer))
-          if (entries.length === 0) return <p class="muted">{peer === undefined ? t.none : t.noneOfPeer}</p>
+          if (entries.length === 0) return <Empty icon={History}>{peer === undefined ? t.none : t.noneOfPeer}</Empty>
           return (
             <>
               <Entries entries={entries.slice(0, FIRST_ENTRIES)} />

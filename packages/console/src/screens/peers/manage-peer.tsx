@@ -3,6 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from '../../components/dialog.tsx'
+import { Field } from '../../components/fields.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { can, client } from '../../state/api.ts'
@@ -54,7 +55,7 @@ function ManagePeer({
       title={t.title(peer.peername)}
       action={t.actions[choice]}
       isDangerous={choice === 'drain'}
-      onSubmit={(form) => apply(peer.id, choice, formText(form, 'for'))}
+      onSubmit={(form) => apply(peer.id, choice, formText(form, 'for').trim())}
       done={t.done[choice](peer.peername)}
       onClose={onClose}
     >
@@ -70,12 +71,7 @@ function ManagePeer({
           </label>
         ))}
       </fieldset>
-      {choice === 'maintenance' && (
-        <label>
-          {t.duration}
-          <input name="for" placeholder="2h" pattern="(\d+(\.\d+)?[smhdw])+" />
-        </label>
-      )}
+      {choice === 'maintenance' && <Field label={t.duration} name="for" format="duration" placeholder="2h" />}
       {choice === 'maintenance' && <MaintenanceEffect peer={peer.id} />}
       {choice === 'drain' && <DrainEffect peer={peer.id} />}
     </Dialog>
