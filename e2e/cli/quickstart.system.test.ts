@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { FreePorts } from '@ipfs-cluster/daemon/free-ports'
+import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import { readExamples } from '../docs/examples.ts'
 import type { Outcome } from '../harness/process.ts'
 import type { Program } from '../harness/process.ts'

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { FreePorts, PROGRAM_PORTS } from '@ipfs-cluster/daemon/free-ports'
+import { FreePorts, PROGRAM_PORTS } from '@ipfs-cluster/runtime/free-ports'
 
 /**
  * Each process of the test runner has a range of its own, between the ports that the programs choose themselves and the

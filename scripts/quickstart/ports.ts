@@ -1,4 +1,4 @@
-import { FreePorts } from '@ipfs-cluster/daemon/free-ports'
+import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 
 /** Default ports of the first peer by service. */
 export const DEFAULT_PORTS = {

@@ -3,7 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { createServer as createRawServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
-import { FreePorts } from '@ipfs-cluster/daemon'
+import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 
 /** A server with a handler of the test, stopped when it is disposed of. */
 export interface TestServer extends AsyncDisposable {

@@ -2,8 +2,8 @@
  * @packageDocumentation
  *
  * Code shared by the programs that run a peer: log, shutdown signals, embedded IPFS node, datastore migration, error
- * messages, and the running peer itself. `@ipfs-cluster/daemon/free-ports` and `/log-levels` are separate entries that
- * load nothing else.
+ * messages, and the running peer itself. `@ipfs-cluster/daemon/log-levels` is a separate entry that
+ * loads nothing else.
  *
  * @example
  * using stop = new StopSignals(process.stderr)
@@ -16,7 +16,6 @@ export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
 export { lockRaftDirectory } from './datastore/raft-lock.ts'
 export { adviceFor, during, failure } from './failure.ts'
-export { FreePorts } from './free-ports.ts'
 export { describeProfile, IpfsNodeProcess, ipfsNodeProcess } from './ipfs-node.ts'
 export { loadDaemon } from './load.ts'
 export { readLogLevels } from './log/levels.ts'

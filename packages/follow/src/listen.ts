@@ -1,5 +1,5 @@
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
-import { FreePorts } from '@ipfs-cluster/daemon'
+import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from './directory.ts'
 import { writeSettings } from './settings.ts'

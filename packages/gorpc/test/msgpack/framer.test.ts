@@ -1,9 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { msgpack } from '@ipfs-cluster/core/codec'
+import { MsgpackFramer } from '../../src/msgpack/index.ts'
 import { fromHex, readVectors, toHex } from '../../../core/test/codec/vectors.ts'
 
-const { MsgpackFramer } = msgpack
 const values = [
   ...readVectors('pins_msgpack.json'),
   ...readVectors('msgpack_types.json'),

@@ -1,5 +1,5 @@
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { FreePorts } from '@ipfs-cluster/daemon'
+import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 
 /** Replaces the ports of all listen addresses with free ones. */
 export async function randomizePorts(config: ServiceConfig): Promise<void> {
