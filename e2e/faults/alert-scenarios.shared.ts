@@ -101,7 +101,11 @@ async function damagedBase(testbed: AlertTestbed): Promise<Fault> {
       await datastore.close()
       await peer.start('rest')
     },
-    clear: () => fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
+    clear: async () => {
+      // The peer skips only the changes that it has failed to fetch.
+      await peer.daemon.waitFor(/changes are missing and no connected peer has them/, 180_000)
+      await fetch(`${peer.rest}/sync/missing`, { method: 'DELETE' })
+    }
   }
 }
 

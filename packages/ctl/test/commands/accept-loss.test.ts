@@ -13,3 +13,10 @@ it('state accept-loss skips the missing changes only with --force', async () => 
   expect(peer.requests).toContain('DELETE /sync/missing')
   expect(JSON.parse((await run(['--enc', 'json', ...words, '--force'])).stdout)).toMatchObject({ state: 'complete' })
 })
+
+it('state accept-loss reports changes that are still being fetched', async () => {
+  await using peer = await cannedPeer((request) => ({
+    document: request === 'GET /version' ? { version: '1.1.6+ts.0.1.0' } : { state: 'syncing', missing: 1 }
+  }))
+  expect((await run(['--host', peer.host, 'state', 'accept-loss', '--force'])).stdout).toContain('has not skipped')
+})

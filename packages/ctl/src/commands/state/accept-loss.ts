@@ -6,7 +6,11 @@ import type { Printer } from '../../output/printer.ts'
 
 const printer: Printer<SyncProgressInfo> = {
   json: SyncProgressInfo.toJSON,
-  view: ({ state }) => [`The peer no longer waits for lost changes. Pinset synchronization: ${state}.`]
+  view: ({ state, missing }) => [
+    missing > 0
+      ? 'The peer is still trying to fetch changes, and has not skipped those. Repeat this command in two minutes.'
+      : `The peer no longer waits for lost changes. Pinset synchronization: ${state}.`
+  ]
 }
 
 export class StateAcceptLossCommand extends CtlCommand {
