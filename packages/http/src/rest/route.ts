@@ -6,6 +6,7 @@ export const clusterRoute: ReturnType<typeof route<Cluster>> = route<Cluster>()
 
 /** Causes of errors that many routes share. */
 export const BAD_ARGUMENT = 'A parameter or the request body is invalid'
+export const UNKNOWN_PEER = 'The peer is not known'
 export const NOT_PINNED = 'The CID is not in the pinset'
 export const DENIED = 'The content is on a denylist'
 export const FAILED = 'The request failed'

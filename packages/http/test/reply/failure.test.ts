@@ -77,6 +77,13 @@ describe("a client's mistake", () => {
     expect(await statusFor(served.cluster.peerId)).toBe(500)
   })
 
+  it('is 404 for the log of an unknown peer', async () => {
+    await using served = await serve()
+    served.cluster.members.logs = () => Promise.reject(new ClusterError('ERR_RPC_SERVER', 'no'))
+    const path = '/logs?peer=12D3KooWC8TqHYDAgLBrVp9Fq3zXRccGQW5ubVdmPkozoewTiNEx'
+    expect((await served.send({ path })).status).toBe(404)
+  })
+
   it('does not block the connection if it is a body that is too large', async () => {
     await using served = await serve()
     const first = `PATCH /pins/${CID} HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n${'x'.repeat(1e6)}`

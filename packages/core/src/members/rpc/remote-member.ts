@@ -171,7 +171,10 @@ export class RemoteMember implements Member {
   async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
     const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
     if (extensions !== undefined) return extensions.rpc.call(this.#peer, method, argument, options)
-    throw new ClusterError('ERR_RPC_SERVER', `${this.#peer} is a Go peer, which does not support this call`)
+    throw new ClusterError(
+      'ERR_RPC_SERVER',
+      `${this.#peer} is unreachable, or runs the Go release, which lacks this call`
+    )
   }
 
   async #callWithTimeout<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions = {}): Promise<R> {

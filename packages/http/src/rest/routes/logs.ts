@@ -7,10 +7,11 @@ import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { readObject } from '../batch.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED, UNKNOWN_PEER } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
 import { peerQuery } from '../parameters.ts'
+import { aboutPeer } from '../repair.ts'
 
 const NO_LOG: PeerLog = { levels: () => ({}), setLevels: () => {}, async *lines() {} }
 
@@ -34,7 +35,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
         { status: 200, doc: 'A stream of log entries, oldest first', type: LogLine, form: 'lines' },
         { status: 204, doc: 'The log is empty' }
       ],
-      errors: { 400: BAD_ARGUMENT, 500: FAILED },
+      errors: { 400: BAD_ARGUMENT, 404: UNKNOWN_PEER, 500: FAILED },
       handle: async (cluster, { follow, peer = cluster.peerId }, request) => {
         const signal = AbortSignal.any([request.signal, request.closing])
         if (peer !== cluster.peerId) {
@@ -43,7 +44,8 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
               'ERR_BAD_REQUEST',
               'cannot follow the log of another peer. Send the request to that peer'
             )
-          return lines(mapStream(Readable.from(await cluster.members.logs(peer, { signal })), LogLine.toLine))
+          const entries = await aboutPeer(cluster, peer, cluster.members.logs(peer, { signal }))
+          return lines(mapStream(Readable.from(entries), LogLine.toLine))
         }
         return {
           ...lines(mapStream(log.lines({ follow, signal }), LogLine.toLine)),

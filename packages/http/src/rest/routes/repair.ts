@@ -18,13 +18,11 @@ import { flag, optional } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
 import { aboutPeer, knownPeers, schedulingInfo, planInfo, readPlan } from '../repair.ts'
-import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED, UNKNOWN_PEER } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
 
 /** Largest plan in bytes. */
 const MAX_PLAN = 4 * 1024 * 1024
-
-const UNKNOWN_PEER = 'The peer is not known'
 
 const BUSY = 'Rebalancing is already in progress'
 
