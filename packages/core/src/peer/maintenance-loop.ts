@@ -182,11 +182,15 @@ export class MaintenanceLoop {
     )
   }
 
-  async #expire(cid: CID): Promise<void> {
+  /** @returns false if the expired pin is still in the pinset */
+  async #expire(cid: CID): Promise<boolean> {
     try {
       if ((await this.#isOurs())(cid)) await this.#unpin(cid)
+      const pin = await this.#components.consensus.state.get(cid)
+      return pin === undefined || !isExpired(pin, Time.now())
     } catch (err) {
       this.#components.log.error(`could not remove the expired pin of ${cidToText(cid)}: ${messageOf(err)}`)
+      return false
     }
   }
 

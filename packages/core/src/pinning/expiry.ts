@@ -13,9 +13,16 @@ const MAX_TIMES = 10_000
 /** Maximum delay of a timer in milliseconds, since the system clock may be changed meanwhile. */
 const MAX_DELAY = 60_000
 
+/** Milliseconds until a pin that has outlived its expiry is checked again. */
+const EXPIRY_RETRY_DELAY = 15_000
+
 export interface ExpiryComponents {
-  /** Called in parallel for pins that are due. Has to check whether the pin is still expired, and must not throw. */
-  expire(cid: CID): Promise<void>
+  /**
+   * Called in parallel for pins that are due. Has to check whether the pin is still expired, and must not throw.
+   *
+   * @returns false to be called again, because the removal has failed, or is left to another peer, which can fail
+   */
+  expire(cid: CID): Promise<boolean>
   /** Requests a scan of the pinset, since the expiry times in memory are used up. */
   requestScan(): void
 }
@@ -26,6 +33,9 @@ export interface ExpiryComponents {
 export class Expiry {
   readonly #components: ExpiryComponents
   readonly #due = new DueTimes<CidKey>(MAX_TIMES)
+  /** Separate from the due times, so that retries cannot displace them. A scan finds those that do not fit. */
+  readonly #retries = new Set<CidKey>()
+  #retryTimer: NodeJS.Timeout | undefined
   #timer: NodeJS.Timeout | undefined
   #isRunning = false
   #work: Promise<void> = Promise.resolve()
@@ -42,6 +52,8 @@ export class Expiry {
   async stop(): Promise<void> {
     this.#isRunning = false
     clearTimeout(this.#timer)
+    clearTimeout(this.#retryTimer)
+    this.#retryTimer = undefined
     await this.#work
   }
 
@@ -69,8 +81,7 @@ export class Expiry {
     // The loop checks the time again: pins expire at the end of a second, and timers use another clock than `Date`.
     for (let key = this.#due.shift(Date.now()); key !== undefined; key = this.#due.shift(Date.now())) {
       if (!this.#isRunning) break
-      const cid = cidOfKey(key)
-      await limiter.add(() => this.#components.expire(cid))
+      await limiter.add(this.#attempt.bind(this, key))
     }
     await limiter.idle()
     if (!this.#isRunning) return
@@ -79,6 +90,24 @@ export class Expiry {
       this.#components.requestScan()
     }
     this.#schedule()
+  }
+
+  async #attempt(key: CidKey): Promise<void> {
+    const isSettled = await this.#components.expire(cidOfKey(key))
+    if (isSettled || !this.#isRunning || this.#retries.size >= MAX_TIMES) return
+    this.#retries.add(key)
+    this.#retryTimer ??= setTimeout(() => {
+      this.#work = this.#work.then(() => this.#retry())
+    }, EXPIRY_RETRY_DELAY).unref()
+  }
+
+  async #retry(): Promise<void> {
+    const keys = [...this.#retries]
+    this.#retries.clear()
+    this.#retryTimer = undefined
+    const limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
+    for (const key of keys) if (this.#isRunning) await limiter.add(() => this.#attempt(key))
+    await limiter.idle()
   }
 }
 

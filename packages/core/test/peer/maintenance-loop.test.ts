@@ -111,6 +111,15 @@ it('leaves the removal of a pin to the peer that is closest to its CID', async (
   expect(await peer.cluster.state.count()).toBeGreaterThan(0)
 })
 
+it('removes expired pins before the next scan if the responsible peer has failed to', async () => {
+  await start()
+  peer.consensus.members = [peer.cluster.peerId, OTHER_PEER]
+  for (let n = 1; n <= 20; n++) put(n, inSeconds(1))
+  await until('the pins closest to this peer are removed', async () => (await peer.cluster.state.count()) < 20)
+  peer.consensus.members = [peer.cluster.peerId]
+  await until('the others are removed', async () => (await peer.cluster.state.count()) === 0)
+})
+
 it('allocates no new pins to a peer that is drained or in maintenance; only draining moves the old ones', async () => {
   await start()
   await until('all metrics have arrived', () => peer.cluster.metrics.names().length === 4)
