@@ -137,7 +137,7 @@ function statusMethods(
         pinning.explain(cid, options),
         Array.fromAsync(local.peers(options))
       ])
-      explainStatuses(info, ids, consensus.quorum)
+      explainStatuses(info, ids, consensus)
       const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)
       return { info, ...(allocation !== undefined && { allocation }), ...(policy !== undefined && { policy }) }
     },

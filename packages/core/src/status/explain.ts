@@ -1,20 +1,22 @@
 import type { GlobalPinInfo, Id, PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import { trustAdvice } from '../consensus/trust-advice.ts'
 import { settledDetail } from '../pintracker/explain.ts'
+import type { Consensus } from '../consensus/interface.ts'
 
 /** Statuses of a pin whose content the peer does not have yet. */
 const UNFINISHED: readonly TrackerStatus[] = ['pinning', 'pin_queued', 'pin_error', 'unexpectedly_unpinned']
 const IN_PINSET: readonly TrackerStatus[] = ['pinned', 'remote', 'sharded', ...UNFINISHED]
+
+type Trust = Pick<Consensus, 'quorum' | 'isTrusted'>
 
 /**
  * Adds `detail` to the status on each peer that did not report it.
  *
  * @param info - replies of all members
  * @param ids - IDs of all members
- * @param quorum - `Consensus.quorum`
  */
-export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], quorum?: number): void {
-  const explainer = new StatusExplainer(info, ids, quorum)
+export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], consensus: Trust): void {
+  const explainer = new StatusExplainer(info, ids, consensus)
   for (const [peer, entry] of Object.entries(info.peerMap)) {
     if (entry.detail !== undefined) continue
     const detail = settledDetail(entry.status, entry.error)
@@ -25,11 +27,11 @@ export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], quorum?
 class StatusExplainer {
   readonly #info: GlobalPinInfo
   readonly #ids: ReadonlyMap<PeerId, Id>
-  readonly #quorum: number | undefined
+  readonly #consensus: Trust
 
-  constructor(info: GlobalPinInfo, ids: readonly Id[], quorum?: number) {
+  constructor(info: GlobalPinInfo, ids: readonly Id[], consensus: Trust) {
     this.#info = info
-    this.#quorum = quorum
+    this.#consensus = consensus
     this.#ids = new Map(ids.map((id) => [id.id, id]))
   }
 
@@ -52,9 +54,15 @@ class StatusExplainer {
     if (others.length === 0) return undefined
     const fact = `the pin is in the pinset on ${this.#names(others)}, but not on this peer`
     const distrusted = others.filter((other) => this.#ids.get(peer)?.distrusts?.includes(other))
-    if (distrusted.length === 0) return `${fact}: the change may not have arrived yet`
-    const advice = trustAdvice(this.#name(peer), distrusted, this.#quorum !== undefined)
-    return `${fact}, which does not trust ${this.#names(distrusted)}. To fix that, ${advice}`
+    // Followers have the pin too, and trusting one would let a stranger change the pinset.
+    const deserving = distrusted.filter((other) => this.#consensus.isTrusted(other))
+    if (deserving.length > 0) {
+      const advice = trustAdvice(this.#name(peer), deserving, this.#consensus.quorum !== undefined)
+      return `${fact}, which does not trust ${this.#names(deserving)}. To fix that, ${advice}`
+    }
+    return distrusted.length === others.length
+      ? `${fact}, which accepts no changes from untrusted peers`
+      : `${fact}: the change may not have arrived yet`
   }
 
   #peersWith(statuses: readonly TrackerStatus[]): PeerId[] {

@@ -17,7 +17,8 @@ function reasons(
   }
   explainStatuses(
     info,
-    Object.entries(distrusts).map(([id, peers]) => ({ id, distrusts: peers }) as unknown as Id)
+    Object.entries(distrusts).map(([id, peers]) => ({ id, distrusts: peers }) as unknown as Id),
+    { isTrusted: (peer) => peer !== 'follower' }
   )
   return Object.fromEntries(Object.entries(info.peerMap).map(([peer, { detail }]) => [peer, detail?.reason]))
 }
@@ -46,5 +47,11 @@ describe('the reason for "unpinned"', () => {
     expect(reasons(statuses, { distrusts: { a: ['c', 'd'] } })['a']).toMatch(
       new RegExp(`^${fact}, which does not trust c\\. .* on a run "ipfs-cluster-service trust c"`)
     )
+  })
+
+  it('never advises trusting a follower', () => {
+    const options = { distrusts: { a: ['follower'] } }
+    expect(reasons({ a: 'unpinned', b: 'pinned', follower: 'remote' }, options)['a']).toMatch(/not have arrived yet$/)
+    expect(reasons({ a: 'unpinned', follower: 'pinned' }, options)['a']).toMatch(/no changes from untrusted peers$/)
   })
 })
