@@ -17,3 +17,19 @@ it('health ready has the exit status and the reason', async () => {
   expect(await run(ask)).toMatchObject({ status: 0, stdout: 'ready\n' })
   expect(peer.requests).toContain('GET /health/ready')
 })
+
+it('health ready needs no credentials', async () => {
+  await using peer = await cannedPeer((request) =>
+    request === 'GET /health/ready' ? { document: {} } : { status: 401, document: { code: 401, message: 'no auth' } }
+  )
+  expect(await run(['--host', peer.host, 'health', 'ready'])).toMatchObject({ status: 0, stdout: 'ready\n' })
+})
+
+it('health ready explains that a Go peer lacks the probe', async () => {
+  await using peer = await cannedPeer((request) =>
+    request === 'GET /version'
+      ? { document: { version: '1.1.6' } }
+      : { status: 404, document: { code: 404, message: 'not found' } }
+  )
+  expect((await run(['--host', peer.host, 'health', 'ready'])).stderr).toContain('runs the Go release')
+})

@@ -1,3 +1,4 @@
+import { ApiError } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 
@@ -13,8 +14,13 @@ exits with status 2. To wait for a peer to start:
 
   async run(): Promise<number> {
     return this.ask(async (client, output) => {
-      await requireExtended(client, 'report whether it is ready')
-      await client.healthReady()
+      try {
+        await client.healthReady()
+      } catch (err) {
+        // The version comes second, because it requires credentials and the probe does not.
+        if (err instanceof ApiError && err.status === 404) await requireExtended(client, 'report whether it is ready')
+        throw err
+      }
       output.raw('ready\n')
     })
   }
