@@ -77,6 +77,7 @@ function alertText({ alert, annotations: { summary, action }, for: duration, lab
 function plain(summary: string): string {
   return summary
     .replace(/\{\{ \$labels\.instance \}\}/g, 'a peer')
+    .replace(/\{\{ \$labels\.(\w+) \}\}/g, (_, label: string) => label.toUpperCase())
     .replace(/\{\{ \$value[^}]*\}\}/g, 'N')
     .replace(/\bNB\b/, 'N bytes')
 }

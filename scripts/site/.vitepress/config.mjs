@@ -18,7 +18,8 @@ export default defineConfig({
     anchor: { slugify },
     attrs: false,
     config({ renderer: { rules }, utils }) {
-      const { fence, code_inline: code } = rules
+      const { fence, code_inline: code, text } = rules
+      rules.text = (...args) => text(...args).replaceAll('{{', '<span v-pre>{{</span>')
       rules.code_inline = (...args) => code(...args).replace(/^<code(?! v-pre)/, '<code v-pre')
       rules.fence = (tokens, index, ...rest) =>
         tokens[index].info === 'mermaid'
