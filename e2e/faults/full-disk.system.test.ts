@@ -11,8 +11,9 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
-import { pinset } from '../harness/pins.ts'
+import { ipfsPins, pin, pinset, untilPinsetsMatch } from '../harness/pins.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
+import { until } from '../harness/until.ts'
 
 /** The embedded node leaves 64 MB free for its database. */
 const MEGABYTES = 100
@@ -60,7 +61,7 @@ needs('root').describe('a peer whose disk fills up', () => {
     await expectAddRefused(peer)
 
     const listed = await peer.ctl('pin', 'ls')
-    for (const pin of [cid, ...acknowledged]) expect(listed.stdout).toContain(pin)
+    for (const each of [cid, ...acknowledged]) expect(listed.stdout).toContain(each)
     expect((await peer.ctl('id')).code).toBe(0)
     expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe(content)
 
@@ -82,7 +83,7 @@ needs('root').describe('a peer whose disk fills up', () => {
     disk.free()
     await peer.start()
     const listed = await peer.ctl('pin', 'ls')
-    for (const pin of [cid, ...acknowledged]) expect(listed.stdout).toContain(pin)
+    for (const each of [cid, ...acknowledged]) expect(listed.stdout).toContain(each)
     expect(await peer.stop()).toBe(0)
     await peer.start()
   })
@@ -104,6 +105,35 @@ needs('root').describe('a peer whose disk fills up', () => {
     expect((await peer.service(['state', 'import', '-f', file])).code).toBe(0)
     expect(cidsOf((await peer.service(['state', 'export'])).stdout)).toEqual(new Set(cids))
     await peer.start()
+  })
+})
+
+needs('root').describe('a peer that cannot merge changes on a full disk', () => {
+  it('loses its new pins to other peers, and catches up when disk space is freed', async () => {
+    const root = join(directory.path, 'member')
+    using disk = new SmallDisk(root, MEGABYTES)
+    await using cluster = new TestCluster({
+      env: { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_PEERWATCHINTERVAL: '1s' }
+    })
+    const healthy = [await cluster.add(), await cluster.add()] as const
+    const full = await cluster.add(OUR_BINS, { directory: root })
+    await cluster.settled()
+    disk.fill()
+
+    // The metadata exceeds the space that is left in the last page of the log.
+    const options = {
+      replication: '2',
+      'user-allocations': `${full.id},${healthy[0].id}`,
+      'meta-pad': 'x'.repeat(5000)
+    }
+    const cids = Array.from({ length: 20 }, () => rawCid(`pin ${number++}`).toString())
+    await Promise.all(cids.map((cid) => pin(healthy[0], cid, options)))
+    await full.daemon.waitFor(/stopped merging changes/)
+    for (const { ipfsRpc } of healthy)
+      await until(async () => (await ipfsPins(ipfsRpc)).length === cids.length, 120_000)
+
+    disk.free()
+    await untilPinsetsMatch(cluster.peers, cids, 120_000)
   })
 })
 

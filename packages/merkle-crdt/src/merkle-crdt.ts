@@ -145,6 +145,11 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#meter.progress
   }
 
+  /** True while the changes of other replicas cannot be stored, for example on a full disk. */
+  get cannotMerge(): boolean {
+    return this.#replication?.hasFailed === true && !this.#history.hasFailed
+  }
+
   /**
    * Height of the last heads that each trusted replica announced since the start. A replica that has merged the changes
    * of others since need not have announced that.

@@ -65,6 +65,8 @@ export interface Consensus extends Startable {
 
   /** Synchronization with the other peers; absent where a peer is never behind. */
   readonly progress?: SyncProgress
+  /** True while the changes of other peers cannot be stored, for example on a full disk. Absent with Raft. */
+  readonly cannotMerge?: boolean
 
   /**
    * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. A

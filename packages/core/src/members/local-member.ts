@@ -66,6 +66,7 @@ export class LocalMember implements Member, LocalPeer {
   readonly #components: LocalMemberComponents
   readonly #health = new PeerHealth()
   #wasNodeUp = true
+  #mergeFailedAt: number | undefined
   /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
   #checking: Promise<unknown> = Promise.resolve()
   #nextCheck: Promise<PeerHoldings> | undefined
@@ -167,6 +168,7 @@ export class LocalMember implements Member, LocalPeer {
   async #checkHoldings(): Promise<PeerHoldings> {
     const { ipfs, tracker, consensus } = this.#components
     const isBehind = (consensus.progress?.missing ?? 0) > 0 || (consensus.outage ?? consensus.fault) !== undefined
+    this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
     const isNodeNew = !this.#wasNodeUp
     try {
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
@@ -185,7 +187,8 @@ export class LocalMember implements Member, LocalPeer {
         node: 'up',
         isFull: this.isFull(),
         isLimited: this.#components.capacity?.isLimited,
-        isBehind
+        isBehind,
+        mergeFailedAt: this.#mergeFailedAt
       }
     } catch (err) {
       this.#wasNodeUp = false

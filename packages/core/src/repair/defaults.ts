@@ -42,6 +42,9 @@ export const MAX_LOGGED_FAILURES = 5
 /** Time for which surplus allocations of a pin are kept, since a user may be moving the pin. */
 export const SETTLE_TIME = 60 * 60 * 1000
 
+/** Time before a failed merge from which a peer may lack changes. It covers their delivery, a poll and clock skew. */
+export const MERGE_FAILURE_MARGIN = 60 * 1000
+
 /** Time after which this peer handles a loss that a Go peer should have handled. */
 export const OVERDUE_AFTER = 60 * 1000
 

@@ -82,7 +82,10 @@ export interface RepairComponents extends TagSource {
   space: Pick<SpaceGuard, 'reserve'>
   isTrustedToStore: StorageTrust
   schedulingStates: SchedulingStates
-  holdings: Pick<ClusterHoldings, 'fullPeers' | 'lastMissing' | 'nodeDownFor' | 'refresh' | 'retainersOf'>
+  holdings: Pick<
+    ClusterHoldings,
+    'fullPeers' | 'lastMissing' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
+  >
   /** Name and ID of a peer, for log lines. */
   label: (peer: PeerId) => string
   /** Members that are online. Absent: all members. */

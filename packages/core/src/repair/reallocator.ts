@@ -26,6 +26,7 @@ import {
   MAX_PARALLEL_PINS,
   MAX_PARALLEL_RESTORED,
   MAX_RECHECK_PAUSE,
+  MERGE_FAILURE_MARGIN,
   OVERDUE_AFTER,
   SETTLE_TIME,
   STALL_TIMEOUT
@@ -135,17 +136,18 @@ export class Reallocator {
 
   /** Distributes the responsibility for pins over the peers that are online (docs/spec/wire.md#95-repinning). */
   assignPins(members: readonly PeerId[]): void {
-    const { peerId, consensus, schedulingStates, states } = this.#components
+    const { peerId, consensus, schedulingStates, states, holdings } = this.#components
     const now = performance.now()
+    const canMerge = (peer: PeerId): boolean => holdings.mergeFailedAt(peer) === undefined
     const others = members.filter((peer) => {
-      if (peer === peerId || !consensus.isTrusted(peer)) return false
+      if (peer === peerId || !consensus.isTrusted(peer) || !canMerge(peer)) return false
       return states.get(peer, now) === 'online' || states.get(peer, now) === 'leaving'
     })
     const subscribers = new Set(schedulingStates.subscribers())
     const ours = others.filter((peer) => subscribers.has(peer))
     const closest = closestOf([peerId, ...others], consensus.leader)
-    // The others take over from a peer whose IPFS node is down.
-    const isOut = !states.isOnline(peerId) && ours.length > 0
+    // The others take over from a peer whose IPFS node is down, or whose pinset is outdated.
+    const isOut = (!states.isOnline(peerId) || !canMerge(peerId)) && ours.length > 0
     this.#isOurs = isOut ? never : closestPeer(peerId, ours, consensus.leader)
     this.#isOfGoPeer = (cid) => ![peerId, ...ours].includes(closest(cid) ?? peerId)
   }
@@ -189,7 +191,8 @@ export class Reallocator {
     const { states, holdings } = this.#components
     const now = performance.now()
     const isOverloaded = (peer: PeerId): boolean =>
-      replicas.allocations?.includes(peer) === true && holdings.lastMissing(peer).size > 0
+      replicas.allocations?.includes(peer) === true &&
+      (holdings.lastMissing(peer).size > 0 || holdings.mergeFailedAt(peer) !== undefined)
     if (holdings.fullPeers().some(isOverloaded)) return false
     const rules = { stateOf: (peer: PeerId) => states.get(peer, now), repairs: this.#repairs, trims: true }
     return planPin(replicas, { ...rules, isTrusted: this.#trustFor() }).action === 'none'
@@ -507,7 +510,10 @@ export class Reallocator {
     if (state !== 'online') return state
     if (this.#leaving.size > 0 && this.#leaving.get(keyOfCid(pin.cid))?.has(peer) === true) return 'leaving'
     // A full peer keeps what it has, and gives up what it cannot store.
-    return holdings.fullPeers().includes(peer) && holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
+    if (!holdings.fullPeers().includes(peer)) return state
+    const mayBeUnmerged =
+      pin.timestamp.toMilliseconds() > (holdings.mergeFailedAt(peer) ?? Infinity) - MERGE_FAILURE_MARGIN
+    return mayBeUnmerged || holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
   }
 
   /** Number of replicas to keep while peers are leaving: the number when the pin was first processed. */

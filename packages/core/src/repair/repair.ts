@@ -86,6 +86,8 @@ export class Repair implements ClusterRepair {
   #downForShards: readonly PeerId[] = []
   /** Pins that each full peer lacked at the last check. */
   #overload = new Map<PeerId, ReadonlySet<string>>()
+  /** Peers that could not merge changes at the last check. */
+  #failingMerges = new Set<PeerId>()
   /** Pins that each drained peer lacked when its drain began. */
   readonly #lackedAtDrain = new Map<PeerId, ReadonlySet<string>>()
   /** Metrics and their peers at the last check, to detect peers that can be allocated pins now. */
@@ -402,7 +404,13 @@ export class Repair implements ClusterRepair {
     const before = this.#overload
     this.#overload = new Map(holdings.fullPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
     const hasGrown = [...this.#overload].some(([peer, keys]) => !keys.isSubsetOf(before.get(peer) ?? new Set()))
-    return hasGrown || before.keys().some((peer) => !this.#overload.has(peer))
+    const failingMerges = this.#failingMerges
+    this.#failingMerges = new Set(holdings.fullPeers().filter((peer) => holdings.mergeFailedAt(peer) !== undefined))
+    return (
+      hasGrown ||
+      !this.#failingMerges.isSubsetOf(failingMerges) ||
+      before.keys().some((peer) => !this.#overload.has(peer))
+    )
   }
 
   /** Logs once that the pins of an import are being reallocated, if there are any. */

@@ -8,6 +8,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   isFull: optional('f', boolean),
   isLimited: optional('l', absentable(boolean)),
   isBehind: optional('b', boolean),
+  mergeFailedAt: optional('mf', absentable(int)),
   pinsetSize: optional('s', int),
   missing: optional('m', list(text)),
   unverified: optional('u', list(text)),

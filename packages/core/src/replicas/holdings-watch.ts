@@ -61,6 +61,7 @@ interface Watched {
   /** Time since which it has reported that its IPFS node is not up. */
   downSince: number | undefined
   load?: PeerLoad | undefined
+  mergeFailedAt?: number | undefined
 }
 
 /** Polls the holdings of the peers in the background: of all trusted ones, and of others that pins are allocated to. */
@@ -154,6 +155,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     return this.#full
   }
 
+  mergeFailedAt(peer: PeerId): number | undefined {
+    return this.#watched.get(peer)?.mergeFailedAt
+  }
+
   retainersOf(key: string): PeerId[] {
     return [...this.#watched].flatMap(([peer, { state }]) =>
       state.node === 'up' && state.retained.has(key) && this.#components.isTrustedToStore(peer) ? peer : []
@@ -234,9 +239,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
     const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
     if (isCurrent) watched.changes = report.stamp.changes
+    watched.mergeFailedAt = report?.holdings.mergeFailedAt
     if (watched.state.node === 'up') {
       watched.downSince = undefined
-      this.#setFull(peer, watched.state.isFull)
+      this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
       this.#lastMissing.set(peer, watched.state.missing)
       if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
     } else if (report?.holdings.node === 'unreadable') {

@@ -17,6 +17,8 @@ export interface PeerHoldings extends Holdings {
   isLimited?: boolean | undefined
   /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
   isBehind: boolean
+  /** Unix milliseconds since which the peer cannot store the changes of the pinset, usually because its disk is full. */
+  mergeFailedAt?: number | undefined
   /** Absent for a Go peer, and unless the node is `up`. */
   load?: PeerLoad | undefined
 }
@@ -48,6 +50,8 @@ export interface ClusterHoldings {
   refresh(options?: AbortOptions): Promise<Holders>
   /** Peers that cannot store further content, as of the last poll. */
   fullPeers(): readonly PeerId[]
+  /** See {@link PeerHoldings.mergeFailedAt}, as of the last poll. Such a peer counts as full. */
+  mergeFailedAt(peer: PeerId): number | undefined
   /** Trusted peers that hold a pin although it is allocated to others, as of the last poll. */
   retainersOf(key: string): PeerId[]
   /** Polls these peers as well, even if they are not trusted: erasure-coded shards are allocated to them. */

@@ -301,6 +301,7 @@ export class Simulation {
         return { status: isPinned ? 'pinned' : error === '' ? 'pinning' : 'pin_error', error } as PinInfo
       },
       holdings: {
+        mergeFailedAt: () => undefined,
         fullPeers: () => this.#fullPeers(),
         lastMissing: (peer) => this.#missingOn(peer),
         nodeDownFor: (peer) => {

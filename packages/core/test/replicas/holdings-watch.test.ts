@@ -102,6 +102,16 @@ describe('the holdings of a peer', () => {
     expect([watch.fullPeers(), watch.retainersOf(keyOf(2))]).toEqual([[], []])
   })
 
+  it('make it count as full while it cannot merge changes', async () => {
+    report(B, { isBehind: true, mergeFailedAt: 1000 })
+    await start()
+    await refreshed()
+    expect([watch.mergeFailedAt(B), watch.fullPeers()]).toEqual([1000, [B]])
+    report(B, {})
+    await refreshed()
+    expect([watch.mergeFailedAt(B), watch.fullPeers()]).toEqual([undefined, []])
+  })
+
   it('are unknown within the timeout if it never responds, without further requests', async () => {
     await start()
     expect(await refreshed()).toEqual(nodeUp())

@@ -134,6 +134,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.progress
   }
 
+  get cannotMerge(): boolean {
+    return this.set.cannotMerge
+  }
+
   announcedHeights(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>> {
     return this.set.announcedHeights(options)
   }
