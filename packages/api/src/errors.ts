@@ -35,7 +35,7 @@ export const ERRORS = {
   /** The minimum and maximum replication factors are not a valid pair. */
   ERR_BAD_REPLICATION_FACTOR: {
     status: 500,
-    next: 'Use a minimum of at least 1 that does not exceed the maximum. To pin on every peer, set both to -1.'
+    next: 'Set both --rmin and --rmax, because an omitted one takes the default of the peer. The minimum must be at least 1 and not exceed the maximum. To pin on every peer, set both to -1.'
   },
   /** An option for adding content is invalid or conflicts with another option. */
   ERR_ADD_OPTION: { status: 500, next: 'Correct the option, then add the content again.' },
@@ -256,7 +256,7 @@ export const ERRORS = {
   /** CRDT clusters have no fixed member list, so `peers rm` accepts only a peer that is drained and down. */
   ERR_PEER_REMOVAL: {
     status: 500,
-    next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon.'
+    next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon. You can remove it once `ipfs-cluster-ctl overview` lists it as down.'
   },
   /** The peer cannot connect to another peer. */
   ERR_PEER_UNREACHABLE: {

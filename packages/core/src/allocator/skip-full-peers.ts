@@ -30,6 +30,6 @@ export function skipFullPeers(
       }
     },
     explain: async (explain, request, options) =>
-      withExclusionReason(await explain(withoutFull(request), options), new Set(fullPeers()), 'its IPFS node is full')
+      withExclusionReason(await explain(withoutFull(request), options), new Set(fullPeers()), 'out of disk space')
   })
 }

@@ -259,5 +259,5 @@ function replicasLeft({ byReplicas }: PinsOverview): string {
   const counts = fewest.map(
     ([number, pins]) => `${counted(pins, 'pin')} ${has(pins)} ${counted(Number(number), 'replica')}`
   )
-  return counts.join(', ')
+  return `overall, ${counts.join(', ')}`
 }

@@ -55,7 +55,7 @@ it('explains which peers are excluded because they are full', async () => {
   const explanation = await skipping([PEER_A]).explain?.({ pin, exclude: [PEER] })
   const verdicts = Object.fromEntries(explanation!.peers.map((verdict) => [NAMES[verdict.peer]!, verdict]))
   expect(verdicts).toMatchObject({
-    a: { reason: 'excluded', because: 'its IPFS node is full' },
+    a: { reason: 'excluded', because: 'out of disk space' },
     b: { chosen: true },
     self: { reason: 'excluded' }
   })

@@ -230,7 +230,7 @@ describe('healthChecks', () => {
       {
         name: 'replicas',
         state: 'warning',
-        text: '3 pins are under-replicated (3 pins have 1 replica, 7 pins have 2 replicas)',
+        text: '3 pins are under-replicated (overall, 3 pins have 1 replica, 7 pins have 2 replicas)',
         peers: [down.id]
       },
       { name: 'peers', state: 'warning', text: `node2 is down, last seen ${since.toString()}`, peers: [down.id] }

@@ -51,7 +51,7 @@ describe('HealthWatch', () => {
     await until(() => lines.some((line) => line.includes('replicas is ok again')))
     expect(lines.filter((line) => line.includes('health check'))).toHaveLength(2)
     expect(lines[0]).toContain(
-      '1 pin has no replica (1 pin has 0 replicas, 2 pins have 2 replicas). Next: list the pins with'
+      '1 pin has no replica (overall, 1 pin has 0 replicas, 2 pins have 2 replicas). Next: list the pins with'
     )
   })
 })
