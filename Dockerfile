@@ -11,7 +11,7 @@ WORKDIR /source
 COPY . .
 ARG TARGETARCH
 # Cache mounts keep about 900 MB of build dependencies out of the layers.
-RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_modules \
+RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_modules,sharing=locked \
     npm ci --ignore-scripts --loglevel=error \
     && node --conditions=@ipfs-cluster/source scripts/copy-programs.ts /programs "${TARGETARCH}" \
     && mkdir /addon \
