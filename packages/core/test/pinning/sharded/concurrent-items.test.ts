@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { afterEach, expect, it, jest } from '@jest/globals'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { pinOf, TestBlocks } from '../../consensus/crdt/helpers.ts'
 import { testCid } from '../../pintracker/fakes.ts'
@@ -7,17 +7,22 @@ import { clusterDagOf, ItemPeer } from '../../peer/replicated-items.ts'
 
 let peers: ItemPeer[]
 
-beforeEach(async () => {
+async function startPeers(): Promise<[ItemPeer, ItemPeer]> {
   const deltas = new TestBlocks()
   peers = HOLDERS.slice(0, 2).map((peer) => new ItemPeer(peer, deltas))
   for (const peer of peers) await peer.start()
-})
+  return peers as [ItemPeer, ItemPeer]
+}
+
 afterEach(async () => {
+  jest.useRealTimers()
   for (const peer of peers) await peer.stop()
 })
 
 it('restores shards of a new item that another peer has removed with an old one', async () => {
-  const [one, other] = peers as [ItemPeer, ItemPeer]
+  // On a slow machine, the timer of the reconciler would merge the concurrent changes before the shards are lost.
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate', 'Date', 'performance'] })
+  const [one, other] = await startPeers()
   const items = [[1, 2], [3], [1]]
   await one.add([1, 2])
   await one.add([3])
@@ -59,7 +64,7 @@ it.each([1, 2, 3, 12])('keeps all items intact while one peer unpins and another
   const pause = async (turns: number): Promise<void> => {
     for (let left = random() * turns; left > 1; left--) await nextTurn()
   }
-  const [one, other] = peers as [ItemPeer, ItemPeer]
+  const [one, other] = await startPeers()
   const items = [[1], [1, 2], [1, 2, 3], [2, 3], [4, 1]]
   for (const { ipfs } of peers) {
     await ipfs.putBlocks(items.map(clusterDagOf))
