@@ -173,7 +173,7 @@ export class RemoteMember implements Member {
     if (extensions !== undefined) return extensions.rpc.call(this.#peer, method, argument, options)
     throw new ClusterError(
       'ERR_RPC_SERVER',
-      `${this.#peer} is unreachable, or runs the Go release, which lacks this call`
+      `${this.#peer} is unreachable or a Go peer, which does not support this call`
     )
   }
 
