@@ -31,6 +31,8 @@ export interface Unconfirmed {
 export interface ConfirmOptions extends AbortOptions {
   /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
   onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
+  /** Replicas of each allocated pin and shard that are sufficient. Absent: its minimum. */
+  replicas?: number | undefined
 }
 
 export interface ConfirmationsComponents extends MetaPinSources {
@@ -68,7 +70,11 @@ export class Confirmations {
    */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Unconfirmed | undefined> {
     if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
-    return isPinnedEverywhere(pin) ? this.#confirmAny(pin.cid, options) : this.#confirmAllocated(pin, options)
+    if (isPinnedEverywhere(pin)) return this.#confirmAny(pin.cid, options)
+    return this.#confirmAllocated(
+      { ...pin, replicationFactorMin: options.replicas ?? pin.replicationFactorMin },
+      options
+    )
   }
 
   /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */

@@ -188,10 +188,11 @@ export class Transitions {
 
   async #convert(pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
     const { confirmations, adder } = this.#components
-    const unconfirmed = await confirmations.confirm(pin, options)
+    // The content only has to be readable. The new policy may allow too few peers to restore the old minimum.
+    const unconfirmed = await confirmations.confirm(pin, { ...options, replicas: 1 })
     if (unconfirmed !== undefined)
       throw new Error(
-        `cannot convert it for the policy ${quote(policy.name)} until its replicas are confirmed: ${unconfirmed.reason}`
+        `cannot convert it for the policy ${quote(policy.name)} until a peer confirms a replica: ${unconfirmed.reason}`
       )
     const stall = new AbortController()
     const timer = setTimeout(() => stall.abort(new Error('the conversion has stalled')), STALL_TIMEOUT).unref()

@@ -162,6 +162,12 @@ describe('a sharded item', () => {
     expect(await reasonOf(item)).toBeUndefined()
   })
 
+  it('can be confirmed by fewer replicas than the minimum of its shards', async () => {
+    state.put({ ...allocated(3, ['b', 'down', 'lost'], shards[0]), type: 'shard-pin' })
+    expect(await reasonOf(item)).toContain('3 needed, 1 up')
+    expect(await confirmations.confirm(item, { replicas: 1 })).toBeUndefined()
+  })
+
   it('is not confirmed if a shard is missing from the pinset', async () => {
     state.delete(shards[1])
     expect(await reasonOf(item)).toContain('block was not found locally')
