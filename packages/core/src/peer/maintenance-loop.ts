@@ -8,6 +8,7 @@ import type { PinTracker } from '../pintracker/index.ts'
 import { isChildPin, pendingOn } from '../adder/sharding/child-pin-metadata.ts'
 import { closestPeer } from '../repair/index.ts'
 import type { Repair } from '../repair/index.ts'
+import type { ClusterHoldings } from '../replicas/index.ts'
 import type { RequestReconciler } from '../requests/index.ts'
 import { isExpired } from '../state/index.ts'
 import type { ClusterInit } from './defaults.ts'
@@ -24,6 +25,7 @@ export interface MaintenanceLoopComponents {
   log: Logger
   peerId: PeerId
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'progress'>
+  holdings: Pick<ClusterHoldings, 'mergeFailedAt'>
   tracker: Pick<PinTracker, 'recoverAll'>
   pinning: Pick<Pinning, 'unpin' | 'put' | 'restoreChildPins'>
   events: EventBus<ClusterEvents>
@@ -171,15 +173,15 @@ export class MaintenanceLoop {
     return peer !== undefined && repair.isResponsibleFor(childPin.cid) && isForgotten(peer, childPin.timestamp)
   }
 
-  /** Distributes the removal of expired pins: of the peers that trust each other, one removes each pin. */
+  /**
+   * Distributes the removal of expired pins: of the peers that trust each other, one removes each pin. A peer that cannot
+   * merge changes may lack the pin, so the others do not rely on it.
+   */
   async #isOurs(options: AbortOptions = {}): Promise<(cid: CID) => boolean> {
-    const { peerId, consensus } = this.#components
-    const peers = await consensus.peers(options)
-    return closestPeer(
-      peerId,
-      peers.filter((peer) => peer !== peerId && consensus.isTrusted(peer)),
-      consensus.leader
-    )
+    const { peerId, consensus, holdings } = this.#components
+    const isAble = (peer: PeerId): boolean => consensus.isTrusted(peer) && holdings.mergeFailedAt(peer) === undefined
+    const others = (await consensus.peers(options)).filter((peer) => peer !== peerId && isAble(peer))
+    return closestPeer(peerId, others, consensus.leader)
   }
 
   /** @returns false if the expired pin is still in the pinset */

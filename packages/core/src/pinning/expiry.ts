@@ -77,19 +77,27 @@ export class Expiry {
   }
 
   async #expireDue(): Promise<void> {
-    const limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
-    // The loop checks the time again: pins expire at the end of a second, and timers use another clock than `Date`.
-    for (let key = this.#due.shift(Date.now()); key !== undefined; key = this.#due.shift(Date.now())) {
-      if (!this.#isRunning) break
-      await limiter.add(this.#attempt.bind(this, key))
-    }
-    await limiter.idle()
+    await this.#attemptAll(this.#takeDue())
     if (!this.#isRunning) return
     if (this.#due.isExhausted) {
       this.#due.readdDropped()
       this.#components.requestScan()
     }
     this.#schedule()
+  }
+
+  /** Checks the time again: pins expire at the end of a second, and timers use another clock than `Date`. */
+  *#takeDue(): Generator<CidKey, void, undefined> {
+    for (let key = this.#due.shift(Date.now()); key !== undefined; key = this.#due.shift(Date.now())) yield key
+  }
+
+  async #attemptAll(keys: Iterable<CidKey>): Promise<void> {
+    const limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
+    for (const key of keys) {
+      if (!this.#isRunning) break
+      await limiter.add(() => this.#attempt(key))
+    }
+    await limiter.idle()
   }
 
   async #attempt(key: CidKey): Promise<void> {
@@ -105,9 +113,7 @@ export class Expiry {
     const keys = [...this.#retries]
     this.#retries.clear()
     this.#retryTimer = undefined
-    const limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
-    for (const key of keys) if (this.#isRunning) await limiter.add(() => this.#attempt(key))
-    await limiter.idle()
+    await this.#attemptAll(keys)
   }
 }
 

@@ -239,7 +239,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
     const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
     if (isCurrent) watched.changes = report.stamp.changes
-    watched.mergeFailedAt = report?.holdings.mergeFailedAt
+    const mergeFailedAt = report?.holdings.mergeFailedAt ?? 0
+    // A clock that is ahead must not hide the pins that the peer lacks.
+    watched.mergeFailedAt = mergeFailedAt > 0 ? Math.min(mergeFailedAt, watched.mergeFailedAt ?? Date.now()) : undefined
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)

@@ -120,6 +120,14 @@ it('removes expired pins before the next scan if the responsible peer has failed
   await until('the others are removed', async () => (await peer.cluster.state.count()) === 0)
 })
 
+it('removes the expired pins of a responsible peer that cannot merge changes', async () => {
+  await start()
+  peer.consensus.members = [peer.cluster.peerId, OTHER_PEER]
+  peer.useCases.holdings.mergeFailedAt = (id) => (id === OTHER_PEER ? Date.now() : undefined)
+  for (let n = 1; n <= 20; n++) put(n, inSeconds(1))
+  await until('all pins are removed', async () => (await peer.cluster.state.count()) === 0)
+})
+
 it('allocates no new pins to a peer that is drained or in maintenance; only draining moves the old ones', async () => {
   await start()
   await until('all metrics have arrived', () => peer.cluster.metrics.names().length === 4)

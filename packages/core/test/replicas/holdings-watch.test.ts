@@ -112,6 +112,16 @@ describe('the holdings of a peer', () => {
     expect([watch.mergeFailedAt(B), watch.fullPeers()]).toEqual([undefined, []])
   })
 
+  it('cannot date a failed merge in the future, or before 1970', async () => {
+    report(B, { mergeFailedAt: Number.MAX_SAFE_INTEGER })
+    await start()
+    await refreshed()
+    expect(watch.mergeFailedAt(B)).toBeLessThanOrEqual(Date.now())
+    report(B, { mergeFailedAt: -1 })
+    await refreshed()
+    expect(watch.mergeFailedAt(B)).toBeUndefined()
+  })
+
   it('are unknown within the timeout if it never responds, without further requests', async () => {
     await start()
     expect(await refreshed()).toEqual(nodeUp())
