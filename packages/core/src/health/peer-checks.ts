@@ -180,9 +180,8 @@ export const PEER_CHECKS = {
     after: 15 * MINUTE,
     ok: 'no peer is missing pinset changes',
     isFailing: ({ lacksChanges = false }) => lacksChanges,
-    text: (names) => `${names} cannot fetch some pinset changes from other peers`,
-    advice: () =>
-      'start the peers that are down. If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
+    text: (names) => `${names} cannot fetch or store some pinset changes of other peers`,
+    advice: missingChangesAdvice
   },
   history: {
     severity: (peers) => (hasCriticalHistoryFault(peers) ? 'critical' : 'warning'),
@@ -255,9 +254,7 @@ export const PEER_CHECKS = {
     ok: 'no peer is missing changes to users and tokens',
     isFailing: ({ hasStalledRecords = false }) => hasStalledRecords,
     text: (names) => `${names} cannot fetch or store changes to the records, so all tokens are rejected there`,
-    advice: (names) =>
-      `check the disk space and the log of ${names}, and start the peers that are down. ` +
-      'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
+    advice: missingChangesAdvice
   },
   tokens: {
     severity: 'critical',
@@ -311,4 +308,11 @@ export const peerChecks: readonly Check[] = Array.from(
 export function failingSince(name: string, peers: readonly Pick<PeerOverview, 'problems'>[]): Time | undefined {
   const times = peers.flatMap(({ problems }) => problems[name] ?? []).filter(({ isZero }) => !isZero)
   return times.toSorted((a, b) => a.toMilliseconds() - b.toMilliseconds())[0]
+}
+
+function missingChangesAdvice(names: string): string {
+  return (
+    `check the disk space and the log of ${names}, and start the peers that are down. ` +
+    'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
+  )
 }
