@@ -542,6 +542,7 @@ export const de: Texts = {
     maxBytes: 'Speicherkontingent',
     maxPins: 'Pin-Kontingent',
     quotaHint: '0 bedeutet unbegrenzt.',
+    quotaIgnored: 'Kontingente und Richtlinien sind für diese Rolle ohne Wirkung. Sie gelten nur für die Rolle „user“.',
     allowedPolicies: 'Weitere erlaubte Richtlinien, durch Kommas getrennt',
     removeMeaning: 'Alle Tokens des Benutzers werden ungültig. Der Name bleibt reserviert.',
     unpin: (number) => `Auch die Inhalte des Benutzers entfernen (${pins(number)})`,

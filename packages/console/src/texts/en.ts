@@ -547,6 +547,7 @@ export const en = {
     maxBytes: 'Storage quota',
     maxPins: 'Pin quota',
     quotaHint: 'Give the storage with a unit, such as 10GB. Enter 0 for no limit.',
+    quotaIgnored: 'Quotas and policies have no effect for this role. They apply only to the role “user”.',
     allowedPolicies: 'Other allowed policies, separated by commas',
     removeMeaning: 'All tokens of the user stop working, and the name stays reserved.',
     unpin: (number: number) => `Also unpin the content of the user (${pins(number)})`,

@@ -1,5 +1,5 @@
 import { parseByteSize, ROLES } from '@ipfs-cluster/api'
-import type { UserSettings } from '@ipfs-cluster/api'
+import type { UserInfo, UserSettings } from '@ipfs-cluster/api'
 import { arg, ExitError, string, uint } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 
@@ -25,6 +25,12 @@ export function givenSettings(flags: FlagValues<typeof userFlags>, given: Readon
     ...(given.has('policy') && { policy: flags.policy }),
     ...(given.has('allow-policies') && { allowedPolicies: flags['allow-policies'].split(',').filter(Boolean) })
   }
+}
+
+/** A line for standard error if quotas or policies were set for a role that ignores them; otherwise empty. */
+export function ignoredSettingsWarning({ role }: UserInfo, settings: UserSettings): string {
+  if (role === 'user' || Object.keys(settings).every((key) => key === 'role')) return ''
+  return `warning: quotas and policies have no effect for the role "${role}". They apply only to the role "user".\n`
 }
 
 /** @throws ExitError if the argument is missing */

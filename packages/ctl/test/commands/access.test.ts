@@ -33,6 +33,14 @@ it('adds, changes and removes a user', async () => {
   expect(await ctl('user ls alice')).toMatchObject({ status: 2, stderr: expect.stringContaining('user ls') })
 })
 
+it('warns of a quota for a role that has none', async () => {
+  const warning = { status: 0, stderr: expect.stringContaining('no effect for the role "admin"') }
+  expect(await ctl('user add carol --role admin --max-bytes 1GB')).toMatchObject(warning)
+  expect(await ctl('user set carol --max-pins 5')).toMatchObject(warning)
+  expect(await ctl('user set carol --role viewer')).toMatchObject({ status: 0, stderr: '' })
+  expect(await ctl('user set carol --role user --max-pins 5')).toMatchObject({ status: 0, stderr: '' })
+})
+
 it('creates a token, and revokes it without sending its secret', async () => {
   const { name } = await served.user()
   const token = await outputOf(`token create --user ${name} --scope add-only --max-bytes 1MB --expire-in 1h`)

@@ -158,7 +158,7 @@ function UserFields({ user }: { user?: UserInfo }): JSX.Element {
           isRequired={user !== undefined}
         />
       </div>
-      <p class="hint">{t.users.quotaHint}</p>
+      <p class="hint">{role === 'user' ? t.users.quotaHint : t.users.quotaIgnored}</p>
       <Select
         label={t.pins.policy}
         name="policy"

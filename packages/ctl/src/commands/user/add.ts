@@ -1,4 +1,4 @@
-import { givenSettings, readUser, userArg, userFlags } from '../../arguments/access.ts'
+import { givenSettings, ignoredSettingsWarning, readUser, userArg, userFlags } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
 import { userPrinter } from '../../output/access.ts'
 
@@ -23,6 +23,10 @@ Quotas and policies apply only to the role "user". By default, the user can have
     const { args, flags, given } = this.input(UserAddCommand)
     const name = readUser(args.name)
     const settings = givenSettings(flags, given)
-    return this.ask(async (client, output) => output.print(userPrinter, await client.access.addUser(name, settings)))
+    return this.ask(async (client, output) => {
+      const user = await client.access.addUser(name, settings)
+      output.print(userPrinter, user)
+      this.context.stderr.write(ignoredSettingsWarning(user, settings))
+    })
   }
 }

@@ -1,5 +1,5 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { givenSettings, readUser, userArg, userFlags } from '../../arguments/access.ts'
+import { givenSettings, ignoredSettingsWarning, readUser, userArg, userFlags } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
 import { userPrinter } from '../../output/access.ts'
 
@@ -19,6 +19,10 @@ A new policy applies only to new pins.
     const settings = givenSettings(flags, given)
     if (Object.keys(settings).length === 0)
       throw new ExitError('error : specify --role, --policy or a quota, such as --max-bytes')
-    return this.ask(async (client, output) => output.print(userPrinter, await client.access.changeUser(name, settings)))
+    return this.ask(async (client, output) => {
+      const user = await client.access.changeUser(name, settings)
+      output.print(userPrinter, user)
+      this.context.stderr.write(ignoredSettingsWarning(user, settings))
+    })
   }
 }
