@@ -298,13 +298,26 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   /** @param intact - state of the erasure-coded item while none of its shards is lost */
   async function untilReportsAgree(expected: Census, intact = 'healthy'): Promise<void> {
     const wanted = { nodes: expected, ...reportsFor(expected, intact) }
-    let found: Record<string, unknown> = {}
+    let found: Record<string, unknown> & { nodes?: Census } = {}
     const agree = async (): Promise<boolean> => {
       found = { nodes: await census() }
-      if (JSON.stringify(found['nodes']) === JSON.stringify(expected)) found = { ...found, ...(await reports()) }
+      if (JSON.stringify(found.nodes) === JSON.stringify(expected)) found = { ...found, ...(await reports()) }
       return JSON.stringify(found) === JSON.stringify(wanted)
     }
     await poll(agree, { timeout: DEADLINE, describe: () => '' }).catch(() => {})
+    const unrepaired = found.nodes?.underReplicated.find((cid) => !expected.underReplicated.includes(cid))
+    if (unrepaired !== undefined) found = { ...found, why: await explain(unrepaired) }
     expect(found).toEqual(wanted)
+  }
+
+  /** What the peers report and have logged about a pin. */
+  async function explain(cid: string): Promise<string[]> {
+    const logs = cluster.peers.flatMap(({ daemon }, i) =>
+      daemon.stderr
+        .split('\n')
+        .filter((line) => line.includes(cid) || line.includes('\trepair\t'))
+        .map((line) => `peer${i} ${line}`)
+    )
+    return [...(await asked.ctl('status', '--why', cid)).stdout.split('\n'), ...logs]
   }
 }

@@ -42,7 +42,7 @@ export const MAX_LOGGED_FAILURES = 5
 /** Time for which surplus allocations of a pin are kept, since a user may be moving the pin. */
 export const SETTLE_TIME = 60 * 60 * 1000
 
-/** Time before a failed merge from which a peer may lack changes. It covers their delivery, a poll and clock skew. */
+/** Time before a failed merge from which a peer may lack changes. It covers their delivery and clock skew. */
 export const MERGE_FAILURE_MARGIN = 60 * 1000
 
 /** Time after which this peer handles a loss that a Go peer should have handled. */
@@ -88,8 +88,9 @@ export const MAX_PLAN_SCANS = 10
 
 /** Time from a change of a pin to the scan that handles it, since pins usually change in groups. */
 export const SCAN_DELAY = 2000
-/** Further scans, each after that delay, while a drain finds no peer for some pins. */
-export const MAX_DRAIN_RETRIES = 3
+
+/** Delays of the further scans while pins are left. The cause may be temporary: an expired metric, or an election. */
+export const SCAN_RETRY_DELAYS: readonly number[] = [2000, 8000, 32_000]
 
 /**
  * Maximum time by which a state may be ahead of the local clock. The latest state wins, so one from the far future

@@ -6,6 +6,7 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../codec/index.ts'
 import { trustAdvice } from '../consensus/trust-advice.ts'
+import { DEFAULT_PING_INTERVAL } from '../monitor/index.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
 import { eligiblePeers, factorsOf } from '../policies/index.ts'
@@ -73,6 +74,8 @@ export class Reallocator {
   readonly #repairs: boolean
   readonly #rebuildsShards: boolean
   readonly #concurrency: number
+  /** Milliseconds before its report of a failed merge from which a peer may lack changes. */
+  readonly #mergeMargin: number
   readonly #waiting = new Map<CidKey, WaitingPin>()
   /** Pins that are being processed, whose changes come from here. */
   readonly #active = new Set<CidKey>()
@@ -89,7 +92,9 @@ export class Reallocator {
   #trimmed = 0
   #failed = 0
   /** The first of these pins, which a recheck must not count again. */
-  readonly #counted = new Set<string>()
+  #counted = new Set<string>()
+  /** The same for the previous scan. */
+  #countedBefore: ReadonlySet<string> = new Set()
   #reasons: string[] = []
   /** Peers that refused to report whether they have the content of a pin. */
   readonly #refusing = new Set<PeerId>()
@@ -105,6 +110,8 @@ export class Reallocator {
     this.#repairs = !(init.disableRepinning ?? true)
     this.#rebuildsShards = init.repair?.rebuildShards ?? true
     this.#concurrency = init.repair?.concurrency ?? DEFAULT_CONCURRENCY
+    // A peer notices the failure when it is polled.
+    this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
   }
 
   /** Human-readable consequence of the loss of a peer. */
@@ -132,6 +139,12 @@ export class Reallocator {
   /** Reasons of the first failures in the last scan. */
   get failures(): readonly string[] {
     return this.#reasons
+  }
+
+  /** True if a pin has failed in the last scan, but not in the one before it. */
+  get hasNewFailures(): boolean {
+    const isTruncated = this.#countedBefore.size >= MAX_COUNTED
+    return !isTruncated && !this.#counted.isSubsetOf(this.#countedBefore)
   }
 
   /** Distributes the responsibility for pins over the peers that are online (docs/spec/wire.md#95-repinning). */
@@ -204,7 +217,8 @@ export class Reallocator {
    */
   async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
     this.#failed = 0
-    this.#counted.clear()
+    this.#countedBefore = this.#counted
+    this.#counted = new Set()
     this.#reasons = []
     this.#refusing.clear()
     const before = this.#placed
@@ -512,7 +526,7 @@ export class Reallocator {
     // A full peer keeps what it has, and gives up what it cannot store.
     if (!holdings.fullPeers().includes(peer)) return state
     const mayBeUnmerged =
-      pin.timestamp.toMilliseconds() > (holdings.mergeFailedAt(peer) ?? Infinity) - MERGE_FAILURE_MARGIN
+      pin.timestamp.toMilliseconds() > (holdings.mergeFailedAt(peer) ?? Infinity) - this.#mergeMargin
     return mayBeUnmerged || holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
   }
 

@@ -10,11 +10,11 @@ import { DEFAULT_PING_INTERVAL, pingTtl } from '../monitor/index.ts'
 import { isPinnedEverywhere } from '../state/index.ts'
 import {
   DEFAULT_REBUILD_AFTER,
-  MAX_DRAIN_RETRIES,
   MAX_NAMED_PINS,
   RECHECK_INTERVAL,
   REMOVED_AFTER,
-  SCAN_DELAY
+  SCAN_DELAY,
+  SCAN_RETRY_DELAYS
 } from './defaults.ts'
 import { whyBlocking } from './drain-reasons.ts'
 import { failureDomainsOf } from './failure-domains.ts'
@@ -96,8 +96,9 @@ export class Repair implements ClusterRepair {
   #returned = new Set<PeerId>()
   #unsubscribe: (() => void) | undefined
   #scanTimer: NodeJS.Timeout | undefined
-  /** Scans in a row that have left pins of a drain without a new peer. */
-  #failedScans = 0
+  #retryTimer: NodeJS.Timeout | undefined
+  /** Scans in a row that have failed or left pins unrepaired, since the last new failure or change of a peer. */
+  #retries = 0
 
   constructor(components: RepairComponents, init: RepairInit & RepairTimes = {}) {
     const { logger, schedulingStates } = components
@@ -145,6 +146,7 @@ export class Repair implements ClusterRepair {
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
     clearTimeout(this.#scanTimer)
+    clearTimeout(this.#retryTimer)
     this.#scanTimer = undefined
     await this.#rebalancer.close()
     await stopAll(this.#tasks)
@@ -155,14 +157,26 @@ export class Repair implements ClusterRepair {
    * concurrently.
    */
   async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
-    await this.#updateStates(options)
-    await this.#reallocator.scan(this.#rebuildsShards ? this.#survey.record(pins) : pins, options)
-    if (this.#rebuildsShards) await this.#relocateShards(options)
-    await this.#completeDrains(options)
-    // The metric of a peer may have expired for a moment, and the next regular scan is minutes away.
-    const isDraining = this.#components.schedulingStates.list().some(({ kind }) => kind === 'drain')
-    this.#failedScans = isDraining && this.#reallocator.failures.length > 0 ? this.#failedScans + 1 : 0
-    if (this.#failedScans > 0 && this.#failedScans <= MAX_DRAIN_RETRIES) this.#scheduleScan()
+    clearTimeout(this.#retryTimer)
+    try {
+      await this.#updateStates(options)
+      await this.#reallocator.scan(this.#rebuildsShards ? this.#survey.record(pins) : pins, options)
+      if (this.#rebuildsShards) await this.#relocateShards(options)
+      await this.#completeDrains(options)
+    } catch (err) {
+      if (options.signal?.aborted !== true) this.#scheduleRetry()
+      throw err
+    }
+    // A scan can miss the pins of a full peer without a failure, if that peer seems offline for a moment.
+    const isIncomplete = this.#reallocator.failures.length > 0 || this.#overload.values().some(({ size }) => size > 0)
+    if (!isIncomplete || this.#reallocator.hasNewFailures) this.#retries = 0
+    if (isIncomplete) this.#scheduleRetry()
+  }
+
+  /** The event that caused a scan does not recur, and the next regular scan is minutes away. */
+  #scheduleRetry(): void {
+    const delay = SCAN_RETRY_DELAYS[this.#retries++]
+    if (delay !== undefined) this.#retryTimer = setTimeout(() => this.#components.requestScan(), delay).unref()
   }
 
   /**
@@ -170,11 +184,8 @@ export class Repair implements ClusterRepair {
    * the last scan, and no other peer may handle it.
    */
   onPin(pin: Pin): void {
-    if (this.#scanTimer === undefined && this.#reallocator.needsScan(pin)) this.#scheduleScan()
-  }
-
-  #scheduleScan(): void {
-    this.#scanTimer ??= setTimeout(() => {
+    if (this.#scanTimer !== undefined || !this.#reallocator.needsScan(pin)) return
+    this.#scanTimer = setTimeout(() => {
       this.#scanTimer = undefined
       this.#components.requestScan()
     }, SCAN_DELAY).unref()
@@ -392,7 +403,10 @@ export class Repair implements ClusterRepair {
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards
     const changes = [newlyDown.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
-    if (changes.includes(true)) this.#components.requestScan()
+    if (changes.includes(true)) {
+      this.#retries = 0
+      this.#components.requestScan()
+    }
     if (hasLostShards) {
       await this.#reallocator.processUrgent(await this.#survey.endangered(options), options)
     }
@@ -459,9 +473,10 @@ export class Repair implements ClusterRepair {
     const isNodeBack = allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)
     if (isNodeBack) await holdings.refresh(options)
     if (isNodeBack || this.#reallocator.isWaiting) await this.#checkPeers(options)
-    // The scan at the return of a peer may have come before its metrics. Restored pins wait for any peer.
-    const isRestoring = schedulingStates.list().some(({ kind }) => kind === 'lost')
-    const isAwaited = (peer: PeerId): boolean => isRestoring || this.#returned.has(peer)
+    // The scan at the return of a peer may have come before its metrics. Restored and failed pins wait for any peer.
+    const needsAny =
+      this.#reallocator.failures.length > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
+    const isAwaited = (peer: PeerId): boolean => needsAny || this.#returned.has(peer)
     if (allocatable.some(isAwaited)) this.#components.requestScan()
     await this.#reallocator.recheck(options)
     await this.#transfers.recheck(options)

@@ -1,7 +1,8 @@
-import { afterEach, describe, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../../src/codec/index.ts'
+import { Repair } from '../../src/repair/index.ts'
 import { PEERS, Simulation } from './simulation.ts'
 import { until } from '../../../runtime/test/helpers/until.ts'
 
@@ -14,6 +15,7 @@ const HOUR = 3_600_000
 let cluster: Simulation
 
 afterEach(async () => {
+  jest.useRealTimers()
   await cluster.stop()
 })
 
@@ -191,6 +193,92 @@ describe('a peer whose IPFS node is down', () => {
     cluster.stopNode(A)
     await cluster.scanAll()
     expect(cluster.writes).toBe(0)
+  })
+})
+
+describe('a repair that has failed', () => {
+  let cid: CID
+
+  /** No regular scan runs after the first, and only the full disk of A requests one. */
+  async function fillDisk(): Promise<void> {
+    cluster.reportsFull = true
+    cid = cluster.pin(1, [A, B], TWO_REPLICAS)[0]!
+    cluster.removeContent(A, cid)
+    await cluster.start()
+    await cluster.scanAll()
+    cluster.full.add(A)
+    await until('the failure is reported', () => PEERS.some((peer) => cluster.of(peer).progress().failed > 0))
+  }
+
+  it('is retried soon if metrics had expired', async () => {
+    cluster = new Simulation({}, HOUR)
+    for (const peer of [C, D, E]) cluster.withoutMetrics.add(peer)
+    await fillDisk()
+    cluster.withoutMetrics.clear()
+    await until('the pin has moved', () => cluster.isSettled([cid], 2))
+  })
+
+  it('is retried soon if the pinset could not be changed', async () => {
+    cluster = new Simulation({}, HOUR)
+    cluster.isWritable = false
+    await fillDisk()
+    cluster.isWritable = true
+    await until('the pin has moved', () => cluster.isSettled([cid], 2))
+  })
+
+  it('is retried soon if a full peer was not known to be full during the scan', async () => {
+    cluster = new Simulation({}, HOUR)
+    cluster.reportsFull = true
+    cid = cluster.pin(1, [A, B], TWO_REPLICAS)[0]!
+    cluster.removeContent(A, cid)
+    cluster.full.add(A)
+    let isScanning = false
+    let scans = 0
+    const scan = async (): Promise<void> => {
+      isScanning = true
+      await repair.scan(cluster.state.list())
+      isScanning = false
+      scans++
+    }
+    const { holdings, ...components } = cluster.componentsOf(B)
+    const fullPeers = (): readonly string[] => (isScanning && scans === 0 ? [] : holdings.fullPeers())
+    for (const peer of [A, C, D, E]) cluster.goPeers.add(peer)
+    const repair = new Repair(
+      { ...components, holdings: { ...holdings, fullPeers }, requestScan: () => void scan() },
+      { peerWatchInterval: HOUR, monitorPingInterval: HOUR }
+    )
+    await repair.start()
+    await until('the pin has a new peer', async () => (await cluster.allocations(cid)).includes(C))
+    await repair.stop()
+  })
+
+  it('is retried soon if the scan itself has failed', async () => {
+    cluster = new Simulation()
+    const requested = Promise.withResolvers<void>()
+    const repair = new Repair({ ...cluster.componentsOf(A), requestScan: requested.resolve })
+    const pins = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error('unreadable')) }) }
+    await expect(repair.scan(pins)).rejects.toThrow('unreadable')
+    await requested.promise
+  })
+
+  it('is retried three times, and again only if another pin fails', async () => {
+    cluster = new Simulation()
+    cluster.online.clear()
+    let requests = 0
+    const repair = new Repair({ ...cluster.componentsOf(B), requestScan: () => requests++ })
+    await repair.drain(B)
+    const scanFiveTimes = async (): Promise<void> => {
+      for (let i = 0; i < 5; i++) {
+        await repair.scan(cluster.state.list())
+        jest.advanceTimersByTime(60_000)
+      }
+    }
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+    for (const expected of [3, 6]) {
+      cluster.pin(1, [B], ONE_REPLICA)
+      await scanFiveTimes()
+      expect(requests).toBe(expected)
+    }
   })
 })
 

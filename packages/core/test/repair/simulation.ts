@@ -70,6 +70,8 @@ export class Simulation {
   freeSpace: Record<string, number> = {}
   /** Number of shards of a group that suffice to rebuild the others. */
   dataShards = 2
+  /** If false, changes of the pinset fail, as during an election. */
+  isWritable = true
   writes = 0
   readonly #scanInterval: number
 
@@ -272,6 +274,7 @@ export class Simulation {
         peers: async () => [...this.online],
         isTrusted: (peer) => !this.untrusted.has(peer),
         logPin: async (pin, { replaces } = {}) => {
+          if (!this.isWritable) throw new Error('no leader')
           if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return
           this.writes++
           this.#onPin(this.state.put(pin))
