@@ -28,6 +28,8 @@ export interface PlanRules {
   stateOf(peer: PeerId): PeerState
   /** True if the claim of a peer counts as a replica. Absent: that of every peer. */
   isTrusted?(peer: PeerId): boolean
+  /** True if the peers that are not down have less spread than the policy of the pin requires. */
+  hasLostSpread?(): boolean
   /** Replace lost replicas. Those of leaving peers are always replaced. */
   repairs: boolean
   /** Remove surplus peers even if none of them is down or leaving. */
@@ -37,9 +39,9 @@ export interface PlanRules {
 }
 
 /**
- * Plans the next step for a pin. A pin with too few replicas gets its maximum, like a new pin; each leaving peer is
- * replaced by one other, and so is the last trusted one. Peers are removed only in a later step, once there are enough
- * other replicas.
+ * Plans the next step for a pin. A pin with too few replicas, or too little spread after a loss, gets its maximum, like
+ * a new pin; each leaving peer is replaced by one other, and so is the last trusted one. Peers are removed only in a
+ * later step, once there are enough other replicas.
  */
 export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
@@ -52,6 +54,8 @@ export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   const replicas = leaving > 0 ? (rules.replicas ?? replicasToKeep(pin, staying + leaving)) : 0
   if (staying < replicas) return { action: 'allocate', needed: replicas - staying, wanted: replicas - staying }
   if (rules.repairs && staying < min) return { action: 'allocate', needed: min - staying, wanted: max - staying }
+  if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
+    return { action: 'allocate', needed: 1, wanted: max - staying }
   const trusted = states.filter((_, i) => rules.isTrusted?.(allocations[i] ?? '') ?? true)
   const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('expected')
   if (isLastTrustedLost && (trusted.includes('leaving') || (rules.repairs && trusted.length > 0))) {

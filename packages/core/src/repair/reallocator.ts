@@ -9,7 +9,7 @@ import { trustAdvice } from '../consensus/trust-advice.ts'
 import { DEFAULT_PING_INTERVAL } from '../monitor/index.ts'
 import type { CidKey } from '../pintracker/cid-key.ts'
 import { cidOfKey, keyOfCid } from '../pintracker/cid-key.ts'
-import { eligiblePeers, factorsOf } from '../policies/index.ts'
+import { eligiblePeers, factorsOf, spreadDeficit } from '../policies/index.ts'
 import type { ReallocateOptions } from '../shards/index.ts'
 import {
   isCodedShard,
@@ -201,14 +201,16 @@ export class Reallocator {
 
   /** True if a data pin with these replicas needs no change: its peers are online or expected back, and none is surplus. */
   needsNoRepair(replicas: Replicas): boolean {
-    const { states, holdings } = this.#components
+    const { states, holdings, policies } = this.#components
     const now = performance.now()
     const isOverloaded = (peer: PeerId): boolean =>
       replicas.allocations?.includes(peer) === true &&
       (holdings.lastMissing(peer).size > 0 || holdings.mergeFailedAt(peer) !== undefined)
     if (holdings.fullPeers().some(isOverloaded)) return false
     const rules = { stateOf: (peer: PeerId) => states.get(peer, now), repairs: this.#repairs, trims: true }
-    return planPin(replicas, { ...rules, isTrusted: this.#trustFor() }).action === 'none'
+    // The policy of the pin is unknown here, so any may apply.
+    const hasLostSpread = (): boolean => policies.isEnabled
+    return planPin(replicas, { ...rules, isTrusted: this.#trustFor(), hasLostSpread }).action === 'none'
   }
 
   /**
@@ -333,12 +335,21 @@ export class Reallocator {
     const rules: PlanRules = {
       stateOf: (peer) => this.#stateOf(pin, peer),
       isTrusted: this.#trustFor(pin),
+      hasLostSpread: () => this.#hasLostSpread(pin),
       repairs,
       trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
       ...(waiting !== undefined && waiting.replicas > 0 && { replicas: waiting.replicas }),
       ...(leavingPeersOf(pin).length > 0 && { replicas: this.#replicas(pin) })
     }
     return planPin(pin, rules)
+  }
+
+  #hasLostSpread(pin: Pin): boolean {
+    const { policies } = this.#components
+    const policy = policies.find(policyNameOf(pin))
+    if (policy?.spread === undefined || !isReplicated(pin)) return false
+    const remaining = (pin.allocations ?? []).filter((peer) => this.#stateOf(pin, peer) !== 'down')
+    return spreadDeficit(policy, policies.peers(), remaining) > 0
   }
 
   #trustFor(pin?: Pin): (peer: PeerId) => boolean {

@@ -36,6 +36,15 @@ describe('planPin', () => {
     expect(planPin(pin('bca', 1, 2), rules({ a: 'down' }, off))).toEqual({ action: 'none' })
   })
 
+  it('replaces a lost replica above the minimum if the policy lacks spread without it', () => {
+    const plan = (allocations: string, states: Record<string, PeerState>, repairs = true): unknown =>
+      planPin(pin(allocations), { ...rules(states, { repairs }), hasLostSpread: () => true })
+    expect(plan('abc', { c: 'down' })).toEqual(allocate(1, 1))
+    expect(plan('abdc', { c: 'down' })).toEqual({ action: 'trim' })
+    expect(plan('abc', { c: 'down' }, false)).toEqual({ action: 'none' })
+    expect(plan('ab', {})).toEqual({ action: 'none' })
+  })
+
   it('removes surplus replicas with `trims`', () => {
     expect(planPin(pin('abcd'), rules({}, { trims: true }))).toEqual({ action: 'trim' })
     expect(planPin({ ...pin('abcd'), type: 'meta-pin' }, rules({}, { trims: true }))).toEqual({ action: 'none' })
