@@ -32,6 +32,8 @@ export interface PolicyPlanInput {
   peers: PeerProfiles
   find: (name: string | undefined) => Policy | undefined
   isTrustedToStore: StorageTrust
+  /** True for a peer that is down for longer than its grace period, or is being drained. */
+  isLost: (peer: PeerId) => boolean
   /** Also balance the storage that results from the corrections. */
   balances: boolean
 }
@@ -175,12 +177,12 @@ class CorrectionPlanner {
       : undefined
   }
 
-  /** Keeps as many current peers as possible, and prefers those that are up. */
+  /** Keeps as many current peers as possible, and prefers those that are up. A lost one stays only if no other can replace it. */
   #placeReplicas(policy: Policy, pin: SizedPin): PeerId[] | undefined {
-    const { peers, isTrustedToStore } = this.#input
+    const { peers, isTrustedToStore, isLost } = this.#input
     const rank = (peer: PeerId): number => Number(this.loads.has(peer)) + 2 * Number(isTrustedToStore(peer, pin))
     const kept = eligiblePeers(policy, peers, this.#holders(pin)).sort((a, b) => rank(b) - rank(a))
-    const ranked = [...kept, ...this.#destinations(policy, pin)]
+    const ranked = [...kept.filter((peer) => !isLost(peer)), ...this.#destinations(policy, pin), ...kept.filter(isLost)]
     const chosen = chooseSpread(policy, peers, { ranked, count: factorsOf(policy).replicationFactorMax })
     return shortfallOf(policy, peers, chosen, 'available') === undefined ? chosen : undefined
   }

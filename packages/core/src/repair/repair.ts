@@ -349,7 +349,8 @@ export class Repair implements ClusterRepair {
     }
     const { loads, pinSize } = await pinnedLoads(await this.#loads(options), pins.all())
     if (policy === undefined && !policies.isEnabled) return planMoves(loads, pins, pinSize)
-    const input = { loads, pins, pinSize, isTrustedToStore, peers: policies.peers() }
+    const isLost = (peer: PeerId): boolean => ['down', 'leaving'].includes(this.#states.get(peer, performance.now()))
+    const input = { loads, pins, pinSize, isTrustedToStore, isLost, peers: policies.peers() }
     if (policy === undefined) return planPolicyMoves({ ...input, find: (name) => policies.find(name), balances: true })
     return planPolicyMoves({ ...input, find: (name) => (name === policy.name ? policy : undefined), balances: false })
   }

@@ -110,6 +110,7 @@ it('plans allowed moves that correct a pin whenever the peers can satisfy its po
             peers,
             find: () => policy,
             isTrustedToStore: () => true,
+            isLost: () => false,
             balances: true
           })
         const eligible = [...peers.keys()].filter((peer) => peers.get(peer)?.tags['region'] !== 'us')
@@ -128,4 +129,27 @@ it('plans allowed moves that correct a pin whenever the peers can satisfy its po
     ),
     { numRuns: 2000 }
   )
+})
+
+it('plans to replace an eligible peer that is lost, instead of relying on its replica', async () => {
+  const regions = { lost: 'eu', old: 'us', spare: 'eu' }
+  const allocations = ['lost', 'old']
+  const pin: Pin = { ...emptyPin(UNDEFINED_CID), metadata: { policy: 'p' }, allocations }
+  const { moves } = await planPolicyMoves({
+    loads: new Map(['old', 'spare'].map((peer) => [peer, { used: 1, free: 99, capacity: 100, group: peer }])),
+    pins: {
+      all: () => toAsync([{ ...pin, replicationFactorMin: 1, replicationFactorMax: 2 }]),
+      shards: () => toAsync<Pin>([])
+    },
+    pinSize: 1,
+    peers: new Map(Object.entries(regions).map(([peer, region]) => [peer, { tags: { region }, isTrusted: true }])),
+    find: () => ({ ...EU, replicas: { min: 1, max: 1 } }),
+    isTrustedToStore: () => true,
+    isLost: (peer) => peer === 'lost',
+    balances: false
+  })
+  expect(moves).toMatchObject([
+    { from: 'old', to: 'spare' },
+    { from: 'lost', to: '' }
+  ])
 })
