@@ -176,11 +176,13 @@ export class Transitions {
     const converts = hasOtherForm(target, pin) || (target !== current && isCodedItem(pin))
     if (!converts && target === current) return false
     if (converts) await this.#convert(pin, target, options)
-    const changed = await pinning.change(
-      cid,
-      { metadata: { [POLICY_KEY]: target.name } },
-      { ...options, transitionFrom: current.name }
-    )
+    const converted = await consensus.state.get(cid, options)
+    // Selecting its policy again would reallocate a pin that has kept its form, and interrupt a move.
+    const isFinal = target === current && converted !== undefined && haveSameFactors(converted, factorsOf(target))
+    const selection = { metadata: { [POLICY_KEY]: target.name } }
+    const changed = isFinal
+      ? converted
+      : await pinning.change(cid, selection, { ...options, transitionFrom: current.name })
     // Without its size, content that is too small for the code would be selected by every scan.
     if (target === current && hasOtherForm(target, changed)) await Array.fromAsync(sizes.measure(cid, options))
     return true
