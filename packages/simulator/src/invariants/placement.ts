@@ -43,6 +43,8 @@ export class Placement {
   readonly #pins = new Map<string, PinHistory>()
   /** The last time at which each CID lost a replica with a disk. */
   readonly #lostAt = new Map<string, number>()
+  /** The first time at which an IPFS node pinned each CID. */
+  readonly #storedAt = new Map<string, number>()
   #changedAt = 0
   #hasRebalanced = false
 
@@ -52,9 +54,12 @@ export class Placement {
     this.transitions = new TransitionBudget(world)
     world.events.on('policy', (policy) => this.#recordVersion(policy))
     world.events.on('pinset', (change) => this.#onPinsetChange(change))
-    world.events.on('added', (machine) =>
+    world.events.on('added', (machine) => {
       machine.node.events.on('unpinned', ({ cid }) => this.#onUnpinned(machine, cid))
-    )
+      machine.node.events.on('pinned', ({ cid }) => {
+        if (!this.#storedAt.has(cid)) this.#storedAt.set(cid, world.scheduler.now)
+      })
+    })
     world.events.on('node:erasing', ({ node }) => {
       for (const cid of node.repository.pins.keys()) this.#lostAt.set(cid, world.scheduler.now)
     })
@@ -151,11 +156,15 @@ export class Placement {
     this.#versions.set(Policy.toText(policy), { policy, seenAt: this.#world.scheduler.now })
   }
 
-  /** Fails the run unless a recent version of the policy of a pin passes a test. */
-  #require(pin: Pin, event: string, test: (policy: Policy) => boolean): void {
-    const { scheduler, timeline } = this.#world
+  /**
+   * Fails the run unless a recent version of the policy of a pin passes a test.
+   *
+   * @param since - time at which the peers were chosen
+   */
+  #require(pin: Pin, event: string, test: (policy: Policy) => boolean, since = this.#world.scheduler.now): void {
+    const { timeline } = this.#world
     const name = pin.metadata?.policy
-    const recent = this.#versions.values().filter(({ seenAt }) => seenAt >= scheduler.now - COMMIT_WINDOW)
+    const recent = this.#versions.values().filter(({ seenAt }) => seenAt >= since - COMMIT_WINDOW)
     if (name === undefined || recent.some(({ policy }) => policy.name === name && test(policy))) return
     timeline.fail('placement', `${cidToText(pin.cid)} ${describePin(pin)} ${event} against its policy`)
   }
@@ -172,9 +181,11 @@ export class Placement {
     }
     if (pin.replicationFactorMin > 0) history.minimum = Math.min(history.minimum, pin.replicationFactorMin)
     const placement = [pin.timestamp.seconds, pin.allocations].join()
+    // An upload chooses the peers of its shards at its start, and can then wait for a peer that has failed.
+    const since = pin.type === 'shard-pin' && history.placements.size === 0 ? this.#storedAt.get(cid) : undefined
     for (const peer of history.placements.has(placement) ? [] : stayingPeers(pin)) {
       if (history.latest.values().some(({ allocations }) => allocations?.includes(peer))) continue
-      this.#require(pin, `was allocated to ${peer}`, (policy) => allows(policy, this.#tagsOf(peer)))
+      this.#require(pin, `was allocated to ${peer}`, (policy) => allows(policy, this.#tagsOf(peer)), since)
     }
     history.placements.add(placement)
     history.latest.set(machine, pin)
