@@ -113,6 +113,14 @@ export class KnownMembers implements Startable {
       .sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
+  /** True if a trusted member is offline. Unlike {@link down}, it includes those that have sent no ping since the start. */
+  lacksTrustedMember(): boolean {
+    const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
+    const isMissing = (member: KnownMember): boolean =>
+      !online.has(member.id) && !this.#isForgotten(member) && (this.#components.isTrusted?.(member.id) ?? true)
+    return this.#startedAt === Infinity || this.#known.values().some(isMissing)
+  }
+
   /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
   tags(): ReadonlyMap<PeerId, Tags> {
     const all = this.#publishedTags()

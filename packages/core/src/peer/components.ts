@@ -35,7 +35,7 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'down' | 'isForgotten' | 'tags'>
+  known: Pick<KnownMembers, 'down' | 'isForgotten' | 'lacksTrustedMember' | 'tags'>
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   /** True if the IPFS node cannot connect to that of a trusted peer. Absent: that is not checked. */

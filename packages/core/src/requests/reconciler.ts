@@ -7,6 +7,7 @@ import pMap from 'p-map'
 import { pinKey, pinKeyToCid } from '../codec/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterEvents } from '../events/index.ts'
+import type { KnownMembers } from '../members/known-members.ts'
 import type { Confirmations } from '../pinning/confirmations.ts'
 import type { Pinning } from '../pinning/pinning.ts'
 import type { Policies } from '../policies/index.ts'
@@ -41,6 +42,7 @@ export interface RequestReconcilerComponents {
   pinning: Pick<Pinning, 'pinRequested' | 'unpin'>
   policies: Pick<Policies, 'find'>
   confirmations: Pick<Confirmations, 'confirm'>
+  known: Pick<KnownMembers, 'lacksTrustedMember'>
   events: EventSource<ClusterEvents>
   /** True if this peer is the first to work on a CID. */
   isOurs: (cid: CID) => boolean
@@ -108,9 +110,23 @@ export class RequestReconciler {
       (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, Time.now(), options)))
     )
       return true
-    if ((await records.index.owners(pinKey(pin.cid))).length === 0) return false
+    if ((await records.index.owners(pinKey(pin.cid))).length === 0) return this.#retainShards(pin)
     await pinning.pinRequested(pin.cid, { ...options, isAccepted: true })
     return true
+  }
+
+  /**
+   * With CRDT, the removal of a sharded item wins over a concurrent request, because it removes the shards.
+   *
+   * @returns true if the pin must stay, since a peer that is offline may have accepted a request
+   */
+  async #retainShards(pin: Pin): Promise<boolean> {
+    const { records, consensus, known } = this.#components
+    if (pin.type !== 'meta-pin' || !isRequested(pin) || consensus.versions === undefined) return false
+    if (known.lacksTrustedMember()) return true
+    // A concurrent request deletes the earlier release, without which no peer would pin the content again.
+    await records.change([RELEASES.put(pinKey(pin.cid), { at: Time.now() })])
+    return false
   }
 
   /**

@@ -121,6 +121,22 @@ describe('KnownMembers', () => {
     await again.stop()
   })
 
+  it('lacks a trusted member that is offline, also right after a restart, but no untrusted or removed one', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'trusted').set(OTHER_PEER, 'follower')
+    const first = await cluster.start(datastore)
+    await until('they are stored', isStored(datastore, 'follower'))
+    cluster.names.delete(OTHER_PEER)
+    expect(first.lacksTrustedMember()).toBe(false)
+    await first.stop()
+    cluster.names.clear()
+    const second = await cluster.start(datastore, DAY)
+    expect([second.down(), second.lacksTrustedMember()]).toEqual([[], true])
+    cluster.left.add(PEER)
+    expect(second.lacksTrustedMember()).toBe(false)
+    await second.stop()
+  })
+
   it('forgets members after 30 days, or once they were removed', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')

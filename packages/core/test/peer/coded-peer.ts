@@ -44,7 +44,12 @@ export class CodedPeer extends TestPeer {
       schedulingStates: Object.assign(new SchedulingStates({ logger: nullLogger, isTrusted: () => true }), {
         subscribers: () => HOLDERS
       }),
-      known: { down: () => [], tags: () => new Map(), isForgotten: (peer) => peer === FORGOTTEN },
+      known: {
+        down: () => [],
+        lacksTrustedMember: () => false,
+        tags: () => new Map(),
+        isForgotten: (peer) => peer === FORGOTTEN
+      },
       metrics: { latest, names: () => ['ping', 'freespace', 'tag:group'], alerts: () => [] },
       network: { member: (peer) => this.#member(peer) }
     })

@@ -255,7 +255,12 @@ export class TestPeer {
       allocator: metricsAllocator()({ metrics }),
       adder,
       blockWriter: ipfs,
-      known: options.known ?? { down: () => [], tags: () => new Map(), isForgotten: () => false },
+      known: options.known ?? {
+        down: () => [],
+        lacksTrustedMember: () => false,
+        tags: () => new Map(),
+        isForgotten: () => false
+      },
       schedulingStates: options.schedulingStates ?? new SchedulingStates({ logger, isTrusted: () => true }),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
