@@ -217,6 +217,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     { isRequest = false, isTransition = false, ...options }: SwapOptions = {}
   ): Promise<boolean> {
     this.#firstSync?.requireDone()
+    // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
+    if (before !== undefined) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
     const swap = { before: before && encodePin(before), value: encodePin(pin), isRequest, isTransition, onChanged }

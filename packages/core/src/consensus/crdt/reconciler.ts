@@ -54,9 +54,22 @@ export class Reconciler {
    * @returns number of keys whose value was corrected
    */
   async reconcile(): Promise<number> {
-    const { datastore, set, contested, followerMode } = this.#init
+    const { datastore, contested } = this.#init
+    return this.#decide(datastore.keys({ prefix: contested.prefix }))
+  }
+
+  /** Like {@link reconcile}, for one key that has met a concurrent change. */
+  async reconcileKey(key: string): Promise<void> {
+    const { datastore, contested } = this.#init
+    // A lookup first: a listing would skip over all deleted marks.
+    if (await datastore.has(contested.markRival(key).key))
+      await this.#decide(datastore.keys({ prefix: `${contested.prefix}${key}/` }))
+  }
+
+  async #decide(batches: AsyncIterable<readonly string[]>): Promise<number> {
+    const { set, contested, followerMode } = this.#init
     let corrected = 0
-    for await (const marks of datastore.keys({ prefix: contested.prefix })) {
+    for await (const marks of batches) {
       if (this.#isStopped || !set.isComplete) break
       const keys = new Set(marks.map((mark) => contested.keyOf(mark)))
       const removed = contested.removalsOf(marks)
