@@ -103,30 +103,24 @@ export class RequestReconciler {
    * @returns true if the pin must stay
    */
   async retain(pin: Pin, options: AbortOptions): Promise<boolean> {
-    const { records, pinning } = this.#components
+    const { records, requests, consensus, pinning, known } = this.#components
     if (!records.tracksRequests && !isRequested(pin)) return false
+    // With CRDT, the removal of shards wins over a concurrent request, which a peer that is offline may have accepted.
+    const isFinal = pin.type === 'meta-pin' && isRequested(pin) && consensus.versions !== undefined
+    if (isFinal && known.lacksTrustedMember()) return true
     if (
       isRequested(pin) &&
       (!(await this.#isUpToDate(options)) || (await this.#restoreOperatorPin(pin, Time.now(), options)))
     )
       return true
-    if ((await records.index.owners(pinKey(pin.cid))).length === 0) return this.#retainShards(pin)
-    await pinning.pinRequested(pin.cid, { ...options, isAccepted: true })
-    return true
-  }
-
-  /**
-   * With CRDT, the removal of a sharded item wins over a concurrent request, because it removes the shards.
-   *
-   * @returns true if the pin must stay, since a peer that is offline may have accepted a request
-   */
-  async #retainShards(pin: Pin): Promise<boolean> {
-    const { records, consensus, known } = this.#components
-    if (pin.type !== 'meta-pin' || !isRequested(pin) || consensus.versions === undefined) return false
-    if (known.lacksTrustedMember()) return true
-    // A concurrent request deletes the earlier release, without which no peer would pin the content again.
-    await records.change([RELEASES.put(pinKey(pin.cid), { at: Time.now() })])
-    return false
+    const key = pinKey(pin.cid)
+    return requests.exclusively(key, async () => {
+      const hasOwners = (await records.index.owners(key)).length > 0
+      if (hasOwners) await pinning.pinRequested(pin.cid, { ...options, isAccepted: true })
+      // A concurrent request deletes the earlier release, without which no peer would pin the content again.
+      else if (isFinal) await records.change([RELEASES.put(key, { at: Time.now() })])
+      return hasOwners
+    })
   }
 
   /**
