@@ -17,7 +17,13 @@ export type Replicas = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'
 export type PinPlan =
   | { readonly action: 'none' }
   /** Allocate up to `wanted` more peers. With fewer than `needed`, the pin has too few replicas. */
-  | { readonly action: 'allocate'; readonly needed: number; readonly wanted: number }
+  | {
+      readonly action: 'allocate'
+      readonly needed: number
+      readonly wanted: number
+      /** True if the pin has enough replicas, so that only peers that improve its spread are of use. */
+      readonly isForSpread?: boolean
+    }
   /** Remove peers that are no longer needed, depending on which peers have the content: see {@link trim}. */
   | { readonly action: 'trim' }
 
@@ -54,14 +60,14 @@ export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
   const replicas = leaving > 0 ? (rules.replicas ?? replicasToKeep(pin, staying + leaving)) : 0
   if (staying < replicas) return { action: 'allocate', needed: replicas - staying, wanted: replicas - staying }
   if (rules.repairs && staying < min) return { action: 'allocate', needed: min - staying, wanted: max - staying }
-  if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
-    return { action: 'allocate', needed: 1, wanted: max - staying }
   const trusted = states.filter((_, i) => rules.isTrusted?.(allocations[i] ?? '') ?? true)
   const isLastTrustedLost = !trusted.includes('online') && !trusted.includes('expected')
   if (isLastTrustedLost && (trusted.includes('leaving') || (rules.repairs && trusted.length > 0))) {
     return { action: 'allocate', needed: 1, wanted: 1 }
   }
   if (leaving > 0) return { action: 'trim' }
+  if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
+    return { action: 'allocate', needed: 1, wanted: max - staying, isForSpread: true }
   const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('down') > 0))
   return hasSurplus ? { action: 'trim' } : NONE
 }

@@ -335,7 +335,7 @@ export class Reallocator {
     const rules: PlanRules = {
       stateOf: (peer) => this.#stateOf(pin, peer),
       isTrusted: this.#trustFor(pin),
-      hasLostSpread: () => this.#hasLostSpread(pin),
+      hasLostSpread: () => this.#spreadDeficit(pin) > 0,
       repairs,
       trims: waiting !== undefined || (repairs && this.#isAbandoned(pin)),
       ...(waiting !== undefined && waiting.replicas > 0 && { replicas: waiting.replicas }),
@@ -344,12 +344,13 @@ export class Reallocator {
     return planPin(pin, rules)
   }
 
-  #hasLostSpread(pin: Pin): boolean {
+  /** Number of values of the `spread` tag that a pin lacks without its peers that are down, and with further ones. */
+  #spreadDeficit(pin: Pin, further: readonly PeerId[] = []): number {
     const { policies } = this.#components
     const policy = policies.find(policyNameOf(pin))
-    if (policy?.spread === undefined || !isReplicated(pin)) return false
+    if (policy?.spread === undefined || !isReplicated(pin)) return 0
     const remaining = (pin.allocations ?? []).filter((peer) => this.#stateOf(pin, peer) !== 'down')
-    return spreadDeficit(policy, policies.peers(), remaining) > 0
+    return spreadDeficit(policy, policies.peers(), [...remaining, ...further])
   }
 
   #trustFor(pin?: Pin): (peer: PeerId) => boolean {
@@ -389,7 +390,10 @@ export class Reallocator {
   async #allocate(pin: Pin, plan: PinPlan & { action: 'allocate' }, options: AbortOptions): Promise<void> {
     const allocations = pin.allocations ?? []
     const staying = allocations.filter((peer) => this.#stays(pin, peer))
-    const found = await this.#finder.find(pin, plan.wanted, staying, options)
+    const offered = await this.#finder.find(pin, plan.wanted, staying, options)
+    // Such peers would only displace the one that is down, whose return restores the spread.
+    const isUseless = plan.isForSpread === true && this.#spreadDeficit(pin, offered) >= this.#spreadDeficit(pin)
+    const found = isUseless ? [] : offered
     if (found.length === 0 && (await this.#reviseMove(pin, staying, options))) return
     if (found.length < plan.needed) {
       if (found.length === 0 && this.#mayGoToMinimum(pin)) return this.#trim(pin, pin.replicationFactorMin, options)
