@@ -39,7 +39,7 @@ describe('planPin', () => {
   it('replaces a lost replica above the minimum if the policy lacks spread without it', () => {
     const plan = (allocations: string, states: Record<string, PeerState>, repairs = true): unknown =>
       planPin(pin(allocations), { ...rules(states, { repairs }), hasLostSpread: () => true })
-    expect(plan('abc', { c: 'down' })).toEqual({ ...allocate(1, 1), isForSpread: true })
+    expect(plan('abc', { c: 'down' })).toEqual({ action: 'allocate', needed: 1, wanted: 1, isForSpread: true })
     const draining = { ...rules({ c: 'down', l: 'leaving' }), replicas: 2, hasLostSpread: () => true }
     expect(planPin(pin('ablc'), draining)).toEqual({ action: 'trim' })
     expect(plan('abdc', { c: 'down' })).toEqual({ action: 'trim' })
