@@ -104,10 +104,8 @@ export class KnownMembers implements Startable {
   /** Members that are offline, latest first. Omits peers that were removed from the Raft peerset. */
   down(): DownMember[] {
     if (this.#now() < this.#startedAt + this.#settleTime) return []
-    const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
-    const down = [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
     const peerset = this.#components.peerset?.()
-    return down
+    return this.#offline()
       .filter(({ id }) => peerset?.includes(id) ?? true)
       .map(({ tags: _, ...member }) => member)
       .sort((a, b) => b.lastSeen - a.lastSeen)
@@ -115,10 +113,12 @@ export class KnownMembers implements Startable {
 
   /** True if a trusted member is offline. Unlike {@link down}, it includes those that have sent no ping since the start. */
   lacksTrustedMember(): boolean {
+    return this.#startedAt === Infinity || this.#offline().some(({ id }) => this.#components.isTrusted?.(id) ?? true)
+  }
+
+  #offline(): KnownMember[] {
     const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
-    const isMissing = (member: KnownMember): boolean =>
-      !online.has(member.id) && !this.#isForgotten(member) && (this.#components.isTrusted?.(member.id) ?? true)
-    return this.#startedAt === Infinity || this.#known.values().some(isMissing)
+    return [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
   }
 
   /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
