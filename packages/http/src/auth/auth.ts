@@ -43,6 +43,9 @@ const PAGE_CHALLENGE: HeaderList = ['Www-Authenticate', BEARER]
 /** Milliseconds between two checks of the token of a request that is still running. */
 const RECHECK_INTERVAL = 500
 
+/** Milliseconds that an aborted request has to report the cause, before its connection is closed. */
+const ABORT_GRACE = 3000
+
 type AuthResult = { readonly caller: Caller } | { readonly refusal: Refusal; readonly isGuess: boolean }
 
 /** Options of an {@link Auth}. */
@@ -102,9 +105,11 @@ export class Auth {
     if (caller.token === undefined || response.closed) return
     const recheck = async (): Promise<void> => {
       const result = await this.#authenticate(request.raw)
-      if ('caller' in result && result.caller.role === caller.role) return
+      if (response.closed || ('caller' in result && result.caller.role === caller.role)) return
+      clearInterval(timer)
       // The abort lets the response report the cause. A handler that waits for the client does not notice it.
-      if (request.signal.aborted) response.destroy()
+      const grace = setTimeout(() => response.destroy(), ABORT_GRACE).unref()
+      response.once('close', () => clearTimeout(grace))
       const message = 'refusal' in result ? result.refusal.message : 'unauthorized: the role of the user has changed'
       request.abort(new ClusterError('ERR_UNAUTHORIZED', message))
     }

@@ -29,7 +29,7 @@ export const STREAM_BUDGET = 10
  * connection were closed at once, the kernel would reset it, and a client that is still sending would not see the
  * response.
  */
-export const LINGER_TIMEOUT = 500
+export const LINGER_TIMEOUT = 2000
 
 export const DEFAULT_EXPOSED_HEADERS: readonly string[] = [
   'Content-Type',

@@ -1,4 +1,4 @@
-import { expect, it } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
 import { until } from '../../../runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 import type { Result, Session } from './served-peer.ts'
@@ -105,6 +105,33 @@ it('pins nothing if the user is removed during an upload', async () => {
   const init = { body: body(), duplex: 'half', headers: { 'content-type': 'multipart/form-data; boundary=b' } }
   expect((await user.open('rest', 'POST /add', init as unknown as RequestInit)).status).toBe(401)
   expect(await served.cluster.state.count()).toBe(0)
+})
+
+it('reports a revocation during an upload even if several checks of the token end together', async () => {
+  const user = await served.user()
+  const { access } = served.cluster
+  const authenticate = access.authenticate.bind(access)
+  const [slowChecks, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const checks = jest.spyOn(access, 'authenticate').mockImplementation(async (token) => {
+    // The first call admits the request.
+    if (checks.mock.calls.length > 1) await slowChecks.promise
+    return authenticate(token)
+  })
+  async function* body(): AsyncGenerator<Buffer> {
+    yield Buffer.from('--b\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\ncontent')
+    await ended.promise
+  }
+  try {
+    const init = { body: body(), duplex: 'half', headers: { 'content-type': 'multipart/form-data; boundary=b' } }
+    const response = user.open('rest', 'POST /add', init as unknown as RequestInit)
+    await until('two checks are waiting', () => checks.mock.calls.length > 2)
+    await served.root.rest(`DELETE /users/${user.name}`)
+    slowChecks.resolve()
+    expect((await response).status).toBe(401)
+  } finally {
+    checks.mockRestore()
+    ended.resolve()
+  }
 })
 
 it('audits the ID of a new token', async () => {
