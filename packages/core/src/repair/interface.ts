@@ -75,7 +75,7 @@ export interface RepairInit {
 export interface RepairComponents extends TagSource {
   logger: ComponentLogger
   peerId: PeerId
-  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'leader' | 'fault' | 'quorum'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'swapPin' | 'leader' | 'fault' | 'quorum'>
   allocator: Allocator
   policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
   sizes: PinSizes

@@ -16,8 +16,13 @@ export async function reallocate(
   allocations: PeerId[],
   { changes, ...options }: AbortOptions & { changes?: Partial<Pin> }
 ): Promise<Pin> {
-  const moved: Pin = { ...pin, ...changes, allocations, timestamp: Time.now() }
-  const put = withLeavingPeers(moved, leavingPeersOf(moved))
+  const put = reallocated(pin, allocations, changes)
   await consensus.logPin(put, { ...options, replaces: pin })
   return put
+}
+
+/** The pin with other allocations, and optionally other fields of its placement. */
+export function reallocated(pin: Pin, allocations: PeerId[], changes: Partial<Pin> = {}): Pin {
+  const moved: Pin = { ...pin, ...changes, allocations, timestamp: Time.now() }
+  return withLeavingPeers(moved, leavingPeersOf(moved))
 }

@@ -11,7 +11,7 @@ import type { RebalanceProgress, RepairComponents } from './interface.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
 import { whyForbidden } from './policy-moves.ts'
-import { reallocate } from './reallocate.ts'
+import { reallocate, reallocated } from './reallocate.ts'
 import type { Move, RebalancePlan } from './rebalance-planner.ts'
 import { isFetching } from './transfers.ts'
 import type { Transfers } from './transfers.ts'
@@ -169,9 +169,8 @@ export class Rebalancer {
       const removed = hasContent ? move.from : move.to
       const kept = pin.allocations.filter((peer) => peer !== removed)
       const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
-      if (kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)) {
-        await reallocate(this.#components.consensus, pin, kept, { ...options, changes })
-      }
+      const isEnough = kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)
+      if (isEnough && !(await this.#swap(pin, kept, changes, options))) return
     }
     if (!hasContent) return this.#fail(move, obstacle ?? 'stopped')
     this.#succeed(move)
@@ -196,13 +195,12 @@ export class Rebalancer {
       replicationFactorMin: Math.min(pin.replicationFactorMin, kept.length),
       ...factorsFor(pin, policy, kept)
     }
-    await reallocate(components.consensus, pin, kept, { ...options, changes })
-    this.#succeed(move)
+    if (await this.#swap(pin, kept, changes, options)) this.#succeed(move)
   }
 
   /** Allocates a pin for every peer to the peers of its policy. Repair removes the other replicas. */
   async #confine(move: Move, pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
-    const { consensus, finder, states, policies, isTrustedToStore } = this.#components
+    const { finder, states, policies, isTrustedToStore } = this.#components
     const confined = { ...pin, ...factorsOf(policy), allocations: [] }
     const peers = await finder.find(confined, confined.replicationFactorMax, [], options)
     const shortfall = shortfallOf(policy, policies.peers(), peers, 'available')
@@ -212,8 +210,13 @@ export class Rebalancer {
       peers,
       [...states.online()].filter((peer) => isTrustedToStore(peer))
     )
-    await reallocate(consensus, pin, changes.allocations ?? [], { ...options, changes })
-    this.#succeed(move)
+    if (await this.#swap(pin, changes.allocations ?? [], changes, options)) this.#succeed(move)
+  }
+
+  /** @returns false if the pin has changed since it was read, for example by a repair. The step must be repeated then */
+  #swap(pin: Pin, allocations: PeerId[], changes: Partial<Pin>, options: AbortOptions): Promise<boolean> {
+    const moved = reallocated(pin, allocations, changes)
+    return this.#components.consensus.swapPin(pin, moved, { ...options, isTransition: true })
   }
 
   #succeed(move: Move): void {

@@ -717,6 +717,21 @@ describe('rebalancing', () => {
     expect((await cluster.of(A).planRebalance()).moves).toEqual([])
   })
 
+  it('repeats the last step of a move if the pin changes concurrently', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    const cids = cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
+    await cluster.kill(C, D, E)
+    await cluster.start([A, B])
+    cluster.beforeWrite = (pin) => {
+      if (pin.allocations?.length === 1 && pin.name !== 'renamed')
+        cluster.state.put({ ...pin, name: 'renamed', allocations: [A, B] })
+    }
+    cluster.of(A).startRebalance(await cluster.of(A).planRebalance())
+    await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
+    expect(cluster.of(A).rebalanceProgress()).toMatchObject({ done: 1, failed: 0 })
+    expect([await pinsOf(A, cids), await pinsOf(B, cids)].map(({ length }) => length)).toEqual([1, 1])
+  })
+
   it('moves several replicas of a pin in one plan', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = cluster.pin(2, [A, B], TWO_REPLICAS)

@@ -73,6 +73,8 @@ export class Simulation {
   /** If false, changes of the pinset fail, as during an election. */
   isWritable = true
   writes = 0
+  /** Called before each write, to change the pinset concurrently. */
+  beforeWrite: (pin: Pin) => void = () => {}
   readonly #scanInterval: number
 
   /** @param scanInterval - milliseconds between two scheduled scans */
@@ -221,6 +223,15 @@ export class Simulation {
     return new Set([...this.#cids].flatMap(([key, cid]) => (isMissing(cid) ? key : [])))
   }
 
+  async #write(pin: Pin, replaces: Pin | undefined): Promise<boolean> {
+    if (!this.isWritable) throw new Error('no leader')
+    this.beforeWrite(pin)
+    if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return false
+    this.writes++
+    this.#onPin(this.state.put(pin))
+    return true
+  }
+
   /** Simulates the pin trackers. */
   #onPin(pin: Pin): void {
     const content = this.#content.get(pin.cid.toString())
@@ -273,12 +284,8 @@ export class Simulation {
         state: this.state,
         peers: async () => [...this.online],
         isTrusted: (peer) => !this.untrusted.has(peer),
-        logPin: async (pin, { replaces } = {}) => {
-          if (!this.isWritable) throw new Error('no leader')
-          if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return
-          this.writes++
-          this.#onPin(this.state.put(pin))
-        }
+        logPin: async (pin, { replaces } = {}) => void (await this.#write(pin, replaces)),
+        swapPin: (before, pin) => this.#write(pin, before)
       },
       sizes: testSizes(this.sizes),
       space: { reserve: async () => {} },

@@ -109,8 +109,13 @@ function revisionAfter(current: Uint8Array, value: Uint8Array): Revision {
 /** A transition counts as a conversion or a move, and never as an edit. */
 function revisionAfterTransition(current: Uint8Array, value: Uint8Array): Revision {
   const revision = revisionOf(current)
-  const isConverted = String(decodePin(current).reference) !== String(decodePin(value).reference)
-  return { ...revision, ...(isConverted ? { forms: revision.forms + 1, moves: 0 } : { moves: revision.moves + 1 }) }
+  const [before, after] = [decodePin(current), decodePin(value)]
+  if (String(before.reference) !== String(after.reference)) return { ...revision, forms: revision.forms + 1, moves: 0 }
+  // New replication factors must outrank a concurrent repair: a lost repair is repeated, but nothing would restore them.
+  const hasNewFactors =
+    before.replicationFactorMin !== after.replicationFactorMin ||
+    before.replicationFactorMax !== after.replicationFactorMax
+  return { ...revision, moves: revision.moves + (hasNewFactors ? 2 : 1) }
 }
 
 /** A value that is replaced within its commit gets no element of its own, so the new one takes over its request. */

@@ -102,6 +102,14 @@ class Peer {
     await this.#change({ type: 'swap', key: KEYS[key]!, before, value, isRequest, onChanged: () => {} })
   }
 
+  /** Changes the placement of a pin, as rebalancing does. */
+  async correct(key: number, fields: Partial<Pin>): Promise<void> {
+    const pin = await this.get(key)
+    if (pin === undefined) return
+    const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
+    await this.#change({ type: 'swap', key: KEYS[key]!, before, value, isTransition: true, onChanged: () => {} })
+  }
+
   /** Pins a CID again with its current placement. */
   async repin(key: number, name: string): Promise<void> {
     const pin = await this.get(key)
@@ -278,6 +286,7 @@ describe('a repair', () => {
 
 describe.each(['first', 'second'] as const)('concurrent changes, where the %s is higher in the DAG', (higher) => {
   const CODED: Partial<Pin> = { type: 'meta-pin', reference: testCid(9), allocations: [] }
+  const CORRECTED: Partial<Pin> = { replicationFactorMin: 1, replicationFactorMax: 4 }
   const LATER = new Time(2_000_000_000)
   const CHANGES = {
     'a rename': (peer) => peer.edit(0, { name: 'new' }),
@@ -285,6 +294,7 @@ describe.each(['first', 'second'] as const)('concurrent changes, where the %s is
     'an extension': (peer) => peer.edit(0, { expireAt: LATER }, true),
     'a conversion': (peer) => peer.edit(0, CODED),
     'a reallocation': (peer) => peer.repair(0, [PEER_B]),
+    'a policy correction': (peer) => peer.correct(0, CORRECTED),
     'an unpin': (peer) => peer.unpin(0)
   } satisfies Record<string, (peer: Peer) => Promise<void>>
 
@@ -295,6 +305,8 @@ describe.each(['first', 'second'] as const)('concurrent changes, where the %s is
     ['a rename', 'a conversion', { ...CODED, name: 'new' }],
     ['a re-pin', 'a conversion', { ...CODED, name: 'new' }],
     ['a reallocation', 'a conversion', CODED],
+    ['a policy correction', 'a reallocation', CORRECTED],
+    ['a policy correction', 'a conversion', CODED],
     ['an unpin', 'a rename', undefined],
     ['an unpin', 'a conversion', undefined],
     ['an unpin', 'a reallocation', undefined],
