@@ -1,3 +1,4 @@
+import { abortable } from '@ipfs-cluster/runtime'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -8,7 +9,7 @@ import { BlockDamagedError } from './blocks/blockstore.ts'
 import type { BlockReader } from './blocks/blockstore.ts'
 import { readIntactBlock } from './blocks/delta-block.ts'
 import type { Element } from './blocks/delta.ts'
-import { DEFAULT_NAMESPACE, DEFAULT_REBROADCAST_INTERVAL, DEFAULT_REPAIR_INTERVAL } from './defaults.ts'
+import { DEFAULT_NAMESPACE, DEFAULT_REBROADCAST_INTERVAL, DEFAULT_REPAIR_INTERVAL, MAX_CIDS } from './defaults.ts'
 import type { LocalDag, LocalHistory } from './exchange/interface.ts'
 import { HistoryPeers } from './history/history-peers.ts'
 import { History } from './history/history.ts'
@@ -252,6 +253,21 @@ export class MerkleCrdt implements LocalDag, Startable {
   /** Resolves when every change that other replicas announced and that is available is merged. */
   async settled(): Promise<void> {
     await this.#replication?.idle()
+  }
+
+  /**
+   * Syncs from heads that another replica sent outside of a broadcast. Those of an untrusted replica are only compared.
+   *
+   * @param timeout - milliseconds to wait for the merge, which continues afterwards
+   * @returns true if the heads are merged. Changes below them may still be missing, see {@link progress}
+   */
+  async syncFrom(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean> {
+    const ids = new Set(heads.slice(0, MAX_CIDS).map(blockIdOf))
+    const areMerged = async (): Promise<boolean> => (await this.filterMerged([...ids])).size === ids.size
+    if (await areMerged()) return true
+    if (this.isTrusted(from)) this.#replication?.syncFrom(heads.slice(0, MAX_CIDS), from)
+    await abortable(this.settled(), { signal: AbortSignal.timeout(timeout) }).catch(() => {})
+    return areMerged()
   }
 
   /**

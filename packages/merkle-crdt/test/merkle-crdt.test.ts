@@ -4,7 +4,7 @@ import { MAX_CHANGES_PER_TURN } from '../src/defaults.ts'
 import type { Change, Element, SetIndex } from '../src/index.ts'
 import { encodeBroadcast } from '../src/sync/broadcast.ts'
 import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
-import { dump, PEER_B, TestBlocks, testSet, TestTopic } from './replicas.ts'
+import { dump, PEER_A, PEER_B, TestBlocks, testSet, TestTopic } from './replicas.ts'
 import type { TestSet } from './replicas.ts'
 
 const running: TestSet[] = []
@@ -49,6 +49,17 @@ describe('merkleCrdt', () => {
     await Promise.all([put('c', false), put('d', true), put('e', false)])
     expect(batches.mock.calls.map(([, options]) => options?.sync)).toEqual([false, true, true])
     expect(set.size).toBe(5)
+  })
+
+  it('syncs from the heads of a trusted replica without a broadcast, and reports whether they are merged', async () => {
+    const deltas = new TestBlocks()
+    const [a, b] = [await start(), await start({ isTrusted: (peer) => peer === PEER_B }, { deltas })]
+    await a.put('key')
+    const syncFrom = (peer: string): Promise<boolean> => b.set.syncFrom(a.set.heads, peer, 60_000)
+    expect(await syncFrom(PEER_B)).toBe(false)
+    deltas.peers.push(a.set)
+    expect([await syncFrom(PEER_A), await contents(b)]).toEqual([false, []])
+    expect([await syncFrom(PEER_B), await contents(b)]).toEqual([true, ['key=key']])
   })
 
   it('lists no markers for changes that remove nothing', async () => {

@@ -74,6 +74,17 @@ export interface Consensus extends Startable {
    */
   announcedHeights?(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
 
+  /** The latest changes of the pinset on this peer; absent where the pinset is not a CRDT. */
+  readonly heads?: readonly CID[]
+
+  /**
+   * Merges the {@link heads} of another peer, if it is trusted. Absent where the pinset is not a CRDT.
+   *
+   * @param timeout - milliseconds to wait for the merge, which continues afterwards
+   * @returns true if the heads are merged
+   */
+  syncFrom?(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean>
+
   /** State of history compaction; absent where the pinset is not a CRDT. */
   historyStatus?(): Promise<HistoryStatus>
 
@@ -146,7 +157,7 @@ export interface SwapOptions extends ChangeOptions {
    */
   isRequest?: boolean
   /**
-   * Set for an automatic change of the policy, so that it does not override a concurrent change by a user.
+   * Set for an automatic change of the policy or the placement, so that it does not override a concurrent change by a user.
    *
    * @default false
    */

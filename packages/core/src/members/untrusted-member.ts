@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
 import type { MemberEntry } from '../pintracker/index.ts'
-import type { PeerHoldings } from '../replicas/index.ts'
+import type { HoldingsOptions, PeerHoldings } from '../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../shards/index.ts'
 import type { ReplicaReading } from '../verify/index.ts'
 import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
@@ -95,8 +95,8 @@ export class UntrustedMember implements Member {
   }
 
   /** Polled in the background, and may wait for the IPFS node of the member. */
-  holdings(options?: AbortOptions): Promise<PeerHoldings | undefined> {
-    return this.#task((each) => this.#member.holdings(each), options)
+  holdings(options?: HoldingsOptions): Promise<PeerHoldings | undefined> {
+    return this.#task((each) => this.#member.holdings({ ...options, ...each }), options)
   }
 
   release(cid: CID | undefined, options?: AbortOptions): Promise<number> {

@@ -24,6 +24,9 @@ export interface RpcServicesComponents {
 
 const ONLY_ITSELF = 'an untrusted peer can add only itself. Send the request to a member'
 
+/** Milliseconds for which a holdings report waits for the changes of the caller. Well below `REFRESH_TIMEOUT`. */
+const HEADS_TIMEOUT = 500
+
 /** Filter of callers that send none. */
 const ALL_STATUSES: StatusFilter = 0
 
@@ -44,7 +47,8 @@ export function rpcServices(components: RpcServicesComponents): ServedService[] 
 
 /** The services for peers of this implementation only. */
 export function extensionServices(
-  local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member
+  local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member,
+  consensus: Pick<Consensus, 'syncFrom'>
 ): ServedService[] {
   return [
     serve(EXTENSIONS.Cluster, {
@@ -53,7 +57,11 @@ export function extensionServices(
     }),
     serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
     serve(EXTENSIONS.PinTracker, {
-      Holdings: (_, { signal }) => local.holdings({ signal }),
+      Holdings: async (heads, { caller, signal }) => {
+        const hasHeads = (await consensus.syncFrom?.(heads, caller, HEADS_TIMEOUT)) ?? true
+        const holdings = await local.holdings({ signal })
+        return hasHeads ? holdings : { ...holdings, isBehind: true }
+      },
       Release: ([cid], { signal }) => local.release(cid, { signal }),
       Verify: (cid, { signal }) => local.verify(cid, { signal }),
       async *Select(queries, { signal }) {

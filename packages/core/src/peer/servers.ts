@@ -43,7 +43,10 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     tracer,
     network: rpcNetwork,
     isTrusted,
-    services: measuredServices([...extensionServices(local), webhookService(useCases.webhooks), ...services], registry)
+    services: measuredServices(
+      [...extensionServices(local, consensus), webhookService(useCases.webhooks), ...services],
+      registry
+    )
   })
   const joining = new AbortController()
   const onReached = (peer: PeerId): void => {

@@ -126,7 +126,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     member
   }
   const holdings = new HoldingsWatch(
-    { ...components, ...peers, log },
+    { ...components, ...peers, heads: () => consensus.heads ?? [], log },
     {
       interval: init.monitorPingInterval ?? DEFAULT_PING_INTERVAL,
       settleTime: pingTtl(init.monitorPingInterval),

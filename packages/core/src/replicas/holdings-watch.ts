@@ -4,6 +4,7 @@ import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { StorageTrust } from '../allocator/index.ts'
 import { isPinKey, pinKey } from '../codec/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../pintracker/index.ts'
@@ -26,6 +27,8 @@ export interface HoldingsWatchComponents {
   peerId: PeerId
   state: Pick<PinState, 'count' | 'get' | 'pinsPerPeer'>
   events: EventSource<{ 'pin:put': { pin: Pin } }>
+  /** The CRDT heads of this peer. Absent: none. */
+  heads?(): readonly CID[]
   /** Peers that are online, this one included. */
   livePeers(): readonly PeerId[]
   /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
@@ -228,7 +231,8 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   async #stamp(): Promise<Stamp> {
     const changes = this.#changes
-    return { changes, pinsetSize: await this.#components.state.count() }
+    const heads = this.#components.heads?.() ?? []
+    return { changes, heads, pinsetSize: await this.#components.state.count() }
   }
 
   #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {

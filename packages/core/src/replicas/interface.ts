@@ -33,10 +33,20 @@ export interface PeerLoad {
   failed: number
 }
 
+export interface HoldingsOptions extends AbortOptions {
+  /**
+   * The CRDT heads of the caller. A peer that lacks them fetches them, and is behind until it has merged them. Otherwise it
+   * would not notice a lost broadcast until the next one.
+   *
+   * @default none
+   */
+  heads?: readonly CID[]
+}
+
 /** Calls to a peer whose holdings are polled. */
 export interface HoldingsSource {
   /** @returns undefined for a Go peer, whose holdings follow from the other calls */
-  holdings(options?: AbortOptions): Promise<PeerHoldings | undefined>
+  holdings(options?: HoldingsOptions): Promise<PeerHoldings | undefined>
   list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly MemberEntry[]>
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>

@@ -1,6 +1,7 @@
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { PinState } from '../state/index.ts'
 import { FAST_LISTING, FULL_TIME, LISTING_PAUSE_FACTOR, POLL_TIMEOUT } from './defaults.ts'
 import { goRepoSize, listGoHoldings } from './go-holdings.ts'
@@ -12,6 +13,8 @@ export interface Stamp {
   /** Number of changes since the start. */
   readonly changes: number
   readonly pinsetSize: number
+  /** Empty for Raft. */
+  readonly heads: readonly CID[]
 }
 
 /** Holdings of a peer, with the state of the pinset that they can account for. */
@@ -79,7 +82,7 @@ export class PeerPoll {
   async #request(signal: AbortSignal): Promise<Report | undefined> {
     const source = this.#components.source()
     const stamp = await this.#components.stamp()
-    const holdings = await source.holdings({ signal })
+    const holdings = await source.holdings({ heads: stamp.heads, signal })
     if (holdings !== undefined) return { holdings, stamp }
     const repoSize = await goRepoSize(source, { signal })
     // The node may come back with another repository, or have lost much of this one.

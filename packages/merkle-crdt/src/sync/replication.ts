@@ -87,7 +87,7 @@ export class Replication {
     )
     this.#unsubscribeSource = source?.subscribe?.({
       onHeads: (heads, from) => {
-        if (this.#init.isTrusted(from)) this.#syncFrom(heads, from)
+        if (this.#init.isTrusted(from)) this.syncFrom(heads, from)
       },
       onBlocks: (blocks, from) => {
         if (blocks.length === 0 || !this.#init.isTrusted(from)) return
@@ -121,6 +121,12 @@ export class Replication {
     this.#headBroadcaster?.announce(head, isPushedToAll ? DEFERRED_ANNOUNCEMENT_DELAY : 0)
   }
 
+  /** Syncs from the heads of a trusted replica. Does not wait. */
+  syncFrom(heads: readonly CID[], from: PeerId): void {
+    this.#dagSyncer.syncFrom(heads, from)
+    this.#init.onHeads(heads, from)
+  }
+
   /** Number of missing blocks that no peer has delivered. */
   get unavailable(): number {
     return this.#dagSyncer.unavailable
@@ -144,15 +150,10 @@ export class Replication {
     try {
       const heads = decodeBroadcast(data)
       this.#headBroadcaster?.markSeen(heads)
-      this.#syncFrom(heads, from)
+      this.syncFrom(heads, from)
     } catch (err) {
       this.#limitedLog.warn(`ignored a malformed message from ${from}: ${messageOf(err)}`)
     }
-  }
-
-  #syncFrom(heads: readonly CID[], from: PeerId): void {
-    this.#dagSyncer.syncFrom(heads, from)
-    this.#init.onHeads(heads, from)
   }
 
   /** Verifies every merged block, and that the blocks it links are merged too. */

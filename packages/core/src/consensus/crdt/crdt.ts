@@ -142,6 +142,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.announcedHeights(options)
   }
 
+  syncFrom(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean> {
+    return this.set.syncFrom(heads, from, timeout)
+  }
+
   historyStatus(): Promise<HistoryStatus> {
     return this.set.historyStatus()
   }
@@ -207,6 +211,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   async logPin(pin: Pin, { replaces, isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
+    // An edit of a version that is about to lose a conflict would be lost with it.
+    if (isRepin) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
     const condition = replaces === undefined ? { isRepin } : { replaces: encodePin(replaces) }
     await this.#change({ type: 'add', key: pinKey(pin.cid), value: encodePin(pin), ...condition }, options)
   }
@@ -217,7 +223,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     { isRequest = false, isTransition = false, ...options }: SwapOptions = {}
   ): Promise<boolean> {
     this.#firstSync?.requireDone()
-    // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
+    // As in logPin. If this changes the pin, the caller reads it again.
     if (before !== undefined) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)

@@ -36,7 +36,8 @@ export const EXTENSIONS = {
   }),
   Consensus: defineService('Consensus', { Change: unary(forwardedChangeMsgpack, changeResultMsgpack, 'trusted') }),
   PinTracker: defineService('PinTracker', {
-    Holdings: unary(msgpack.empty, holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
+    /** The argument is the CRDT heads of the caller. */
+    Holdings: unary(msgpack.list(msgpack.cid), holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
     /** The argument is one CID, or empty for all retained content. */
     Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted'),

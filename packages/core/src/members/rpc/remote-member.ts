@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import type { msgpack } from '../../codec/index.ts'
 import type { MemberEntry } from '../../pintracker/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
-import type { PeerHoldings } from '../../replicas/index.ts'
+import type { HoldingsOptions, PeerHoldings } from '../../replicas/index.ts'
 import type { DamagedShard, ShardReading } from '../../shards/index.ts'
 import type { ReplicaReading } from '../../verify/index.ts'
 import { SERVICES } from '../../rpc/services.ts'
@@ -83,9 +83,9 @@ export class RemoteMember implements Member {
     return this.#statuses(Cluster.RecoverAllLocal, [], options)
   }
 
-  async holdings(options: AbortOptions = {}): Promise<PeerHoldings | undefined> {
+  async holdings({ heads = [], ...options }: HoldingsOptions = {}): Promise<PeerHoldings | undefined> {
     const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
-    return extensions?.rpc.call(this.#peer, EXTENSIONS.PinTracker.Holdings, {}, options)
+    return extensions?.rpc.call(this.#peer, EXTENSIONS.PinTracker.Holdings, [...heads], options)
   }
 
   async release(cid: CID | undefined, options: AbortOptions = {}): Promise<number> {

@@ -1,3 +1,4 @@
+import type { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultPinOptions, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, PinInfo } from '@ipfs-cluster/api'
@@ -152,6 +153,9 @@ describe('the extension protocol', () => {
 
   let network: MemoryNetwork
 
+  const syncFrom = async (heads: readonly CID[], from: PeerId): Promise<boolean> =>
+    from === OTHER_PEER && heads.every((head) => head.equals(testCid(1)))
+
   async function serveExtensions(services: ServedService[]): Promise<void> {
     extensions = rpcServer({ protocol: EXTENSION_PROTOCOL })({
       logger: memoryLogger().logger,
@@ -164,7 +168,7 @@ describe('the extension protocol', () => {
 
   beforeEach(async () => {
     network = new MemoryNetwork()
-    await serveExtensions(extensionServices(peer.useCases.local))
+    await serveExtensions(extensionServices(peer.useCases.local, { syncFrom }))
     isOffered = true
     extended = new RemoteMember(client, PEER, {
       rpc: rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: OTHER_PEER, network: network.of(OTHER_PEER) }),
@@ -180,6 +184,11 @@ describe('the extension protocol', () => {
 
   const infosOf = async (each: RemoteMember, filter: number): Promise<PinInfo[]> =>
     (await collect(each.list(filter, { withPins: true }))).flat().map(infoOf)
+
+  it('reports that a peer is behind if it lacks the heads of the caller', async () => {
+    expect(await extended.holdings({ heads: [testCid(1)] })).toMatchObject({ node: 'up', isBehind: false })
+    expect(await extended.holdings({ heads: [testCid(1), testCid(2)] })).toMatchObject({ node: 'up', isBehind: true })
+  })
 
   it('is not needed for the repository size, but for the operations of a member', async () => {
     const repoStat = { repoSize: 1000n, storageMax: 5000n }
