@@ -30,7 +30,7 @@ eventually() {
 
 is_ready() {
   kill -0 "$daemon" || fail "the daemon has ended: $(tail -5 "$log")"
-  grep -q 'IPFS Cluster is READY' "$log"
+  grep -qs 'IPFS Cluster is READY' "$log"
 }
 
 start() {

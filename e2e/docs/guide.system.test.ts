@@ -36,7 +36,7 @@ const MIRRORED_NODE = `
   ipfs config --json API.Authorizations \\
     '{"mirror": {"AuthSecret": "bearer:secret", "AllowedPaths": ["/api/v0/id", "/api/v0/pin/ls"]}}'
   ipfs daemon > kubo.log 2>&1 &
-  until grep -q 'Daemon is ready' kubo.log || ! kill -0 $!; do sleep 0.1; done`
+  until grep -qs 'Daemon is ready' kubo.log || ! kill -0 $!; do sleep 0.1; done`
 
 /** Timeout for one guide, in milliseconds. */
 const TIMEOUT = 240_000
