@@ -193,10 +193,15 @@ export function checkPin(changes: readonly Change[], name: string | undefined): 
   if (changes.some(({ kind }) => kind === 'conversion')) return undefined
   // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.
   const pins = changes.filter(({ kind }) => kind === 'pin')
-  // The withdrawal of such an update is a change of its own, which can outlive the unpin.
-  const lostUnpins = changes.filter(({ kind, isLost }) => kind === 'unpin' && isLost === true)
+  // The pin can remain nevertheless: the withdrawal of such an update can outlive the unpin, and a pin request that the
+  // unpin has not seen keeps its own version.
+  const mayWithdraw = (unpin: Change, update: Change): boolean =>
+    !update.overrides.has(unpin) &&
+    !unpin.overrides.has(update) &&
+    (unpin.isLost === true ||
+      (!unpin.overrides.has(winner) && pins.some((pin) => unpin.overrides.has(pin) && update.overrides.has(pin))))
   const mayBeWithdrawn = (change: Change): boolean =>
-    change.kind === 'update' && lostUnpins.some((unpin) => !change.overrides.has(unpin) && !unpin.overrides.has(change))
+    change.kind === 'update' && changes.some((each) => each.kind === 'unpin' && mayWithdraw(each, change))
   const later = acknowledged
     .filter((change) => !mayBeWithdrawn(change))
     .find(

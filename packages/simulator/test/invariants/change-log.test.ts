@@ -43,6 +43,14 @@ it.each([
   expect(allowedStates(changes)).toEqual(expected)
 })
 
+it('allows an unpin to defeat a concurrent update, even if another pin request survives', () => {
+  const rival = change('pin', 1)
+  const update = change('update', 2, pin, rival)
+  expect(allowedStates([pin, rival, update, change('unpin', 3, pin)])).toContain('v1')
+  expect(allowedStates([pin, rival, update, change('unpin', 3)])).not.toContain('v1')
+  expect(allowedStates([pin, rival, update, failed(change('unpin', 3, pin, rival))])).not.toContain('v1')
+})
+
 it('allows only the result of the last of sequential changes', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom('pin', 'unpin'), { minLength: 1 }), (kinds) => {
