@@ -142,6 +142,15 @@ class CorrectionPlanner {
     const removed = current
       .filter((peer) => !allocations.includes(peer))
       .sort((a, b) => Number(eligible.includes(a)) - Number(eligible.includes(b)))
+    // A replica is removed only if the minimum of other peers confirm theirs, which lost peers cannot.
+    const confirming = allocations.filter((peer) => !this.#input.isLost(peer))
+    if (
+      added.length === 0 &&
+      removed.length > 0 &&
+      isReplicated(pin) &&
+      confirming.length < factorsOf(policy).replicationFactorMin
+    )
+      return void this.#blocked++
     const steps = isPinnedEverywhere(pin) ? [{ from: '', to: '' }] : stepsOf(added, removed)
     this.#isComplete = this.#moves.length + steps.length < MAX_MOVES
     if (!this.#isComplete) return

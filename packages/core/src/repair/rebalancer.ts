@@ -38,6 +38,7 @@ export class Rebalancer {
   readonly #task: RepeatingTask
   #queue: Move[] = []
   readonly #moving = new Map<Move, number>()
+  readonly #restarted = new WeakSet<Move>()
   #ended = Promise.withResolvers<void>()
   #state: RebalanceProgress['state'] = 'idle'
   #total = 0
@@ -158,20 +159,19 @@ export class Rebalancer {
   readonly #finish = async (move: Move, options: AbortOptions): Promise<void> => {
     if (move.to === '') return this.#state === 'running' ? this.#begin(move, options) : this.#fail(move, 'stopped')
     if ((await this.#pin(move, options))?.allocations?.includes(move.to) !== true) {
-      return this.#fail(move, 'the pin was changed during the move')
+      return this.#restart(move)
     }
     const { hasContent, obstacle } = await this.#checkContent(move, options)
     if (!hasContent && this.#state === 'running' && obstacle === undefined) return
     const pin = await this.#pin(move, options)
     if (pin !== undefined && leavingPeersOf(pin).length > 0)
       return this.#fail(move, 'the policy of the pin was changed during the move')
-    if (pin?.allocations?.includes(move.to) === true) {
-      const removed = hasContent ? move.from : move.to
-      const kept = pin.allocations.filter((peer) => peer !== removed)
-      const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
-      const isEnough = kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)
-      if (isEnough && !(await this.#swap(pin, kept, changes, options))) return
-    }
+    if (pin?.allocations?.includes(move.to) !== true) return this.#restart(move)
+    const removed = hasContent ? move.from : move.to
+    const kept = pin.allocations.filter((peer) => peer !== removed)
+    const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
+    const isEnough = kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)
+    if (isEnough && !(await this.#swap(pin, kept, changes, options))) return
     if (!hasContent) return this.#fail(move, obstacle ?? 'stopped')
     this.#succeed(move)
   }
@@ -217,6 +217,18 @@ export class Rebalancer {
   #swap(pin: Pin, allocations: PeerId[], changes: Partial<Pin>, options: AbortOptions): Promise<boolean> {
     const moved = reallocated(pin, allocations, changes)
     return this.#components.consensus.swapPin(pin, moved, { ...options, isTransition: true })
+  }
+
+  /**
+   * Queues the move of a policy again, once: repair can remove its new peer as a surplus replica. Other moves fail, because
+   * a user may have chosen the allocations.
+   */
+  #restart(move: Move): void {
+    if (move.policy === undefined || this.#state !== 'running' || this.#restarted.has(move))
+      return this.#fail(move, 'the pin was changed during the move')
+    this.#restarted.add(move)
+    this.#moving.delete(move)
+    this.#queue.push(move)
   }
 
   #succeed(move: Move): void {

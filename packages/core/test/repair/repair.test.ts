@@ -732,6 +732,25 @@ describe('rebalancing', () => {
     expect([await pinsOf(A, cids), await pinsOf(B, cids)].map(({ length }) => length)).toEqual([1, 1])
   })
 
+  it.each([
+    [1, { done: 1, failed: 0 }],
+    [Infinity, { done: 0, failed: 1 }]
+  ])('restarts the move of a policy once, if its new peer is removed %d times', async (times, expected) => {
+    cluster = new Simulation({ disableRepinning: true })
+    cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
+    await cluster.kill(C, D, E)
+    await cluster.start([A, B])
+    let undone = 0
+    cluster.beforeWrite = (pin) => {
+      if (pin.allocations?.length === 1 && undone < times)
+        cluster.state.put({ ...pin, name: `undone ${++undone}`, allocations: [A] })
+    }
+    const plan = await cluster.of(A).planRebalance()
+    cluster.of(A).startRebalance({ ...plan, moves: plan.moves.map((move) => ({ ...move, policy: 'local' })) })
+    await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
+    expect(cluster.of(A).rebalanceProgress()).toMatchObject(expected)
+  })
+
   it('moves several replicas of a pin in one plan', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = cluster.pin(2, [A, B], TWO_REPLICAS)
