@@ -173,6 +173,8 @@ export class Rebalancer {
     const isEnough = kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)
     if (isEnough && !(await this.#swap(pin, kept, changes, options))) return
     if (!hasContent) return this.#fail(move, obstacle ?? 'stopped')
+    if (!isEnough && pin.allocations.includes(move.from))
+      return this.#fail(move, 'the pin was changed during the move, and needs its previous replica')
     this.#succeed(move)
   }
 
@@ -191,8 +193,9 @@ export class Rebalancer {
         return this.#fail(move, 'too few of the remaining peers confirm their replicas')
       }
     }
+    // With the old minimum, repair would replace a lost peer that a later move removes.
     const changes = {
-      replicationFactorMin: Math.min(pin.replicationFactorMin, kept.length),
+      replicationFactorMin: Math.min(pin.replicationFactorMin, factorsOf(policy).replicationFactorMin, kept.length),
       ...factorsFor(pin, policy, kept)
     }
     if (await this.#swap(pin, kept, changes, options)) this.#succeed(move)

@@ -751,6 +751,19 @@ describe('rebalancing', () => {
     expect(cluster.of(A).rebalanceProgress()).toMatchObject(expected)
   })
 
+  it('fails a move whose previous replica must stay', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    const [cid] = cluster.pin(1, [A, B], TWO_REPLICAS) as [CID]
+    await cluster.start([A, B, C])
+    cluster.beforeWrite = (pin) => {
+      if (pin.allocations?.length === 2) cluster.state.put({ ...pin, allocations: [A, C] })
+    }
+    cluster.of(A).startRebalance({ ...(await cluster.of(A).planRebalance()), moves: [{ cid, from: A, to: C }] })
+    await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
+    expect(cluster.of(A).rebalanceProgress()).toMatchObject({ done: 0, failed: 1 })
+    expect(await cluster.allocations(cid)).toEqual([A, C])
+  })
+
   it('moves several replicas of a pin in one plan', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = cluster.pin(2, [A, B], TWO_REPLICAS)
