@@ -47,6 +47,7 @@ export class Placement {
   readonly #storedAt = new Map<string, number>()
   #changedAt = 0
   #hasRebalanced = false
+  #hasRetried = false
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -119,6 +120,12 @@ export class Placement {
       return `${first.name} is still rebalancing`
     }
     const { reasons } = await first.call(({ repair }) => repair.rebalanceProgress())
+    // A move fails if repair changes its pin concurrently. The operator then rebalances again.
+    if (move !== undefined && !this.#hasRetried && reasons.some((reason) => /the pin (has|was) changed/.test(reason))) {
+      this.#hasRetried = true
+      this.#hasRebalanced = false
+      return reasons.join('; ')
+    }
     const problem =
       this.#find(pinset, (pin, policy) => this.#violation(pin, policy, pinset)) ??
       (move && `the second plan moves ${cidToText(move.cid)} from [${move.from}] to [${move.to}]`)
@@ -173,8 +180,10 @@ export class Placement {
     const history: PinHistory = this.#pins.get(cid) ?? { latest: new Map(), placements: new Set(), minimum: Infinity }
     this.#pins.set(cid, history)
     this.#changedAt = this.#world.scheduler.now
-    // The late removal of unused shards changes the balance.
-    if (pin === undefined) this.#hasRebalanced = false
+    // The late removal of unused shards changes the balance, and so does a late transition.
+    const before = history.latest.get(machine)
+    if (pin === undefined || (before !== undefined && before.metadata?.policy !== pin.metadata?.policy))
+      this.#hasRebalanced = false
     if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') {
       history.minimum = 0
       return void history.latest.delete(machine)
