@@ -46,7 +46,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     responses: [{ status: 202, doc: 'The pin' }],
     errors: { 400: BAD_ARGUMENT, 410: DENIED, 500: FAILED },
     handle: async (service, _values, { raw, signal }) =>
-      accepted(await service.add(readPinRequest(await readText(raw)), { signal }))
+      accepted(await service.add(readPinRequest(await readText({ raw, signal })), { signal }))
   }),
   serviceRoute({
     name: 'getPinByRequestId',
@@ -71,7 +71,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     responses: [{ status: 202, doc: 'The new pin' }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 410: DENIED, 500: FAILED },
     handle: async (service, { requestid }, { raw, signal }) =>
-      accepted(await service.replace(requestid, readPinRequest(await readText(raw)), { signal }))
+      accepted(await service.replace(requestid, readPinRequest(await readText({ raw, signal })), { signal }))
   }),
   serviceRoute({
     name: 'deletePinByRequestId',

@@ -9,7 +9,6 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { Pool } from 'undici'
 import type { Dispatcher } from 'undici'
 import { userTokenOf } from '../auth/auth.ts'
-import { bodyOf } from '../routing/body.ts'
 import { withoutAuthority } from '../routing/paths.ts'
 import { CONNECT_TIMEOUT, HEADERS_TIMEOUT, MAX_SMALL_RESPONSE } from './defaults.ts'
 import { forwardedHeaders } from './forwarded-headers.ts'
@@ -209,5 +208,5 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 
 /** The iterator has to be closed if the node does not read the whole body. */
 function readableBody(request: IncomingMessage): AsyncIterableIterator<Uint8Array> {
-  return bodyOf(request)[Symbol.asyncIterator]() as AsyncIterableIterator<Uint8Array>
+  return request.iterator({ destroyOnReturn: false }) as AsyncIterableIterator<Uint8Array>
 }

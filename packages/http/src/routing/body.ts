@@ -1,14 +1,24 @@
-import type { IncomingMessage } from 'node:http'
 import { ClusterError, parseJSON, quote } from '@ipfs-cluster/api'
 import type { JsonDocument, JsonFields } from '@ipfs-cluster/api'
 import { parseArgument } from './parse-argument.ts'
+import type { HttpRequest } from './request.ts'
 
 /** Largest body that names a peer or describes a pin, in bytes. */
 const MAX_TEXT = 64 * 1024
 
-/** Body of a request as a stream. Leaving it early does not close the connection, which the response still needs. */
-export function bodyOf(request: IncomingMessage): AsyncIterable<Uint8Array> {
-  return request.iterator({ destroyOnReturn: false })
+export type BodySource = Pick<HttpRequest, 'raw' | 'signal'>
+
+/**
+ * Body of a request as a stream. Leaving it early does not close the connection, which the response still needs.
+ *
+ * @throws the reason of the signal, so that a client whose token was revoked cannot complete a request that it has held open
+ */
+export async function* bodyOf({ raw, signal }: BodySource): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const chunk of raw.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>) {
+    signal.throwIfAborted()
+    yield chunk
+  }
+  signal.throwIfAborted()
 }
 
 /**
@@ -17,7 +27,7 @@ export function bodyOf(request: IncomingMessage): AsyncIterable<Uint8Array> {
  * @param max - largest size in bytes
  * @throws ClusterError `ERR_BAD_REQUEST` if the body is larger
  */
-export async function readText(request: IncomingMessage, max: number = MAX_TEXT): Promise<string> {
+export async function readText(request: BodySource, max: number = MAX_TEXT): Promise<string> {
   const chunks: Uint8Array[] = []
   let size = 0
   for await (const chunk of bodyOf(request)) {
@@ -27,7 +37,7 @@ export async function readText(request: IncomingMessage, max: number = MAX_TEXT)
   }
   if (size <= max) return Buffer.concat(chunks).toString()
   // The rest would block the next request on the connection.
-  request.resume()
+  request.raw.resume()
   throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
 }
 
@@ -38,7 +48,7 @@ type StrictType<T> = JsonDocument<T> & { readonly fields: JsonFields }
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
-export async function readStrict<T>(request: IncomingMessage, type: StrictType<T>): Promise<T> {
+export async function readStrict<T>(request: BodySource, type: StrictType<T>): Promise<T> {
   return parseStrict((await readText(request)) || '{}', type, 'the request body')
 }
 

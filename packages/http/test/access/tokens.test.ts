@@ -134,6 +134,27 @@ it('reports a revocation during an upload even if several checks of the token en
   }
 })
 
+it('creates no token from a body that arrives after the revocation of the caller', async () => {
+  const user = await served.user()
+  const checks = jest.spyOn(served.cluster.access, 'authenticate')
+  async function* body(): AsyncGenerator<Buffer> {
+    yield Buffer.from('{')
+    await until('the request is admitted', () => checks.mock.calls.length > 1)
+    await served.root.rest(`DELETE /tokens/${user.id}`)
+    await until(
+      'the revocation is noticed',
+      async () => 'reason' in (await (checks.mock.results.at(-1)?.value as object))
+    )
+    yield Buffer.from('}')
+  }
+  try {
+    const response = await user.open('rest', 'POST /tokens', { body: body(), duplex: 'half' } as unknown as RequestInit)
+    expect(response.status).toBe(401)
+  } finally {
+    checks.mockRestore()
+  }
+})
+
 it('audits the ID of a new token', async () => {
   const { name } = await served.user()
   const { id } = (await served.root.rest('POST /tokens', { user: name })).lines[0]

@@ -86,8 +86,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     body: { contentType: 'application/json', doc: 'The name, the role, the quotas and the policies', type: NewUser },
     responses: USER,
     errors: { 400: 'The name is invalid, reserved or in use, or a setting is invalid', 500: FAILED },
-    handle: async ({ access }, _values, { raw }) => {
-      const { name, ...settings } = await readStrict(raw, NewUser)
+    handle: async ({ access }, _values, request) => {
+      const { name, ...settings } = await readStrict(request, NewUser)
       return document(UserInfo.toText(await access.addUser(name, settings)))
     }
   }),
@@ -102,8 +102,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     body: SETTINGS,
     responses: USER,
     errors: USER_ERRORS,
-    handle: async ({ access }, values, { raw }) =>
-      document(UserInfo.toText(await access.changeUser(values.user, await readStrict(raw, UserSettings))))
+    handle: async ({ access }, values, request) =>
+      document(UserInfo.toText(await access.changeUser(values.user, await readStrict(request, UserSettings))))
   }),
   clusterRoute({
     name: 'userRemove',
@@ -144,8 +144,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     body: { contentType: 'application/json', doc: 'The public keys', type: PublicKeys },
     responses: [{ status: 204, doc: 'The keys were stored' }],
     errors: USER_ERRORS,
-    handle: async ({ access }, values, { raw }) => {
-      await access.setPublicKeys(values.user, (await readStrict(raw, PublicKeys)).keys)
+    handle: async ({ access }, values, request) => {
+      await access.setPublicKeys(values.user, (await readStrict(request, PublicKeys)).keys)
       return empty()
     }
   }),
@@ -174,8 +174,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     body: { contentType: 'application/json', doc: 'Settings of the token', type: TokenSettings, optional: true },
     responses: [{ status: 200, doc: 'The token, with its secret', type: CreatedToken }],
     errors: USER_ERRORS,
-    handle: async ({ access }, _values, { raw }) =>
-      document(CreatedToken.toText(await access.createToken(await readStrict(raw, TokenSettings))))
+    handle: async ({ access }, _values, request) =>
+      document(CreatedToken.toText(await access.createToken(await readStrict(request, TokenSettings))))
   }),
   clusterRoute({
     name: 'tokenRevoke',
@@ -251,8 +251,8 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /records`', type: ExportedRecord },
     responses: [{ status: 200, doc: 'The number of records', type: ImportedRecords }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ access }, _values, { raw }) =>
-      document(ImportedRecords.toText(await access.importRecords(readRecords(bodyOf(raw)))))
+    handle: async ({ access }, _values, request) =>
+      document(ImportedRecords.toText(await access.importRecords(readRecords(bodyOf(request)))))
   })
 ]
 

@@ -54,7 +54,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     responses,
     errors: { ...errors, 404: 'The user does not exist', 409: 'The alias does not match `if_cid`', 410: DENIED },
     handle: async ({ aliases }, { name }, { raw, signal }) =>
-      document(Alias.toText(await aliases.set(name, await readStrict(raw, NewAliasVersion), { signal })))
+      document(Alias.toText(await aliases.set(name, await readStrict({ raw, signal }, NewAliasVersion), { signal })))
   }),
   clusterRoute({
     name: 'aliasRollback',
@@ -68,7 +68,9 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     responses,
     errors: { ...errors, 409: 'The alias has no such version, or has changed during the request', 410: DENIED },
     handle: async ({ aliases }, { name }, { raw, signal }) =>
-      document(Alias.toText(await aliases.rollback(name, { ...(await readStrict(raw, AliasRollback)), signal })))
+      document(
+        Alias.toText(await aliases.rollback(name, { ...(await readStrict({ raw, signal }, AliasRollback)), signal }))
+      )
   }),
   clusterRoute({
     name: 'aliasRemove',

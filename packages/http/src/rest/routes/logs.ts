@@ -83,7 +83,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       errors: { 400: BAD_ARGUMENT },
       handle: async (cluster, _values, { raw, signal }) => {
         await cluster.admit({ kind: 'set-log-levels' }, { signal })
-        log.setLevels(readObject(await readText(raw)))
+        log.setLevels(readObject(await readText({ raw, signal })))
         return document(stringify(log.levels()))
       }
     })

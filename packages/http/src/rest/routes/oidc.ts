@@ -49,7 +49,7 @@ export function oidcRoutes(configs: readonly OidcIssuerConfig[] = []): readonly 
       responses: TOKEN,
       errors: TOKEN_ERRORS,
       handle: (cluster, _values, request) =>
-        serve(cluster, request, async ({ exchange }) => exchange((await readStrict(request.raw, TokenExchange)).jwt))
+        serve(cluster, request, async ({ exchange }) => exchange((await readStrict(request, TokenExchange)).jwt))
     }),
     clusterRoute({
       ...LOGIN,
@@ -71,7 +71,7 @@ export function oidcRoutes(configs: readonly OidcIssuerConfig[] = []): readonly 
       errors: ERRORS,
       handle: (cluster, _values, request) =>
         serve(cluster, request, async ({ issuers }) => {
-          const { issuer, redirectUri } = await readStrict(request.raw, OidcStart)
+          const { issuer, redirectUri } = await readStrict(request, OidcStart)
           return document(OidcLogin.toText(await issuers.provider(issuer).authorize(redirectUri)))
         })
     }),
@@ -85,7 +85,7 @@ export function oidcRoutes(configs: readonly OidcIssuerConfig[] = []): readonly 
       errors: TOKEN_ERRORS,
       handle: (cluster, _values, request) =>
         serve(cluster, request, async ({ issuers, exchange }) => {
-          const login = await readStrict(request.raw, OidcLogin)
+          const login = await readStrict(request, OidcLogin)
           return exchange(await issuers.provider(login.issuer).redeem(login))
         })
     })

@@ -1,13 +1,13 @@
 import { ClusterError, Id, parsePeerId, PeerApi, stringify, Version } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import type { IncomingMessage } from 'node:http'
 import { document, empty, lines } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
 import { readText } from '../../routing/body.ts'
 import { mapStream } from '../streams.ts'
 import { peerParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import type { BodySource } from '../../routing/body.ts'
 
 /** Routes about this peer and the members of the cluster. */
 export const peerRoutes: readonly Route<Cluster>[] = [
@@ -79,7 +79,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The new peer', type: Id }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, _values, { raw, signal }) => {
-      const peer = await readPeer(raw)
+      const peer = await readPeer({ raw, signal })
       return document(Id.toText(await cluster.members.add(peer, { signal })))
     }
   }),
@@ -99,7 +99,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
   })
 ]
 
-async function readPeer(request: IncomingMessage): Promise<PeerId> {
+async function readPeer(request: BodySource): Promise<PeerId> {
   const { peer_id: peer } = parseObject(await readText(request))
   try {
     return parsePeerId(typeof peer === 'string' ? peer : '')

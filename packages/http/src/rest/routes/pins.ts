@@ -201,7 +201,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The changed pin', type: Pin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (cluster, { cid }, { raw, signal }) => {
-      const changes = readChanges(readObject(await readText(raw)))
+      const changes = readChanges(readObject(await readText({ raw, signal })))
       return pinLine(await cluster.changePin(cid, changes, { signal }))
     }
   }),
@@ -245,7 +245,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       { status: 204, doc: 'The request body was empty' }
     ],
     errors: {},
-    handle: (cluster, _values, request) => lines(changeBatch(cluster, bodyOf(request.raw), request))
+    handle: (cluster, _values, request) => lines(changeBatch(cluster, bodyOf(request), request))
   }),
   clusterRoute({
     name: 'unpin',

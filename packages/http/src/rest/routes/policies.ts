@@ -70,7 +70,7 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     errors: { 400: 'The policy is invalid, or the request has an unknown parameter', 412: CHANGED, 500: FAILED },
     handle: async ({ policies }, { name, dryRun }, request) => {
       checkQuery(request, 'dry-run=true', 'dry-run=false')
-      const text = await readText(request.raw)
+      const text = await readText(request)
       const policy = parseArgument('error decoding the request body', () => parsePolicy(parseJSON(text)))
       if (policy.name !== name) throw badPolicy(`name: use ${quote(name)}, as in the path`)
       if (dryRun) {
@@ -108,7 +108,7 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     errors: { 400: `${BAD_ARGUMENT}, or the policy does not exist`, 500: FAILED },
     handle: async ({ policies }, _values, request) => {
       checkQuery(request)
-      await policies.setDefault((await readStrict(request.raw, DefaultPolicy)).name, { signal: request.signal })
+      await policies.setDefault((await readStrict(request, DefaultPolicy)).name, { signal: request.signal })
       return empty()
     }
   })

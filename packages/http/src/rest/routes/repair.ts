@@ -228,7 +228,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 409: BUSY, 500: FAILED },
     handle: async ({ repair }, _values, { raw, signal }) => {
-      const text = await readText(raw, MAX_PLAN)
+      const text = await readText({ raw, signal }, MAX_PLAN)
       const plan = text.trim() === '' ? await repair.planRebalance({ signal }) : readPlan(text)
       await repair.startRebalance(plan, { signal })
       return document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))

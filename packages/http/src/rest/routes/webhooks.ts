@@ -36,7 +36,7 @@ export const webhookRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The webhook, with its secret', type: Webhook }],
     errors: { 400: 'A setting is invalid, the name is in use, or there are too many webhooks', 500: FAILED },
     handle: async ({ webhooks }, _values, { raw, signal }) =>
-      document(Webhook.toText(await webhooks.add(await readStrict(raw, WebhookSettings), { signal })))
+      document(Webhook.toText(await webhooks.add(await readStrict({ raw, signal }, WebhookSettings), { signal })))
   }),
   clusterRoute({
     name: 'webhookRemove',
