@@ -30,7 +30,7 @@ import type { LocalChange } from './local-changes.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
 import { liveValues, Reconciler } from './reconciler.ts'
-import { asRequest, isRevision } from './revision.ts'
+import { asRequest, haveSamePlacement, isRevision, withLabels } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
@@ -211,10 +211,20 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   async logPin(pin: Pin, { replaces, isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
-    // An edit of a version that is about to lose a conflict would be lost with it.
-    if (isRepin) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
+    const value = encodePin(isRepin ? await this.#afterConflict(pin) : pin)
     const condition = replaces === undefined ? { isRepin } : { replaces: encodePin(replaces) }
-    await this.#change({ type: 'add', key: pinKey(pin.cid), value: encodePin(pin), ...condition }, options)
+    await this.#change({ type: 'add', key: pinKey(pin.cid), value, ...condition }, options)
+  }
+
+  /** Resolves a pending conflict before a re-pin. If the re-pin keeps the placement, it gets the one that has won. */
+  async #afterConflict(pin: Pin): Promise<Pin> {
+    const key = pinKey(pin.cid)
+    if ((await this.#reconciler?.isContested(key)) !== true) return pin
+    const before = await this.state.get(pin.cid)
+    await this.#reconciler?.reconcileKey(key)
+    const after = await this.state.get(pin.cid)
+    if (before === undefined || after === undefined || !haveSamePlacement(before, pin)) return pin
+    return { ...withLabels(after, pin), timestamp: pin.timestamp }
   }
 
   async swapPin(
@@ -223,7 +233,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     { isRequest = false, isTransition = false, ...options }: SwapOptions = {}
   ): Promise<boolean> {
     this.#firstSync?.requireDone()
-    // As in logPin. If this changes the pin, the caller reads it again.
+    // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
     if (before !== undefined) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)

@@ -62,8 +62,13 @@ export class Reconciler {
   async reconcileKey(key: string): Promise<void> {
     const { datastore, contested } = this.#init
     // A lookup first: a listing would skip over all deleted marks.
-    if (await datastore.has(contested.markRival(key).key))
-      await this.#decide(datastore.keys({ prefix: `${contested.prefix}${key}/` }))
+    if (await this.isContested(key)) await this.#decide(datastore.keys({ prefix: `${contested.prefix}${key}/` }))
+  }
+
+  /** True if a key has met a concurrent change, and the conflict is not resolved yet. */
+  isContested(key: string): Promise<boolean> {
+    const { datastore, contested } = this.#init
+    return datastore.has(contested.markRival(key).key)
   }
 
   async #decide(batches: AsyncIterable<readonly string[]>): Promise<number> {

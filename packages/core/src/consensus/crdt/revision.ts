@@ -123,8 +123,8 @@ function withoutRecord(value: Uint8Array): Uint8Array {
   return isRevision(value) ? value.subarray(0, -FIELD_START.length - RECORD_SIZE) : value
 }
 
-/** Leaving peers are stored in the metadata, but belong to the placement. */
-function withLabels(pin: Pin, { name, metadata, expireAt, origins }: Pin): Pin {
+/** Gives a pin the name, metadata, expiry and origins of another. Leaving peers are metadata, but belong to the placement. */
+export function withLabels(pin: Pin, { name, metadata, expireAt, origins }: Pin): Pin {
   return withLeavingPeers({ ...pin, name, metadata, expireAt, origins }, leavingPeersOf(pin))
 }
 

@@ -35,6 +35,19 @@ async function repin(consensus: CrdtConsensus, name: string): Promise<void> {
   await consensus.logPin({ ...(await read(consensus)), name }, { isRepin: true })
 }
 
+it('keeps a concurrent move if a re-pin arrives before the conflict is resolved', async () => {
+  const deltas = new TestBlocks()
+  const [a, b] = [await start(deltas), await start(deltas)]
+  await a.logPin({ ...pinOf(CID, 'old'), allocations: [PEER_A] })
+  await b.syncFrom(a.heads, PEER_A, 60_000)
+  const pin = await read(a)
+  await a.logPin({ ...pin, allocations: [PEER_B] }, { replaces: pin })
+  for (const name of ['first', 'second']) await rename(b, name)
+  await b.syncFrom(a.heads, PEER_A, 60_000)
+  await repin(b, 'new')
+  expect(await read(b)).toMatchObject({ name: 'new', allocations: [PEER_B] })
+})
+
 it.each([
   ['rename', rename],
   ['re-pin', repin]
