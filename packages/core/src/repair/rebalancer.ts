@@ -158,15 +158,14 @@ export class Rebalancer {
 
   readonly #finish = async (move: Move, options: AbortOptions): Promise<void> => {
     if (move.to === '') return this.#state === 'running' ? this.#begin(move, options) : this.#fail(move, 'stopped')
-    if ((await this.#pin(move, options))?.allocations?.includes(move.to) !== true) {
-      return this.#restart(move)
-    }
+    const current = await this.#pin(move, options)
+    if (current?.allocations?.includes(move.to) !== true) return this.#restart(move, current)
     const { hasContent, obstacle } = await this.#checkContent(move, options)
     if (!hasContent && this.#state === 'running' && obstacle === undefined) return
     const pin = await this.#pin(move, options)
     if (pin !== undefined && leavingPeersOf(pin).length > 0)
       return this.#fail(move, 'the policy of the pin was changed during the move')
-    if (pin?.allocations?.includes(move.to) !== true) return this.#restart(move)
+    if (pin?.allocations?.includes(move.to) !== true) return this.#restart(move, pin)
     const removed = hasContent ? move.from : move.to
     const kept = pin.allocations.filter((peer) => peer !== removed)
     const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
@@ -226,8 +225,9 @@ export class Rebalancer {
    * Queues the move of a policy again, once: repair can remove its new peer as a surplus replica. Other moves fail, because
    * a user may have chosen the allocations.
    */
-  #restart(move: Move): void {
-    if (move.policy === undefined || this.#state !== 'running' || this.#restarted.has(move))
+  #restart(move: Move, pin: Pin | undefined): void {
+    const hasPolicy = move.policy !== undefined && pin !== undefined && policyNameOf(pin) === move.policy
+    if (!hasPolicy || this.#state !== 'running' || this.#restarted.has(move))
       return this.#fail(move, 'the pin was changed during the move')
     this.#restarted.add(move)
     this.#moving.delete(move)

@@ -733,23 +733,27 @@ describe('rebalancing', () => {
   })
 
   it.each([
-    [1, { done: 1, failed: 0 }],
-    [Infinity, { done: 0, failed: 1 }]
-  ])('restarts the move of a policy once, if its new peer is removed %d times', async (times, expected) => {
-    cluster = new Simulation({ disableRepinning: true })
-    cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
-    await cluster.kill(C, D, E)
-    await cluster.start([A, B])
-    let undone = 0
-    cluster.beforeWrite = (pin) => {
-      if (pin.allocations?.length === 1 && undone < times)
-        cluster.state.put({ ...pin, name: `undone ${++undone}`, allocations: [A] })
+    [1, { policy: 'local' }, { done: 1, failed: 0 }],
+    [Infinity, { policy: 'local' }, { done: 0, failed: 1 }],
+    [1, {}, { done: 0, failed: 1 }]
+  ])(
+    'restarts the move of a policy once: %d removals of its new peer, metadata %j',
+    async (times, metadata, expected) => {
+      cluster = new Simulation({ disableRepinning: true })
+      cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
+      await cluster.kill(C, D, E)
+      await cluster.start([A, B])
+      let undone = 0
+      cluster.beforeWrite = (pin) => {
+        if (pin.allocations?.length === 1 && undone < times)
+          cluster.state.put({ ...pin, name: `undone ${++undone}`, metadata, allocations: [A] })
+      }
+      const plan = await cluster.of(A).planRebalance()
+      cluster.of(A).startRebalance({ ...plan, moves: plan.moves.map((move) => ({ ...move, policy: 'local' })) })
+      await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
+      expect(cluster.of(A).rebalanceProgress()).toMatchObject(expected)
     }
-    const plan = await cluster.of(A).planRebalance()
-    cluster.of(A).startRebalance({ ...plan, moves: plan.moves.map((move) => ({ ...move, policy: 'local' })) })
-    await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
-    expect(cluster.of(A).rebalanceProgress()).toMatchObject(expected)
-  })
+  )
 
   it('fails a move whose previous replica must stay', async () => {
     cluster = new Simulation({ disableRepinning: true })
