@@ -3,7 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { blockIdOf } from './blocks/block-id.ts'
+import { blockIdOf, isDeltaBlockCid } from './blocks/block-id.ts'
 import type { BlockId } from './blocks/block-id.ts'
 import { BlockDamagedError } from './blocks/blockstore.ts'
 import type { BlockReader } from './blocks/blockstore.ts'
@@ -262,10 +262,11 @@ export class MerkleCrdt implements LocalDag, Startable {
    * @returns true if the heads are merged. Changes below them may still be missing, see {@link progress}
    */
   async syncFrom(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean> {
-    const ids = new Set(heads.slice(0, MAX_CIDS).map(blockIdOf))
+    const valid = heads.slice(0, MAX_CIDS).filter(isDeltaBlockCid)
+    const ids = new Set(valid.map(blockIdOf))
     const areMerged = async (): Promise<boolean> => (await this.filterMerged([...ids])).size === ids.size
     if (await areMerged()) return true
-    if (this.isTrusted(from)) this.#replication?.syncFrom(heads.slice(0, MAX_CIDS), from)
+    if (this.isTrusted(from)) this.#replication?.syncFrom(valid, from)
     await abortable(this.settled(), { signal: AbortSignal.timeout(timeout) }).catch(() => {})
     return areMerged()
   }
