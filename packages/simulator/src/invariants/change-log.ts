@@ -199,7 +199,8 @@ export function checkPin(changes: readonly Change[], name: string | undefined): 
     !update.overrides.has(unpin) &&
     !unpin.overrides.has(update) &&
     (unpin.isLost === true ||
-      (!unpin.overrides.has(winner) && pins.some((pin) => unpin.overrides.has(pin) && update.overrides.has(pin))))
+      (!unpin.overrides.has(winner) &&
+        pins.some((pin) => unpin.overrides.has(pin) && update.overrides.has(pin) && !winner.overrides.has(pin))))
   const mayBeWithdrawn = (change: Change): boolean =>
     change.kind === 'update' && changes.some((each) => each.kind === 'unpin' && mayWithdraw(each, change))
   const later = acknowledged

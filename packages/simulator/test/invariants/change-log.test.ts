@@ -49,6 +49,8 @@ it('allows an unpin to defeat a concurrent update, even if another pin request s
   expect(allowedStates([pin, rival, update, change('unpin', 3, pin)])).toContain('v1')
   expect(allowedStates([pin, rival, update, change('unpin', 3)])).not.toContain('v1')
   expect(allowedStates([pin, rival, update, failed(change('unpin', 3, pin, rival))])).not.toContain('v1')
+  const repin = change('pin', 1, pin)
+  expect(allowedStates([pin, repin, change('update', 2, pin, repin), change('unpin', 3, pin)])).not.toContain('v1')
 })
 
 it('allows only the result of the last of sequential changes', () => {
