@@ -143,7 +143,7 @@ it('creates no token from a body that arrives after the revocation of the caller
     await served.root.rest(`DELETE /tokens/${user.id}`)
     await until(
       'the revocation is noticed',
-      async () => 'reason' in (await (checks.mock.results.at(-1)?.value as object))
+      async () => 'reason' in (await (checks.mock.results.at(-1)?.value as Promise<object>))
     )
     yield Buffer.from('}')
   }
