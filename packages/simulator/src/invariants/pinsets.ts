@@ -62,13 +62,13 @@ export function checkReplication(
   isEligible: (pin: Pin, machine: Machine) => boolean
 ): string | undefined {
   const { members, externalBlocks, config } = world
+  // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
+  const mayKeepUpload = (machine: Machine, cid: string): boolean =>
+    members.length < world.machines.length && everPinned.get(cid)?.has(machine) !== true
   for (const machine of members) {
     const { name, node } = machine
-    // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
     const isDue = (cid: string): boolean =>
-      members.length < world.machines.length
-        ? everPinned.get(cid)?.has(machine) === true
-        : world.scenario.uploadCleanup === 'await' || everPinned.has(cid)
+      !mayKeepUpload(machine, cid) && (world.scenario.uploadCleanup === 'await' || everPinned.has(cid))
     const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && isDue(cid))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
   }
@@ -80,7 +80,7 @@ export function checkReplication(
     const usable = members.filter((each) => holders.includes(each) || each.node.freeSpace >= world.scenario.pinSize)
     const allocated = usable.filter(({ id }) => min < 0 || pin.allocations?.includes(id))
     const lacking = allocated.find((machine) => !holders.includes(machine))
-    const surplus = holders.find((machine) => !allocated.includes(machine))
+    const surplus = holders.find((machine) => !allocated.includes(machine) && !mayKeepUpload(machine, cid))
     if (lacking !== undefined) return `${cid} ${describePin(pin)} is missing on the IPFS node of ${lacking.name}`
     if (allocated.length >= min && surplus) return `${cid} ${describePin(pin)} is still retained by ${surplus.name}`
     const { length } = usable.filter((each) => allocated.includes(each) || isEligible(pin, each))
