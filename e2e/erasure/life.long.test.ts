@@ -42,11 +42,12 @@ class Upload {
   #isEnding = false
   #sent = 0
 
-  constructor(peer: Peer) {
+  /** @param limit - MiB after which the upload waits for its end */
+  constructor(peer: Peer, limit = Infinity) {
     this.#answer = fetch(`${peer.rest}/add?redundancy=standard&shard-size=${2 * MIB}`, {
       method: 'POST',
       headers: { 'content-type': 'multipart/form-data; boundary=b0undary' },
-      body: this.#body(),
+      body: this.#body(limit),
       duplex: 'half'
     }).then(async (answer) => answer.text())
     this.#answer.catch(() => (this.#isEnding = true))
@@ -69,7 +70,7 @@ class Upload {
     return JSON.parse(lines.at(-1) ?? '') as { cid: string; redundancy: string }
   }
 
-  async *#body(): AsyncGenerator<Uint8Array> {
+  async *#body(limit: number): AsyncGenerator<Uint8Array> {
     yield Buffer.from('--b0undary\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\n')
     while (!this.#isEnding) {
       const piece = randomBytes(MIB)
@@ -78,6 +79,7 @@ class Upload {
       this.#sent++
       // When the connection is gone nobody holds this up any more: it must be heard of.
       await new Promise(setImmediate)
+      if (this.#sent >= limit) await until(async () => this.#isEnding)
     }
     yield Buffer.from('\r\n--b0undary--\r\n')
   }
@@ -151,8 +153,9 @@ describe('erasure coding on four peers', () => {
   it('removes a partial add after the killed peer restarts', async () => {
     const [adder, other] = [cluster.at(2), cluster.at(0)]
     const { size } = await pinsetOf(other)
-    const upload = new Upload(adder)
-    await until(async () => (await pinsetOf(other)).size > size + 10)
+    // Three whole groups of five pins. A kill while a group is being pinned would leave provisional pins for ten minutes.
+    const upload = new Upload(adder, 13)
+    await until(async () => (await pinsetOf(other)).size === size + 15)
     await adder.kill()
     await expect(upload.end()).rejects.toThrow()
     expect((await pinsetOf(other)).size).toBeGreaterThan(size)
