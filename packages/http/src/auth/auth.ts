@@ -4,6 +4,7 @@ import { ClusterError, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import { refusalOf } from '@ipfs-cluster/core/peer'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { Logger } from '@ipfs-cluster/runtime'
+import { isLingering } from '../reply/linger.ts'
 import type { HeaderList } from '../reply/reply.ts'
 import { REALM } from '../server/defaults.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
@@ -108,7 +109,8 @@ export class Auth {
       if (response.closed || ('caller' in result && result.caller.role === caller.role)) return
       clearInterval(timer)
       // The abort lets the response report the cause. A handler that waits for the client does not notice it.
-      const grace = setTimeout(() => response.destroy(), ABORT_GRACE).unref()
+      const grace: NodeJS.Timeout = setTimeout(() => (isLingering(request.raw) ? grace.refresh() : response.destroy()), ABORT_GRACE)
+      grace.unref()
       response.once('close', () => clearTimeout(grace))
       const message = 'refusal' in result ? result.refusal.message : 'unauthorized: the role of the user has changed'
       request.abort(new ClusterError('ERR_UNAUTHORIZED', message))

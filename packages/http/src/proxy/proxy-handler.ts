@@ -21,7 +21,8 @@ import type { RequestHandler } from '../server/http-server.ts'
 import type { Reply } from '../reply/reply.ts'
 import type { Method, Route } from '../routing/route.ts'
 import { Router } from '../routing/router.ts'
-import { linger, writeReply } from '../reply/write-reply.ts'
+import { linger } from '../reply/linger.ts'
+import { writeReply } from '../reply/write-reply.ts'
 import type { ReplyDefaults } from '../reply/write-reply.ts'
 import {
   DEFAULT_EXTRACT_HEADERS_PATH,

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { finished } from 'node:stream/promises'
 import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { LINGER_TIMEOUT } from '../server/defaults.ts'
+import { linger } from './linger.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import { errorsOf, failure, ItemsLeftOutError, levelOf, messageFor, streamStatusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
@@ -39,6 +39,8 @@ export interface ReplyDefaults {
  * @returns bytes of the body
  */
 export async function writeReply(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): Promise<number> {
+  // node:http closes the connection after this header too, but does not update the property that mustLinger reads.
+  if (closesConnection(reply)) exchange.response.shouldKeepAlive = false
   const isStream = reply.kind === 'lines' || reply.kind === 'bytes'
   if (isStream && exchange.request.raw.method === 'HEAD') return writeHead(defaults, exchange, reply)
   switch (reply.kind) {
@@ -50,6 +52,10 @@ export async function writeReply(defaults: ReplyDefaults, exchange: Exchange, re
     case 'bytes':
       return writeStream(defaults, exchange, reply)
   }
+}
+
+function closesConnection({ headers = [] }: Reply): boolean {
+  return headers.some((name, i) => name === 'Connection' && headers[i + 1] === 'close')
 }
 
 function writeHead(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): number {
@@ -188,7 +194,8 @@ function addTrailers(response: ServerResponse, errors: readonly string[]): void 
 }
 
 async function end(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  if (mustLinger(request, response)) await linger(request)
+  // Briefly, because the client gets the last chunk and the error in the trailer only afterward.
+  if (mustLinger(request, response)) await linger(request, LINGER_TIMEOUT)
   response.end()
 }
 
@@ -204,11 +211,4 @@ function isDisconnected(response: ServerResponse): boolean {
 /** True if the client may still be sending on a connection that is about to be closed. */
 function mustLinger(request: IncomingMessage, response: ServerResponse): boolean {
   return !request.complete && !response.shouldKeepAlive && !request.destroyed
-}
-
-/** Reads and drops the rest of a request body, for {@link LINGER_TIMEOUT} at most. */
-export async function linger(request: IncomingMessage): Promise<void> {
-  const signal = AbortSignal.timeout(LINGER_TIMEOUT)
-  // Rejects if the client disconnects or the time is up, which is fine too.
-  await finished(request.resume(), { signal, cleanup: true }).catch(() => {})
 }

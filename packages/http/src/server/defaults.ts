@@ -24,12 +24,9 @@ export const STREAM_BUFFER = 256 * 1024
 /** Milliseconds that all streaming responses together may work before the event loop gets to other work. */
 export const STREAM_BUDGET = 10
 
-/**
- * Milliseconds for which the rest of a request body is read and dropped after a response that did not need it. If the
- * connection were closed at once, the kernel would reset it, and a client that is still sending would not see the
- * response.
- */
+/** Milliseconds without data, and in total, after which the server stops discarding a body that it does not need. */
 export const LINGER_TIMEOUT = 2000
+export const MAX_LINGER_TIME = 10_000
 
 export const DEFAULT_EXPOSED_HEADERS: readonly string[] = [
   'Content-Type',

@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { ClusterError } from '@ipfs-cluster/api'
+import { LINGER_TIMEOUT } from '../../src/server/defaults.ts'
 import { open, parse } from '../raw-client.ts'
 import type { RawResponse } from '../raw-client.ts'
 import { serve, until } from '../serve.ts'
@@ -205,5 +207,27 @@ describe('POST /add', () => {
     socket.destroy()
     expect(parse(Buffer.concat(chunks))).toMatchObject(expected)
     delete (served.cluster as Partial<Served['cluster']>).add
+  })
+
+  it.each([
+    ['more than the sockets buffer', { pieces: 64, size: 2 ** 20, pause: 0 }],
+    ['for longer than the linger timeout', { pieces: 30, size: 1024, pause: LINGER_TIMEOUT / 20 }]
+  ])('does not reset a client that sends %s after a refusal', async (_how, { pieces, size, pause }) => {
+    await using refusing = await serve()
+    refusing.cluster.add = async function* (entries) {
+      // Like an aborted add, it does not close its input.
+      await entries[Symbol.asyncIterator]().next()
+      throw new ClusterError('ERR_UNAUTHORIZED', 'revoked')
+    }
+    const socket = open(refusing.target).on('error', () => {})
+    const start = part('x', 'x')
+    const headers = `Content-Length: ${start.length + pieces * size}\r\nContent-Type: ${TYPE['Content-Type']}`
+    socket.write(`POST /add HTTP/1.1\r\nHost: a\r\n${headers}\r\n\r\n${start}`)
+    await once(socket, 'readable')
+    for (let i = 0; i < pieces; i++) {
+      await sleep(pause)
+      expect(await new Promise((resolve) => socket.write(Buffer.alloc(size), resolve))).toBeFalsy()
+    }
+    expect(parse(Buffer.concat(await socket.toArray())).status).toBe(401)
   })
 })
