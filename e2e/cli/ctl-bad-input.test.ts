@@ -69,8 +69,8 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end(`${HEAD}${chunk(`{"cid":"${CID}"}\n`)}0\r\n\r\n`))
     })
-    const script = `${join(OUR_BINS, 'ipfs-cluster-ctl')} --host ${server.host} pin ls >/dev/full; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: directory.path } })
+    const script = `"$0" --host ${server.host} pin ls >/dev/full; echo $?`
+    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], { env: { HOME: directory.path } })
     expect(stdout).toBe('1\n')
     expect(stderr).toContain('no space left on device')
     expect(stderr.split('\n').length).toBeLessThan(4)
@@ -79,8 +79,8 @@ describe('the built ipfs-cluster-ctl', () => {
   it('reports a useful error when the working directory was deleted', async () => {
     const gone = join(directory.path, 'gone')
     mkdirSync(gone)
-    const script = `cd ${gone} && rmdir ${gone} && ${join(OUR_BINS, 'ipfs-cluster-ctl')} --version; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script], { env: { HOME: directory.path } })
+    const script = `cd "${gone}" && rmdir "${gone}" && "$0" --version; echo $?`
+    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], { env: { HOME: directory.path } })
     const isRun = /^ipfs-cluster-ctl version .*\n0\n$/.test(stdout)
     expect(isRun || /directory was deleted/.test(stderr)).toBe(true)
   })

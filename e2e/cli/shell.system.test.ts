@@ -77,7 +77,7 @@ needs('bash').describe('ipfs-cluster-ctl in shell scripts', () => {
   })
 
   async function bash(script: string): Promise<Outcome> {
-    const ctl = `ctl() { ${join(OUR_BINS, 'ipfs-cluster-ctl')} ${host().join(' ')} "$@"; }`
+    const ctl = `ctl() { "${join(OUR_BINS, 'ipfs-cluster-ctl')}" ${host().join(' ')} "$@"; }`
     return await runProgram('bash', ['-c', `${ctl}\n${script}`], { env: { HOME: directory.path } })
   }
 

@@ -28,7 +28,6 @@ describe('three peers', () => {
       const env = {
         CLUSTER_SECRET: secret,
         CLUSTER_PEERNAME: `peer${index}`,
-        CLUSTER_MONITORPINGINTERVAL: '1s',
         CLUSTER_TRACING_OTLPENDPOINT: collector.url,
         OTEL_BSP_SCHEDULE_DELAY: '20'
       }

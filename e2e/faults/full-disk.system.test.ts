@@ -209,7 +209,7 @@ needs('linux').describe('a peer whose log cannot be written', () => {
   it('keeps working', async () => {
     const ipfs = await startMockIpfs()
     const peer = await Peer.init({ directory: join(directory.path, 'log'), ipfsPort: ipfs.port })
-    const command = `exec ${join(OUR_BINS, 'ipfs-cluster-service')} daemon 2>/dev/full`
+    const command = `exec "${join(OUR_BINS, 'ipfs-cluster-service')}" daemon 2>/dev/full`
     const daemon = new Program('/bin/sh', ['-c', command], { env: peer.env })
     try {
       while ((await fetch(`${peer.rest}/id`).catch(() => undefined)) === undefined) {

@@ -7,11 +7,12 @@ import { cannedPeer } from './canned-peer.ts'
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const COUNT = 20_000
 
-/** Runs a shell script in which `$CTL` is the program. */
+/** Runs a shell script in which `ctl` is the program. */
 async function shell(script: string, stdin = ''): Promise<{ status: number | null; stdout: string; stderr: string }> {
   const main = join(import.meta.dirname, '../src/main.ts')
-  const CTL = `${process.execPath} --conditions=@ipfs-cluster/source --disable-warning=ExperimentalWarning ${main}`
-  const child = spawn('/bin/sh', ['-c', script], { env: { ...SHARED_ENV, CTL }, stdio: 'pipe' })
+  const ctl = 'ctl() { "$NODE" --conditions=@ipfs-cluster/source "$MAIN" "$@"; }'
+  const env = { ...SHARED_ENV, NODE: process.execPath, MAIN: main }
+  const child = spawn('/bin/sh', ['-c', `${ctl}; ${script}`], { env, stdio: 'pipe' })
   child.stdin.on('error', () => undefined).end(stdin)
   const [stdout, stderr] = ['', '']
   const result = { status: null as number | null, stdout, stderr }
@@ -26,7 +27,7 @@ const longList = () => cannedPeer(() => ({ stream: new Array<object>(COUNT).fill
 describe('ipfs-cluster-ctl as a process', () => {
   it('writes a whole list to a pipe before it exits with an error', async () => {
     await using peer = await cannedPeer(() => ({ stream: new Array<object>(COUNT).fill({ cid: CID }), error: 'broke' }))
-    const { status, stdout } = await shell(`$CTL --host ${peer.host} pin ls; exit $?`)
+    const { status, stdout } = await shell(`ctl --host ${peer.host} pin ls; exit $?`)
     expect(status).toBe(2)
     expect(stdout.split('\n').filter((line) => line.startsWith(CID))).toHaveLength(COUNT)
     expect(stdout).toMatch(/Message: broke\n$/)
@@ -34,7 +35,7 @@ describe('ipfs-cluster-ctl as a process', () => {
 
   it('exits quietly when the pipe is closed', async () => {
     await using peer = await longList()
-    const { status, stdout, stderr } = await shell(`{ $CTL --host ${peer.host} pin ls; echo status $? >&2; } | head -1`)
+    const { status, stdout, stderr } = await shell(`{ ctl --host ${peer.host} pin ls; echo status $? >&2; } | head -1`)
     expect(status).toBe(0)
     expect(stdout.startsWith(CID)).toBe(true)
     expect(stdout.split('\n')).toHaveLength(2)
@@ -43,13 +44,13 @@ describe('ipfs-cluster-ctl as a process', () => {
 
   it('does not read the standard input of a loop', async () => {
     await using peer = await cannedPeer(() => ({ document: { version: '1' } }))
-    const { stdout } = await shell(`while read line; do $CTL --host ${peer.host} version; echo $line; done`, 'a\nb\n')
+    const { stdout } = await shell(`while read line; do ctl --host ${peer.host} version; echo $line; done`, 'a\nb\n')
     expect(stdout).toBe('1\na\n1\nb\n')
   })
 
   it('has an exit status for wrong command lines', async () => {
     const { status, stdout } = await shell(
-      '$CTL --nope; echo $?; $CTL frobnicate; echo $?; $CTL pin >/dev/null; echo $?'
+      'ctl --nope; echo $?; ctl frobnicate; echo $?; ctl pin >/dev/null; echo $?'
     )
     expect(status).toBe(0)
     expect(stdout.split('\n').filter((line) => /^\d$/.test(line))).toEqual(['1', '3', '0'])

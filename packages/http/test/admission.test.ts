@@ -16,6 +16,7 @@ import { EventFeed, restRoutes } from '../src/rest/index.ts'
 import { Router } from '../src/routing/router.ts'
 import type { Route } from '../src/routing/route.ts'
 import { PEER } from './fake-cluster.ts'
+import { LONG_DEADLINES } from './deadlines.ts'
 
 const OLD = 'bafkqaalb'
 const NEW = 'bafkqaalc'
@@ -140,7 +141,7 @@ beforeAll(async () => {
     ipfsHttp: { nodeMultiaddress: node.apiMultiaddr },
     overrides: { datastore: () => memoryDatastore(), admission: [check] }
   })
-  const init = { httpListenMultiaddress: [anyPort], basicAuthCredentials: { alice: 'secret', bob: 'secret' } }
+  const init = { ...LONG_DEADLINES, httpListenMultiaddress: [anyPort], basicAuthCredentials: { alice: 'secret', bob: 'secret' } }
   const components = { cluster: peer.cluster, logger: nullLogger }
   apis = {
     restapi: restApi(init)(components),

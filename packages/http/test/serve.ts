@@ -5,6 +5,7 @@ import type { HttpApi, RestApiInit } from '../src/index.ts'
 import { FakeCluster } from './fake-cluster.ts'
 import { send, targetOf } from './raw-client.ts'
 import type { RawResponse, RawRequest, Target } from './raw-client.ts'
+import { LONG_DEADLINES } from './deadlines.ts'
 
 export { until } from '../../runtime/test/helpers/until.ts'
 
@@ -18,7 +19,7 @@ export interface Served extends AsyncDisposable {
 
 export async function serve(init: Partial<RestApiInit> = {}, logger: ComponentLogger = nullLogger): Promise<Served> {
   const cluster = new FakeCluster()
-  const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({ cluster, logger })
+  const api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({ cluster, logger })
   await api.start()
   const target = targetOf(api.addresses[0]!)
   return { api, cluster, target, send: (request) => send(target, request), [Symbol.asyncDispose]: () => api.stop() }

@@ -12,6 +12,7 @@ import { LoginThrottle } from '../../src/auth/login-throttle.ts'
 import { restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 import { ServedPeer } from './served-peer.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const { publicKey, privateKey } = newKeys()
@@ -48,7 +49,7 @@ beforeAll(async () => {
   const remote = ['main', 'rotating', 'down', 'keyless', 'huge'].map((name) => ({ issuer: `${origin}/${name}` }))
   const issuers = [...remote, { issuer: KUBERNETES, jwks: JWKS }]
   api = restApi({
-    httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     basicAuthCredentials: { root: 'secret' },
     oidc: oidcIssuers.read(issuers.map((each) => ({ ...each, audience: 'cluster', rules: RULES })))
   })({ cluster: served.cluster, logger: nullLogger })

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { RecordingLog } from '../../../daemon/test/helpers/recording-log.ts'
 import { restApi } from '../../src/index.ts'
 import { PEER } from '../fake-cluster.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 let peer: ReturnType<typeof createPeer>
 let api: ReturnType<ReturnType<typeof restApi>>
@@ -25,7 +26,7 @@ beforeEach(async () => {
     overrides: { datastore: () => memoryDatastore() }
   })
   logger = new RecordingLog()
-  api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger })
+  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger })
   await startAll([peer, api])
 })
 afterEach(() => stopAll([peer, api]))

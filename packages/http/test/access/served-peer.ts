@@ -13,6 +13,7 @@ import { until } from '../../../runtime/test/helpers/until.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
 import { PEER } from '../fake-cluster.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 const ANY_PORT = '/ip4/127.0.0.1/tcp/0'
 
@@ -121,7 +122,7 @@ export class ServedPeer {
         audit: (event, caller) => this.audited.push({ ...event, caller }),
         overrides: { datastore: () => this.datastore }
       })
-      const init = { httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
+      const init = { ...LONG_DEADLINES, httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
       const components = { cluster: peer.cluster, logger: nullLogger }
       this.#apis = {
         rest: restApi(init)(components),

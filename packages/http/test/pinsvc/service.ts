@@ -8,6 +8,7 @@ import { pinsvcApi } from '../../src/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 import { send, targetOf } from '../raw-client.ts'
 import type { RawResponse, RawRequest } from '../raw-client.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 /** Documents of the service. */
 export interface Status {
@@ -33,7 +34,7 @@ export interface ServedPinsvc extends AsyncDisposable {
 
 export async function servePinsvc(): Promise<ServedPinsvc> {
   const cluster = new FakeCluster()
-  const api = pinsvcApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster, logger: nullLogger })
+  const api = pinsvcApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster, logger: nullLogger })
   await api.start()
   const target = targetOf(api.addresses[0]!)
   const fetchJson = async <T>(request: RawRequest, status: number): Promise<T> => {

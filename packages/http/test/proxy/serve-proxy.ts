@@ -5,6 +5,7 @@ import { FakeCluster } from '../fake-cluster.ts'
 import { send, targetOf } from '../raw-client.ts'
 import type { RawResponse, RawRequest, Target } from '../raw-client.ts'
 import { FakeNode } from './fake-node.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 export interface ServedProxy extends AsyncDisposable {
   cluster: FakeCluster
@@ -19,7 +20,7 @@ export async function serveProxy(init: Partial<IpfsProxyInit> = {}, given?: Fake
   const node = given ?? (await FakeNode.start())
   const cluster = new FakeCluster()
   const proxy = ipfsProxy({
-    listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES, listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     nodeMultiaddress: node.multiaddr,
     stopGrace: 100,
     ...init

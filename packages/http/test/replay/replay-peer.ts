@@ -10,6 +10,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import { targetOf } from '../raw-client.ts'
 import type { Target } from '../raw-client.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 /** IPFS node of a peer. */
 export interface ReplayNode {
@@ -62,7 +63,7 @@ export async function replayPeer({ makeNode, raft, ...init }: ReplayPeerInit): P
   await peer.start()
   await peer.cluster.ready()
   const settings = {
-    httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     corsAllowedOrigins: ['*'],
     corsAllowedMethods: ['GET'],
     corsAllowCredentials: true

@@ -19,6 +19,7 @@ import { open, send, targetOf } from '../raw-client.ts'
 import type { RawResponse, RawRequest } from '../raw-client.ts'
 import { until } from '../serve.ts'
 import { DescribedApi } from './described-api.ts'
+import { LONG_DEADLINES } from '../deadlines.ts'
 
 const OTHER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
 const COUNT = 500
@@ -42,7 +43,7 @@ beforeAll(async () => {
     logger: nullLogger
   })
   await peer.start()
-  api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger: nullLogger })
+  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger: nullLogger })
   await api.start()
 })
 

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 
 /** A program of the tests that runs as a process of its own, from its TypeScript source. */
 export interface TestChild {
@@ -17,7 +18,7 @@ export function startChild(file: URL, args: readonly string[], shell?: string): 
     process.execPath,
     '--conditions=@ipfs-cluster/source',
     '--disable-warning=ExperimentalWarning',
-    file.pathname,
+    fileURLToPath(file),
     ...args
   ]
   const [program = '', ...rest] = shell === undefined ? command : ['sh', '-c', `${shell}; exec "$@"`, 'sh', ...command]
