@@ -1,5 +1,6 @@
-// One project for the unit tests, and one for each directory of e2e. Run Jest through the npm scripts (scripts/test.ts),
-// which choose the Node, check the prerequisites and build the programs.
+// One project for the unit tests, and one for each directory of e2e. The npm scripts (scripts/test.ts) also
+// check the prerequisites and build the programs.
+import { randomInt } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -10,12 +11,15 @@ process.env.TZ = 'UTC'
 
 const rootDir = import.meta.dirname
 
+// The workers share compiled code and stripped types.
+process.env.NODE_COMPILE_CACHE ??= join(rootDir, 'node_modules/.cache/node')
+
 const cores = availableParallelism()
 
 /** Files and number of workers of each suite (scripts/lib/testing/suites.ts). */
 const SUITES = {
-  // More workers than cores, since many tests wait for programs or timers.
-  default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: cores + 2 },
+  default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: cores },
+  // Most of these wait for programs or timers.
   system: { testMatch: ['**/*.system.test.ts'], maxWorkers: cores + 1 },
   go: { testMatch: ['**/*.go.test.ts'], maxWorkers: cores },
   // Some of these measure durations, or use the same container names.
@@ -23,6 +27,12 @@ const SUITES = {
 }
 // Without a suite, as when an editor starts Jest, all of them match.
 const suite = SUITES[process.env.IPFS_CLUSTER_TEST_SUITE] ?? { testMatch: ['**/*.test.ts'], maxWorkers: cores }
+
+// Only the long suite draws new inputs, so that a failure of another suite is caused by the change under test.
+const seed = process.env.IPFS_CLUSTER_TEST_SEED ?? (suite === SUITES.long ? 'random' : '1')
+if (!/^(random|\d{1,15})$/.test(seed)) throw new Error(`IPFS_CLUSTER_TEST_SEED is '${seed}': use a number or 'random'`)
+process.env.IPFS_CLUSTER_RUN_SEED = seed === 'random' ? String(randomInt(2 ** 31)) : seed
+if (seed === 'random') process.stderr.write(`Seed of this run: ${process.env.IPFS_CLUSTER_RUN_SEED}\n`)
 
 const E2E_PROJECTS = readdirSync(join(rootDir, 'e2e'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !['harness', 'node_modules'].includes(entry.name))
@@ -38,9 +48,9 @@ function project(displayName, directories) {
     testEnvironment: '<rootDir>/scripts/jest/environment.mjs',
     resolver: '<rootDir>/scripts/jest/resolver.cjs',
     modulePathIgnorePatterns: ['<rootDir>/packages/[^/]+/dist/'],
-    extensionsToTreatAsEsm: ['.ts'],
-    moduleNameMapper: { '^aegir/chai$': '<rootDir>/scripts/jest/aegir-chai.mjs' },
-    transform: { '\\.ts$': '<rootDir>/scripts/jest/strip-types.mjs' }
+    runtime: join(rootDir, 'scripts/jest/runtime.mjs'),
+    // Node strips the types.
+    transform: {}
   }
 }
 
@@ -55,8 +65,8 @@ export default {
   coverageReporters: ['lcov', join(rootDir, 'scripts/jest/coverage-by-package.cjs')],
   watchman: false,
   maxWorkers: suite.maxWorkers,
-  // The compilation cache of V8 keeps some 10 MB of each test file, so that garbage collection takes longer and longer.
-  workerIdleMemoryLimit: '200MB',
+  // A worker never unloads a module. With a limit, Jest also uses new workers for each run of `--watch`.
+  workerIdleMemoryLimit: '500MB',
   // Milliseconds, for busy machines: only a test that hangs takes as long.
   testTimeout: 240_000
 }

@@ -5,7 +5,9 @@
  * @throws Error if a variable is not a non-negative integer
  */
 export function seeds(defaults: { first: number; count: number }): number[] {
-  const first = readInteger('IPFS_CLUSTER_TEST_SEED')
+  const isSet = process.env['IPFS_CLUSTER_TEST_SEED'] !== undefined
+  // jest.config.mjs has replaced `random` with a number.
+  const first = isSet ? readInteger('IPFS_CLUSTER_RUN_SEED') : undefined
   const count = readInteger('IPFS_CLUSTER_TEST_RUNS') ?? (first === undefined ? defaults.count : 1)
   return Array.from({ length: count }, (_, i) => (first ?? defaults.first) + i)
 }

@@ -1,53 +1,51 @@
-// Jest's Node environment, with two changes:
-//
-// - The global object is an ordinary one. In Jest's own context, each read of a global such as `Math` or `Uint8Array`
-//   passes through a native interceptor and a proxy, which makes CPU-bound tests several times slower.
-// - Timers that a test file leaves behind are cleared. A stopped libp2p host has some for up to ten seconds
-//   (docs/upstream/gossipsub-heartbeat.md), and Jest reports workers that do not exit within half a second.
-import { constants, createContext } from 'node:vm'
+// Runs tests with the real global object of the worker, which runtime.mjs requires. It seeds `Math.random` for each
+// test file, and afterward undoes what the file and Jest have changed in the process.
+import { relative } from 'node:path'
+import process from 'node:process'
 import { ModernFakeTimers } from '@jest/fake-timers'
-import { TestEnvironment } from 'jest-environment-node'
 import { ModuleMocker } from 'jest-mock'
+import { Random } from '../../packages/simulator/src/platform/random.ts'
 
-/** Built-in classes that Jest takes from the outer context, so that `instanceof` accepts what Node's modules return. */
-const OUTER_CLASSES = ['ArrayBuffer', 'Uint8Array']
+/** @type {WeakRef<NodeJS.Timeout>[]} */
+const timers = []
 
-export default class extends TestEnvironment {
-  /** @type {WeakRef<NodeJS.Timeout>[]} */
-  #timers = []
+const { setTimeout } = globalThis
+function recordedTimeout(...args) {
+  const timer = setTimeout(...args)
+  timers.push(new WeakRef(timer))
+  return timer
+}
+// With its properties, one of which `util.promisify` reads.
+globalThis.setTimeout = Object.defineProperties(recordedTimeout, Object.getOwnPropertyDescriptors(setTimeout))
 
-  constructor(config, context) {
-    super(config, context)
-    const global = copyOfGlobal(this.global)
-    this.context = this.global = global
-    this.moduleMocker = new ModuleMocker(global)
-    this.fakeTimersModern = new ModernFakeTimers({ config: config.projectConfig, global })
+export default class {
+  global = globalThis
+  moduleMocker = new ModuleMocker(globalThis)
+  fakeTimers = null
+  #saved = { console, random: Math.random, exit: process.exit, env: { ...process.env } }
 
-    const { setTimeout } = global
-    const recorded = (...args) => {
-      const timer = setTimeout(...args)
-      this.#timers.push(new WeakRef(timer))
-      return timer
-    }
-    // Including the one that `util.promisify` reads.
-    global.setTimeout = Object.defineProperties(recorded, Object.getOwnPropertyDescriptors(setTimeout))
+  constructor({ projectConfig }, { testPath }) {
+    this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global: globalThis })
+    const random = new Random(`${process.env.IPFS_CLUSTER_RUN_SEED} ${relative(projectConfig.rootDir, testPath)}`)
+    Math.random = () => random.uniform()
   }
+
+  async setup() {}
 
   async teardown() {
-    for (const timer of this.#timers) clearTimeout(timer.deref())
-    await super.teardown()
+    this.fakeTimersModern.dispose()
+    // A stopped libp2p host keeps timers for up to ten seconds (docs/upstream/gossipsub-heartbeat.md), and Jest reports
+    // workers that do not exit within half a second.
+    for (const timer of timers.splice(0)) timer.deref()?.unref()
+    const { console, random, exit, env } = this.#saved
+    globalThis.console = console
+    Math.random = random
+    process.exit = exit
+    for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name]
+    Object.assign(process.env, env)
   }
-}
 
-/** Creates a context with its own built-ins, and all that Jest has added to the global object `source`. */
-function copyOfGlobal(source) {
-  const global = createContext(constants.DONT_CONTEXTIFY)
-  for (const key of Reflect.ownKeys(source)) {
-    // Reading the Web Storage globals prints a warning.
-    const isAdded = !(key in global) && key !== 'localStorage' && key !== 'sessionStorage'
-    if (isAdded || OUTER_CLASSES.includes(key)) global[key] = source[key]
+  getVmContext() {
+    return null
   }
-  global.global = global
-  global.Error.stackTraceLimit = source.Error.stackTraceLimit
-  return global
 }

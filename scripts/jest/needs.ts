@@ -12,7 +12,7 @@ export interface Declarations {
 
 /**
  * Declares what tests need besides Node. The test commands read these calls from the source and check them before they
- * build or run anything, so pass string literals, in the test file itself.
+ * build or run anything, so pass string literals, in the test file or its `.shared.ts` file.
  *
  * @example
  * needs('kubo').describe('a peer beside Kubo', () => { … pathOf('kubo') … })

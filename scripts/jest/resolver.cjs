@@ -1,5 +1,5 @@
-// Resolves the packages of this repository to their sources. The option `customExportConditions` is not enough: Jest
-// ignores it when it looks for the tests that depend on a changed file, so `--watch` would miss those of other packages.
+// Resolves the packages of this repository to their sources, so that `--watch` finds the tests of other packages that
+// depend on a changed file.
 module.exports = (path, options) => {
   const conditions = ['@ipfs-cluster/source', ...(options.conditions ?? ['node', 'import', 'default'])]
   return options.defaultResolver(path, { ...options, conditions })
