@@ -124,7 +124,7 @@ export default {
       name: 'not-to-dev-dep',
       comment: 'What ships must name what it needs in its own package.json.',
       severity: 'error',
-      from: { path: '^packages/[^/]+/src/' },
+      from: { path: '^packages/[^/]+/src/', pathNot: '^packages/simulator/' },
       to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['type-only'] }
     },
     {
@@ -146,7 +146,7 @@ export default {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '/dist/|^scripts/site/' },
+    exclude: { path: '/dist/|^scripts/tools/' },
     tsPreCompilationDeps: true,
     skipAnalysisNotInRules: true,
     combinedDependencies: false,

@@ -67,6 +67,8 @@ const NO_SKIPS = ['describe', 'it', 'test'].flatMap((object) =>
 const RULES = [
   'no-array-constructor',
   'no-console',
+  'no-extend-native',
+  'no-import-assign',
   'no-unused-expressions',
   'no-var',
   'prefer-const',
@@ -119,7 +121,7 @@ export default defineConfig({
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
   categories: { correctness: 'off' },
-  ignorePatterns: ['**/fixtures/**', 'packages/*/proto/**', 'scripts/site/**'],
+  ignorePatterns: ['**/fixtures/**', 'packages/*/proto/**', 'scripts/tools/{site,verified-fetch}/**'],
   rules: {
     ...Object.fromEntries(RULES.map((rule) => [rule, 'error'])),
     'typescript/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],

@@ -2,8 +2,10 @@
  * `npm run docs-api`: writes the API pages of the packages that other programs can use, in `dist/api`. A link in a
  * docstring that leads nowhere is an error.
  */
-import { runNode, toolPath } from './lib/project.ts'
+import { runNode } from './lib/project.ts'
+import { installTool } from './lib/tools.ts'
 
+const typedoc = `${await installTool('typedoc')}/node_modules/typedoc/bin/typedoc`
 // TypeDoc reads what packages import from each other from their declaration files.
-const code = await runNode([toolPath('typescript/bin/tsc'), '-b', 'tsconfig.json'])
-process.exitCode = code === 0 ? await runNode([toolPath('typedoc/bin/typedoc')]) : code
+const code = await runNode([`${import.meta.dirname}/typecheck.ts`])
+process.exitCode = code === 0 ? await runNode([typedoc]) : code

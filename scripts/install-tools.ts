@@ -1,18 +1,20 @@
 /**
  * `npm run install-tools -- SUITE ...`: installs the missing prerequisites of test suites on Debian or Ubuntu. Debian
- * packages need root; all other tools go into `.tools` in the repository.
+ * packages need root; all other tools stay in the repository.
  */
-import { run } from './lib/project.ts'
+import { failWith, restoreOwner, run } from './lib/project.ts'
 import type { Missing } from './lib/testing/prerequisites.ts'
-import { describeMissing, findMissing, findProgram } from './lib/testing/prerequisites.ts'
+import { describeMissing, findMissing, findProgram, installPackages } from './lib/testing/prerequisites.ts'
 import { allTestFiles, needsOf, suiteOf, SUITES } from './lib/testing/suites.ts'
 
 const suites = process.argv.slice(2)
 if (suites.length === 0 || !suites.every((name) => SUITES.some((suite) => suite === name))) {
-  fail(`usage: npm run install-tools -- SUITE ...\nSuites: ${SUITES.join(', ')}`)
+  failWith(`usage: npm run install-tools -- SUITE ...\nSuites: ${SUITES.join(', ')}`)
 }
 
 const needs = needsOf(allTestFiles().filter((file) => suites.includes(suiteOf(file))))
+process.on('exit', restoreOwner)
+await installPackages(needs)
 const missing = findMissing(needs)
 const packages = [...new Set(missing.flatMap((each) => each.packages ?? []))]
 const commands = [
@@ -23,14 +25,14 @@ const commands = [
 ]
 
 const obstacles = findObstacles()
-if (obstacles.length > 0) fail(describeMissing(obstacles))
+if (obstacles.length > 0) failWith(describeMissing(obstacles))
 for (const command of commands) {
   process.stderr.write(`$ ${command}\n`)
   const code = await run('sh', ['-c', command], { ...process.env, DEBIAN_FRONTEND: 'noninteractive' })
-  if (code !== 0) fail(`The command failed with exit code ${code}. Fix the error above, then try again.`)
+  if (code !== 0) failWith(`The command failed with exit code ${code}. Fix the error above, then try again.`)
 }
 const left = findMissing(needs)
-if (left.length > 0) fail(describeMissing(left))
+if (left.length > 0) failWith(describeMissing(left))
 process.stderr.write(`All prerequisites are installed: ${needs.join(', ')}\n`)
 
 /** Reasons why the commands cannot run on this machine. */
@@ -46,9 +48,4 @@ function findObstacles(): Missing[] {
       ? [{ problem: 'micromamba is not on PATH', advice: 'install it: https://mamba.readthedocs.io' }]
       : [])
   ]
-}
-
-function fail(message: string): never {
-  process.stderr.write(`${message}\n`)
-  process.exit(1)
 }

@@ -1,12 +1,12 @@
 /**
- * `npm run lerna -- COMMAND`: installs lerna from its own lockfile into `.tools/lerna`, and runs it. Only releases need
+ * `npm run lerna -- COMMAND`: installs lerna from its own lockfile, and runs it. Only releases need
  * lerna, so it is not among the dependencies of the workspace (docs/decisions/0002-small-install.md).
  */
 import { join } from 'node:path'
-import { installTool } from './lib/npm.ts'
+import { installTool } from './lib/tools.ts'
 import { runNode } from './lib/project.ts'
 
-const directory = installTool('lerna')
+const directory = await installTool('lerna')
 process.exitCode = await runNode([join(directory, 'node_modules/.bin/lerna'), ...process.argv.slice(2)], {
   ...process.env,
   // lerna lets npm update package-lock.json, which must not name a registry.

@@ -5,19 +5,19 @@
  * - `--base PATH` sets the path under which the site is published. The default is `/`.
  * - `--source-url URL` sets the prefix for links to source files.
  */
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { navigation, siteFiles } from './lib/docs/site.ts'
-import { installTool } from './lib/npm.ts'
+import { installTool } from './lib/tools.ts'
 import { root, runNode } from './lib/project.ts'
 
 const { values } = parseArgs({
   options: { serve: { type: 'boolean' }, base: { type: 'string', default: '/' }, 'source-url': { type: 'string' } }
 })
 
-const directory = installTool('site')
-const pages = join(directory, 'pages')
+const directory = await installTool('site')
+const pages = join(directory, 'dist/pages')
 rmSync(pages, { recursive: true, force: true })
 for (const [path, content] of siteFiles(root, values['source-url'])) {
   mkdirSync(dirname(join(pages, path)), { recursive: true })
@@ -26,8 +26,7 @@ for (const [path, content] of siteFiles(root, values['source-url'])) {
 
 // The inputs of .vitepress/config.mjs.
 const site = { base: values.base, outDir: join(root, 'dist/site'), sidebar: navigation(root) }
-writeFileSync(join(directory, '.vitepress/site.json'), JSON.stringify(site))
-cpSync(join(import.meta.dirname, 'lib/docs/markdown.ts'), join(directory, '.vitepress/markdown.ts'))
+writeFileSync(join(directory, 'dist/site.json'), JSON.stringify(site))
 
 const vitepress = join(directory, 'node_modules/.bin/vitepress')
 process.exitCode = await runNode([vitepress, 'build', directory])

@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { buildPrograms } from './lib/build.ts'
-import { root } from './lib/project.ts'
+import { BIN_DIRECTORY, restoreOwner, root } from './lib/project.ts'
 import { add, replicasFor } from './quickstart/adding.ts'
 import { listed, QuickstartCluster } from './quickstart/cluster.ts'
 import type { Source } from './quickstart/content.ts'
@@ -25,8 +25,9 @@ import type { Placement } from './quickstart/replication.ts'
 import { fetchedSoFar, placementRows, replicated } from './quickstart/replication.ts'
 import { verify } from './quickstart/verify.ts'
 
-const CTL = join(root, 'node_modules/.bin/ipfs-cluster-ctl')
+const CTL = join(BIN_DIRECTORY, 'ipfs-cluster-ctl')
 
+process.on('exit', restoreOwner)
 const interrupted = new AbortController()
 const { signal } = interrupted
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

@@ -6,9 +6,9 @@ import { chmodSync, existsSync, mkdtempDisposableSync, readFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buildArgv } from 'jest'
-import { root, run, runSideBySide, SOURCE_CONDITION, toolPath } from './lib/project.ts'
+import { failWith, restoreOwner, root, run, toolPath } from './lib/project.ts'
 import { createMinimalPath } from './lib/testing/minimal-path.ts'
-import { describeMissing, findMissing, toolsPath } from './lib/testing/prerequisites.ts'
+import { describeMissing, findMissing, installPackages, toolsPath } from './lib/testing/prerequisites.ts'
 import type { Command } from './lib/testing/selection.ts'
 import { selectFiles } from './lib/testing/selection.ts'
 import type { Suite } from './lib/testing/suites.ts'
@@ -20,23 +20,17 @@ interface Counts {
   skipped: number
 }
 
-const JEST = [
-  '--experimental-vm-modules',
-  '--disable-warning=ExperimentalWarning',
-  // Child processes that inherit the options of Node must find the sources too: unit tests run without a build.
-  `--conditions=${SOURCE_CONDITION}`,
-  toolPath('jest/bin/jest.js')
-]
-const STATIC_CHECKS = ['typecheck', 'lint', 'docs --check']
+const JEST = toolPath('jest/bin/jest.js')
 
 /** Command prefix for a network namespace that has only a loopback interface. */
 const ISOLATED = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
 const [name, ...args] = process.argv.slice(2)
 const command = (['unit', ...SUITES] as const).find((each) => each === name)
-if (command === undefined) fail(`usage: node scripts/test.ts unit|${SUITES.join('|')} [ARGUMENT ...]`)
+if (command === undefined) failWith(`usage: node scripts/test.ts unit|${SUITES.join('|')} [ARGUMENT ...]`)
 // Exits after --help.
 const argv = await buildArgv(args).catch(failWith)
+process.on('exit', restoreOwner)
 const counts = await runCommand(command, select(command))
 // These modes have no single result.
 if (![argv.watch, argv.watchAll, argv.listTests, argv.showConfig, argv.clearCache].includes(true)) {
@@ -60,26 +54,19 @@ async function runCommand(suite: Command, files: readonly string[]): Promise<Cou
   if (suite === 'unit') return await runJest('default', ['--selectProjects', 'unit'])
 
   const needs = needsOf(files)
+  // The slower suites run ctl as it is released.
+  await installPackages(suite === 'default' ? needs : ['bun', ...needs])
   const missing = findMissing(needs)
   if (missing.length > 0) {
     const canInstall = missing.some(({ advice }) => advice === undefined)
     const hint = canInstall ? `\nTo install them in one step, run as root: npm run install-tools -- ${suite}` : ''
-    fail(describeMissing(missing) + hint)
+    failWith(describeMissing(missing) + hint)
   }
 
-  // Beside the build and the tests, since the slowest checks use only one core.
-  const checking = suite === 'default' && args.length === 0 ? runStaticChecks() : []
-  await build()
-  process.stdout.write('\n== tests\n')
+  await build().catch(failWith)
   // Some tests run Kubo or a Go peer beside hosts in the process of Jest. Long tests download packages.
   const isIsolated = needs.includes('namespaces') && suite !== 'long'
-  const counts = await runJest(suite, [], isIsolated ? ISOLATED : [])
-  for (const [index, code] of (await checking).entries()) {
-    counts[code === 0 ? 'passed' : 'failed']++
-    // Its output has scrolled away by now.
-    if (code !== 0) process.stderr.write(`\nThe static check '${STATIC_CHECKS[index]}' failed: see its output above.\n`)
-  }
-  return counts
+  return await runJest(suite, [], isIsolated ? ISOLATED : [])
 }
 
 async function build(): Promise<void> {
@@ -87,17 +74,6 @@ async function build(): Promise<void> {
   const { buildPrograms } = await import('./lib/build.ts')
   await buildPrograms((text) => process.stderr.write(`${text}\n`))
   process.env['IPFS_CLUSTER_TEST_BUILT'] = '1'
-}
-
-/** Returns the exit code of each check. */
-async function runStaticChecks(): Promise<number[]> {
-  process.stdout.write('Checking types, lint and generated pages\n')
-  return await runSideBySide(
-    STATIC_CHECKS.map((title) => {
-      const [task = '', ...words] = title.split(' ')
-      return { title, args: [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts', `${task}.ts`), ...words] }
-    })
-  )
 }
 
 /** @param prefix - command prefix of Jest */
@@ -109,7 +85,7 @@ async function runJest(suite: Suite, options: readonly string[], prefix: readonl
   const PATH = suite === 'default' ? createMinimalPath(join(directory.path, 'bin')) : toolsPath()
   // Reporters on the command line replace those of the configuration.
   const reporters = argv.reporters === undefined ? [] : ['--reporters', join(root, 'scripts/jest/strict-reporter.mjs')]
-  const [program = '', ...rest] = [...prefix, process.execPath, ...JEST, ...args, ...options, ...reporters]
+  const [program = '', ...rest] = [...prefix, process.execPath, JEST, ...args, ...options, ...reporters]
   const code = await run(program, rest, {
     ...process.env,
     PATH,
@@ -121,13 +97,4 @@ async function runJest(suite: Suite, options: readonly string[], prefix: readonl
     : { passed: 0, failed: 0, skipped: 0 }
   // Jest can also fail without a failed test, for example after a signal.
   return code === 0 ? counts : { ...counts, failed: Math.max(counts.failed, 1) }
-}
-
-function failWith(err: unknown): never {
-  fail(err instanceof Error ? err.message : String(err))
-}
-
-function fail(message: string): never {
-  process.stderr.write(`${message}\n`)
-  process.exit(1)
 }

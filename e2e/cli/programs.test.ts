@@ -14,7 +14,7 @@ const { version } = JSON.parse(readFileSync(join(import.meta.dirname, '../../ler
 
 const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-follow', 'ipfs-cluster-ctl']
 
-describe.each(PROGRAMS)('%s in node_modules/.bin', (name) => {
+describe.each(PROGRAMS)('%s in dist/bin', (name) => {
   const path = join(OUR_BINS, name)
 
   it('runs from any directory with an empty environment', async () => {

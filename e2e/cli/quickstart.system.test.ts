@@ -158,7 +158,7 @@ describe('npm start --users', () => {
     }
     const created = await shell(readExamples('docs/how-to/team.md')[1]!.code)
     expect(created).toMatchObject({ code: 0, stderr: '' })
-    const add = `node_modules/.bin/ipfs-cluster-ctl --token ${created.stdout.trim().split('\n').at(-1)} add`
+    const add = `dist/bin/ipfs-cluster-ctl --token ${created.stdout.trim().split('\n').at(-1)} add`
     expect(await shell(`${add} README.md`)).toMatchObject({ code: 0 })
     writeFileSync(join(state, 'large'), randomBytes(11e6))
     const refused = await shell(`${add} ${state}/large`)

@@ -2,7 +2,7 @@ import { hash, randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { chromium } from 'playwright-core'
+import { chromium } from '../../scripts/tools/browser/index.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
@@ -37,7 +37,7 @@ async function ctl(peer: Peer, ...args: string[]): Promise<string> {
   return outcome.stdout.trim()
 }
 
-needs('namespaces', 'kubo', 'chromium').describe('a public gateway', () => {
+needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gateway', () => {
   const resources = new AsyncDisposableStack()
   const directory = resources.use(temporaryDirectory())
   let namespace: Namespace
@@ -111,7 +111,7 @@ needs('namespaces', 'kubo', 'chromium').describe('a public gateway', () => {
     const file = randomBytes(2_000_000)
     const cid = await add(holder, { file }, ...onHolder())
     await untilKnown(cid)
-    const program = join(import.meta.dirname, '../harness/programs/verified-fetch.ts')
+    const program = pathOf('verified-fetch')
     const args = [program, `http://127.0.0.1:${edge.gatewayPort}`, `ipfs://${cid}/file`, 'bytes=500000-899999']
     expect(await runProgram(process.execPath, args, { prefix: namespace.prefix })).toMatchObject({
       code: 0,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { utimesSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { Locator, Page } from 'playwright-core'
+import type { Locator, Page } from '../../scripts/tools/browser/index.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { ConsolePage } from '../harness/console-page.ts'

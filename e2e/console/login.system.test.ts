@@ -3,7 +3,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { browserClient } from '@ipfs-cluster/client/browser'
-import type { Page } from 'playwright-core'
+import type { Page } from '../../scripts/tools/browser/index.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { ConsolePage } from '../harness/console-page.ts'
@@ -32,7 +32,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
   beforeAll(async () => {
     peer = await cluster.make(OUR_BINS, { ipfsPort: undefined })
     provider = new Program(process.execPath, [
-      join(import.meta.dirname, '../harness/programs/oidc-provider.ts'),
+      join(import.meta.dirname, '../../scripts/tools/browser/oidc-provider.ts'),
       `${peer.rest}/console/`
     ])
     await provider.waitFor(/issuer: .*\n/)

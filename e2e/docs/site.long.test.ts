@@ -2,8 +2,8 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { chromium } from 'playwright-core'
-import type { Page } from 'playwright-core'
+import { chromium } from '../../scripts/tools/browser/index.ts'
+import type { Page } from '../../scripts/tools/browser/index.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { root, runNode } from '../../scripts/lib/project.ts'
 

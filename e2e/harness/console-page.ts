@@ -1,12 +1,10 @@
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { chromium } from 'playwright-core'
-import type { Browser, Page } from 'playwright-core'
-import type { AxeResults } from 'axe-core'
+import { AXE_PATH, chromium } from '../../scripts/tools/browser/index.ts'
+import type { AxeResults, Browser, Page } from '../../scripts/tools/browser/index.ts'
 import { rawCid } from './cids.ts'
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+const AXE = readFileSync(AXE_PATH, 'utf8')
 
 /** Collects what has to be reached, and returns how often Tab has to be pressed. Of radio buttons, only one is a stop. */
 const OBSERVE_FOCUS = `

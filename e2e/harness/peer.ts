@@ -7,10 +7,17 @@ import { Program, runProgram } from './process.ts'
 import { killAllIn } from './processes.ts'
 
 /** Directory with the programs of this repository. */
-export const OUR_BINS: string = join(import.meta.dirname, '../../node_modules/.bin')
+export const OUR_BINS: string = join(import.meta.dirname, '../../dist/bin')
 
 /** Milliseconds in which a peer must start. It takes two seconds on an idle machine. */
 const START_TIMEOUT = 180_000
+
+/** Replaces the deadlines of a few seconds that a process on a busy machine can miss. Tests of a deadline set it again. */
+const LONG_DEADLINES = {
+  CLUSTER_RESTAPI_READHEADERTIMEOUT: '4m0s',
+  CLUSTER_PINSVCAPI_READHEADERTIMEOUT: '4m0s',
+  CLUSTER_IPFSPROXY_READHEADERTIMEOUT: '4m0s'
+}
 
 /** Options of a {@link Peer}. */
 export interface PeerOptions {
@@ -78,6 +85,9 @@ export class Peer {
       CLUSTER_PEERNAME: 'peer0',
       CLUSTER_LISTENMULTIADDRESS: tcp(swarm, options.host),
       CLUSTER_MDNSINTERVAL: '0s',
+      ...LONG_DEADLINES,
+      // On loopback, a dial to a stopped peer fails at once. Between hosts, tests of partitions would wait for it.
+      ...(options.host === undefined && { CLUSTER_DIALPEERTIMEOUT: '20s' }),
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: tcp(rest),
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: tcp(pinsvc),
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),

@@ -21,7 +21,7 @@ needs('pinning-service-compliance').describe('the compliance suite of the Pinnin
       ['--import', HOOK, suite, '-s', user.url('pinsvc'), user.token],
       {
         cwd: directory.path,
-        env: { SPEC_FILE: join(suite, '../../spec.yaml') }
+        env: { SPEC_FILE: pathOf('pinning-service-spec') }
       }
     )
     expect(stdout + stderr).not.toMatch(/❌|Problem running|Caught exception/)

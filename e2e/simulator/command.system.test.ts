@@ -27,7 +27,8 @@ describe('npm run simulate', () => {
     writeFileSync(join(directory, 'test.json'), JSON.stringify({ ...SMALL, ...keys }))
 
   async function simulate(args: string, { TZ = 'UTC', interrupts = false } = {}) {
-    const child = spawn(process.execPath, [join(root, 'scripts/bootstrap.mjs'), 'simulate', ...args.split(' ')], {
+    const script = ['--conditions=@ipfs-cluster/source', join(root, 'scripts/simulate.ts')]
+    const child = spawn(process.execPath, [...script, ...args.split(' ')], {
       env: { ...process.env, INIT_CWD: directory, TZ },
       stdio: ['ignore', 'pipe', 'inherit']
     })

@@ -17,9 +17,10 @@ import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
-import { findBun, root, SOURCE_CONDITION, toolPath } from './project.ts'
+import { BIN_DIRECTORY, root, SOURCE_CONDITION } from './project.ts'
 import { isStale, writeRecord, recipeHash } from './stale.ts'
 import { ssdpVersion } from './ssdp-version.ts'
+import { findBun, toolDirectory } from './tools.ts'
 
 /**
  * A program bundled for Node: a main file, and chunks that are loaded on demand. If the program has commands, `oclif.mjs` is
@@ -78,8 +79,22 @@ const ESBUILD: BuildOptions = {
   logLevel: 'warning'
 }
 
-/** Builds programs that are missing or out of date, and links them into `node_modules/.bin`. */
+/**
+ * Builds programs that are missing or out of date, and links them into `dist/bin`.
+ *
+ * @throws Error if a source has an error, or the disk is full
+ */
 export async function buildPrograms(log: (text: string) => void): Promise<void> {
+  try {
+    await buildStale(log)
+  } catch (cause) {
+    // The errors of esbuild have no code.
+    if (!/no space left on device|quota exceeded|EDQUOT/i.test(String(cause))) throw cause
+    throw new Error(`Cannot build: the disk is full. Free 300 MB for ${root}, then run the command again.`, { cause })
+  }
+}
+
+async function buildStale(log: (text: string) => void): Promise<void> {
   const recipe = recipeHash(
     ['build.ts', 'compile-ctl.ts', 'console.ts', 'licenses.ts', 'lazy-builtins.ts', 'ssdp-version.ts', 'stale.ts'].map(
       (name) => join(import.meta.dirname, name)
@@ -87,7 +102,7 @@ export async function buildPrograms(log: (text: string) => void): Promise<void> 
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])
-  buildCtl(recipe, log)
+  buildCtl(recipeHash([join(toolDirectory('bun'), 'package-lock.json')], recipe), log)
   linkPrograms()
 }
 
@@ -124,10 +139,13 @@ function entriesOf({ entry, product, chunks }: Bundle): BuildOptions {
   }
 }
 
-/** Compiles ctl to an executable as in releases. Without Bun for this machine, the slower Node bundle is used. */
+/** Compiles ctl to an executable as in releases. Until Bun is installed, the slower Node bundle is used. */
 function buildCtl(recipe: string, log: (text: string) => void): void {
   const product = join(root, CTL_EXECUTABLE)
-  if (findBun() === undefined || !isStale(product, recipe)) return
+  if (!isStale(product, recipe)) return
+  // The launcher would prefer an outdated executable to the current bundle.
+  rmSync(product, { force: true })
+  if (findBun() === undefined) return
   log(`Compiling ${CTL_EXECUTABLE}`)
   const start = Date.now()
   mkdirSync(dirname(product), { recursive: true })
@@ -159,12 +177,15 @@ export function compileCtl(executable: CtlExecutable): void {
   chmodSync(executable.outfile, 0o755)
 }
 
-/** Replaces the link to the shell script of ctl by one to the executable, which saves starting a shell. */
+/** Links to the launchers, or to the executable of ctl, which saves starting a shell. */
 function linkPrograms(): void {
-  const link = toolPath('.bin/ipfs-cluster-ctl')
-  const executable = join(root, CTL_EXECUTABLE)
-  if (!existsSync(executable) || !existsSync(dirname(link))) return
-  const temporary = `${link}.${process.pid}`
-  symlinkSync(relative(dirname(link), executable), temporary)
-  renameSync(temporary, link)
+  mkdirSync(BIN_DIRECTORY, { recursive: true })
+  for (const program of ['service', 'follow', 'ctl']) {
+    const name = `ipfs-cluster-${program}`
+    const isCompiled = program === 'ctl' && existsSync(join(root, CTL_EXECUTABLE))
+    const target = join(root, isCompiled ? CTL_EXECUTABLE : `packages/${program}/bin/${name}`)
+    const temporary = `${BIN_DIRECTORY}.${process.pid}`
+    symlinkSync(relative(BIN_DIRECTORY, target), temporary)
+    renameSync(temporary, join(BIN_DIRECTORY, name))
+  }
 }

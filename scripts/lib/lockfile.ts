@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './project.ts'
+import { toolDirectory } from './tools.ts'
 
 /** An npm package with the hash of its content. */
 export interface LockedPackage {
@@ -12,9 +13,14 @@ export interface LockedPackage {
   readonly license: string
 }
 
-const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
-  packages: Record<string, Omit<LockedPackage, 'name'>>
+type Entries = Record<string, Omit<LockedPackage, 'name'>>
+
+function readEntries(directory: string): Entries {
+  return (JSON.parse(readFileSync(join(directory, 'package-lock.json'), 'utf8')) as { packages: Entries }).packages
 }
+
+/** Bun ships too, inside the executable of ctl. */
+const packages = { ...readEntries(toolDirectory('bun')), ...readEntries(root) }
 
 /**
  * Entry of a package in the lockfile. The package need not be installed on this machine.

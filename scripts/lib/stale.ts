@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packagesOf } from './licenses.ts'
 import { root } from './project.ts'
@@ -42,7 +42,10 @@ export function writeRecord(product: string, recipe: string, inputs: Iterable<st
     inputs: Object.fromEntries(noted) as { [path: string]: string },
     packages: [...packagesOf(paths)].sort()
   }
-  writeFileSync(recordPath(product), JSON.stringify(record))
+  // A record that a full disk has truncated would fail every later build.
+  const temporary = recordPath(`${product}.new`)
+  writeFileSync(temporary, JSON.stringify(record))
+  renameSync(temporary, recordPath(product))
 }
 
 /** Hash of the lockfile, the build scripts and further strings. */

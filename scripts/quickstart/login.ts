@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { toolPath } from '../lib/project.ts'
+import { BIN_DIRECTORY } from '../lib/project.ts'
 
 const USER = 'demo'
 
@@ -18,7 +18,7 @@ export async function writeLoginScript({ access }: ClusterClient, directory: str
   const users = await Array.fromAsync(access.users())
   if (!users.some(({ name }) => name === USER)) await access.addUser(USER, { role: 'admin' })
   const { token } = await access.createToken({ user: USER, name: 'npm start' })
-  const programs = toolPath('.bin').replaceAll("'", String.raw`'\''`)
+  const programs = BIN_DIRECTORY.replaceAll("'", String.raw`'\''`)
   await writeFile(path, `export PATH='${programs}':"$PATH"\nexport CLUSTER_TOKEN=${token}\n`, { mode: 0o600 })
   return path
 }

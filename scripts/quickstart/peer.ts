@@ -5,12 +5,12 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createWriteStream, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { toolPath } from '../lib/project.ts'
+import { BIN_DIRECTORY } from '../lib/project.ts'
 import { hasPeer } from './directories.ts'
 import type { ConsensusKind } from './options.ts'
 import type { Ports } from './ports.ts'
 
-const SERVICE = toolPath('.bin/ipfs-cluster-service')
+const SERVICE = join(BIN_DIRECTORY, 'ipfs-cluster-service')
 
 /** The administrator that `access init` creates. */
 export const ADMIN = 'admin'

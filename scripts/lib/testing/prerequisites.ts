@@ -1,8 +1,10 @@
 /** Everything that a test can need besides Node: how to find it, and how to install it. */
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, globSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, globSync, statSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
-import { findBun, root } from '../project.ts'
+import { root } from '../project.ts'
+import type { Tool } from '../tools.ts'
+import { findBun, installTool, isInstalled, toolDirectory } from '../tools.ts'
 
 /** Directory, relative to the repository, for tools that Debian does not package. Each has a subdirectory. */
 const TOOLS = '.tools'
@@ -31,6 +33,8 @@ interface Prerequisite {
   readonly isPossible?: boolean
   /** Other prerequisites that every test with this one has. */
   readonly implies?: readonly string[]
+  /** npm packages that it includes. The test commands install them. */
+  readonly tool?: Tool
   /** Returns its path (empty if it has none), or the reason why it is not available. */
   locate(): string | Missing
 }
@@ -40,11 +44,10 @@ const isLinux = process.platform === 'linux'
 const PREREQUISITES = {
   linux: { isPossible: isLinux, locate: () => '' },
   'linux-amd64': { isPossible: isLinux && process.arch === 'x64', locate: () => '' },
-  /** An optional dependency: `npm ci` succeeds even if its download fails. */
   bun: {
     isPossible: ['x64', 'arm64'].includes(process.arch),
-    locate: () =>
-      findBun() ?? { problem: 'Bun is not in node_modules', advice: 'delete node_modules, then repeat the command' }
+    tool: 'bun',
+    locate: () => findBun() ?? missingTool('bun')
   },
   /** Mounting file systems, and running programs as other users. */
   root: {
@@ -60,6 +63,7 @@ const PREREQUISITES = {
   kubo: { implies: ['namespaces'], locate: locateKubo },
   'go-release': { implies: ['namespaces'], locate: locateGoRelease },
   chromium: {
+    tool: 'browser',
     locate: () =>
       ['chromium', 'google-chrome', 'google-chrome-stable', 'chromium-browser'].map(findProgram).find(Boolean) ?? {
         problem: 'chromium is not on PATH',
@@ -79,14 +83,11 @@ const PREREQUISITES = {
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
   openssl: debian('openssl'),
-  'pinning-service-compliance': programs(['pinning-service-compliance'], {
-    packages: ['curl'],
-    command:
-      `curl -fsSL --create-dirs -o ${TOOLS}/compliance/spec.yaml ` +
-      'https://raw.githubusercontent.com/ipfs/pinning-services-api-spec/v1.0.0/ipfs-pinning-service.yaml && ' +
-      `npm install --global --prefix ${TOOLS}/compliance --ignore-scripts ` +
-      '@ipfs-shipyard/pinning-service-compliance@1.8.1'
-  }),
+  'pinning-service-compliance': {
+    ...toolFile('compliance', 'node_modules/.bin/pinning-service-compliance'),
+    implies: ['pinning-service-spec']
+  },
+  'pinning-service-spec': { locate: locatePinningServiceSpec },
   podman: {
     ...programs(['podman', 'podman-compose', 'mmdebstrap'], {
       packages: ['podman', 'runc', 'netavark', 'aardvark-dns', 'iptables', 'mmdebstrap', 'python3-venv'],
@@ -101,14 +102,15 @@ const PREREQUISITES = {
   strace: { ...debian('strace'), isPossible: isLinux },
   systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
   tar: debian('tar'),
-  time: { ...debian('time'), isPossible: isLinux }
+  time: { ...debian('time'), isPossible: isLinux },
+  'verified-fetch': toolFile('verified-fetch', 'main.mjs')
 } as const satisfies Record<string, Prerequisite>
 
 /** Name of a prerequisite. */
 export type Need = keyof typeof PREREQUISITES
 
 /** Needs that require no installation, and so are allowed in `npm test`. */
-export const BUILT_IN: readonly Need[] = ['linux', 'bun']
+export const BUILT_IN: readonly Need[] = ['linux']
 
 /**
  * Reads the calls of `needs` in the source of a test file, without running it.
@@ -134,6 +136,11 @@ export function expand(needs: readonly Need[]): Need[] {
 /** Returns a need that cannot be met on this operating system, if there is one. */
 export function findImpossible(needs: readonly Need[]): Need | undefined {
   return expand(needs).find((need) => prerequisite(need).isPossible === false)
+}
+
+/** Installs the npm packages that belong to needs. Unlike the other prerequisites, they do not require root. */
+export async function installPackages(needs: readonly Need[]): Promise<void> {
+  for (const { tool } of expand(needs).map(prerequisite)) if (tool !== undefined) await installTool(tool)
 }
 
 /** Checks needs on this machine. Returns the problems. */
@@ -167,7 +174,7 @@ export function describeMissing(missing: readonly Missing[]): string {
 
 /** Value of PATH that also finds the tools that `npm run install-tools` has installed. */
 export function toolsPath(): string {
-  return [...globSync(join(root, TOOLS, '*/bin')), process.env['PATH'] ?? ''].join(delimiter)
+  return [...globSync(`${TOOLS}/*/bin`, { cwd: root }).map((path) => join(root, path)), process.env['PATH'] ?? ''].join(delimiter)
 }
 
 /** Absolute path of a program in {@link toolsPath}, if it is there. */
@@ -179,7 +186,18 @@ export function findProgram(name: string): string | undefined {
 }
 
 function locate(need: Need): string | Missing {
-  return prerequisite(need).locate()
+  const { tool, locate } = prerequisite(need)
+  return tool === undefined || isInstalled(tool) ? locate() : missingTool(tool)
+}
+
+function missingTool(tool: Tool): Missing {
+  const directory = `scripts/tools/${tool}`
+  return { problem: `${directory} is not installed`, command: `npm ci --ignore-scripts --prefix ${directory}` }
+}
+
+/** A file in the directory of a tool. */
+function toolFile(tool: Tool, path: string): Prerequisite {
+  return { tool, locate: () => join(toolDirectory(tool), path) }
 }
 
 function prerequisite(need: Need): Prerequisite {
@@ -240,6 +258,13 @@ function locateKubernetes(): string | Missing {
       'apt-get download containerd runc containernetworking-plugins busybox-static tini && ' +
       'for deb in *.deb; do dpkg -x "$deb" root && rm "$deb" || exit; done)'
   }
+}
+
+function locatePinningServiceSpec(): string | Missing {
+  const path = `${TOOLS}/compliance/spec.yaml`
+  if (existsSync(join(root, path))) return join(root, path)
+  const url = 'https://raw.githubusercontent.com/ipfs/pinning-services-api-spec/v1.0.0/ipfs-pinning-service.yaml'
+  return { problem: `${path} is missing`, packages: ['curl'], command: `curl -fsSL --create-dirs -o ${path} ${url}` }
 }
 
 function locateKubo(): string | Missing {

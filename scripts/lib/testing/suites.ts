@@ -29,6 +29,13 @@ export function allTestFiles(): string[] {
 
 /** Prerequisites of test files, except for those of tests that cannot exist on this operating system. */
 export function needsOf(files: readonly string[]): Need[] {
-  const calls = files.flatMap((file) => declaredNeeds(readFileSync(resolve(root, file), 'utf8')))
+  const calls = files.flatMap((file) => sourcesOf(resolve(root, file)).flatMap(declaredNeeds))
   return expand(calls.filter((needs) => findImpossible(needs) === undefined).flat())
+}
+
+/** The text of a test file, and of the shared scenarios that it imports. */
+function sourcesOf(path: string): string[] {
+  const source = readFileSync(path, 'utf8')
+  const shared = [...source.matchAll(/ from '(\..*\.shared\.ts)'/g)]
+  return [source, ...shared.flatMap(([, specifier = '']) => sourcesOf(resolve(path, '..', specifier)))]
 }

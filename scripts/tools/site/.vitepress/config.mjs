@@ -1,7 +1,7 @@
-// scripts/site.ts copies this directory to .tools/site, and adds the pages and the two local files imported here.
+// scripts/site.ts writes the pages and site.json.
 import { defineConfig } from 'vitepress'
-import { slugify } from './markdown.ts'
-import site from './site.json' with { type: 'json' }
+import { slugify } from '../../../lib/docs/markdown.ts'
+import site from '../dist/site.json' with { type: 'json' }
 
 const firstLink = ({ link, items }) => link ?? firstLink(items[0])
 
@@ -9,7 +9,8 @@ export default defineConfig({
   title: 'IPFS Cluster',
   description: 'Keep content pinned and replicated across many IPFS nodes',
   base: site.base,
-  srcDir: 'pages',
+  srcDir: 'dist/pages',
+  cacheDir: 'dist/cache',
   outDir: site.outDir,
   // Mermaid is large, and only pages with a diagram load it.
   vite: { build: { chunkSizeWarningLimit: Infinity } },

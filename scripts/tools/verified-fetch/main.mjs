@@ -1,5 +1,5 @@
 /**
- * Usage: verified-fetch.ts GATEWAY URL RANGE. Reads a range and then the whole file with `@helia/verified-fetch`, and
+ * Usage: main.mjs GATEWAY URL RANGE. Reads a range and then the whole file with `@helia/verified-fetch`, and
  * prints the status and SHA-256 hash of each. Run it in a namespace, because Helia may dial public bootstrap peers.
  */
 import { hash } from 'node:crypto'
