@@ -15,6 +15,7 @@ import {
 import { basename, dirname, join, relative } from 'node:path'
 import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
+import { lazyCommonJs } from './lazy-commonjs.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
 import { findBun, root, SOURCE_CONDITION, toolPath } from './project.ts'
@@ -72,7 +73,7 @@ const ESBUILD: BuildOptions = {
   },
   minifySyntax: true,
   minifyWhitespace: true,
-  plugins: [ssdpVersion, lazyBuiltins],
+  plugins: [ssdpVersion, lazyBuiltins, lazyCommonJs],
   sourcemap: 'linked',
   metafile: true,
   logLevel: 'warning'
@@ -81,9 +82,16 @@ const ESBUILD: BuildOptions = {
 /** Builds programs that are missing or out of date, and links them into `node_modules/.bin`. */
 export async function buildPrograms(log: (text: string) => void): Promise<void> {
   const recipe = recipeHash(
-    ['build.ts', 'compile-ctl.ts', 'console.ts', 'licenses.ts', 'lazy-builtins.ts', 'ssdp-version.ts', 'stale.ts'].map(
-      (name) => join(import.meta.dirname, name)
-    ),
+    [
+      'build.ts',
+      'compile-ctl.ts',
+      'console.ts',
+      'licenses.ts',
+      'lazy-builtins.ts',
+      'lazy-commonjs.ts',
+      'ssdp-version.ts',
+      'stale.ts'
+    ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])
