@@ -45,6 +45,8 @@ export class Peer {
   readonly gatewayPort: number
   /** Directory of the programs. Change it to run another release from the next start on. */
   bins: string
+  /** Command prefix for its programs, such as `strace -D`. It must keep the process ID of the program. */
+  wrapper: readonly string[] = []
   readonly #namespace: Namespace | undefined
   readonly #forwarded: ForwardedPorts
   #daemon: Program | undefined
@@ -206,6 +208,6 @@ export class Peer {
   }
 
   #runOptions(): RunOptions {
-    return { env: this.env, prefix: this.prefix }
+    return { env: this.env, prefix: [...this.prefix, ...this.wrapper] }
   }
 }

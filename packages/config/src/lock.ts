@@ -1,10 +1,9 @@
 import type { Stats } from 'node:fs'
-import { mkdtemp, readFile, rm, stat, symlink } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFile, rm, stat } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { ClusterError } from '@ipfs-cluster/api'
-import { isDiskFullMessage, messageOf, processName } from '@ipfs-cluster/runtime'
+import { isDiskFullMessage, isLockedError, lockFile, messageOf, processName } from '@ipfs-cluster/runtime'
+import type { LockingDatabase } from '@ipfs-cluster/runtime'
 import { fileFailure, isDenied, makeDirectory } from './files.ts'
 import type { PeerDirectory } from './directory.ts'
 
@@ -19,11 +18,9 @@ export interface DirectoryLock extends AsyncDisposable {
 /**
  * Locks a directory against other peers and commands, including those of the Go release.
  *
- * The Go programs use a POSIX record lock on `cluster.lock`, which the system releases when their process ends. Node
- * has no call for that, but LevelDB takes the same kind of lock on the file `LOCK` of an open database. So this opens a
- * temporary database whose `LOCK` is a symbolic link to `cluster.lock`, and deletes it at once, which leaves an open
- * file with the lock. Nothing in this process may open `cluster.lock` or lock the directory again meanwhile: the lock
- * belongs to the process, and closing any descriptor of the file releases it.
+ * The Go programs use a POSIX record lock on `cluster.lock`, which the system releases when their process ends.
+ * Nothing in this process may open `cluster.lock` or lock the directory again meanwhile: the lock belongs to the
+ * process, and closing any descriptor of the file releases it.
  *
  * @throws ClusterError `ERR_DIRECTORY_LOCKED`, with Go's message and, if known, the process that holds the lock;
  *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock
@@ -38,30 +35,15 @@ export async function lockDirectory(directory: PeerDirectory, program: string): 
   return { release, [Symbol.asyncDispose]: release }
 }
 
-async function openStore(directory: PeerDirectory, program: string): Promise<ClassicLevel> {
+async function openStore(directory: PeerDirectory, program: string): Promise<LockingDatabase> {
   try {
     await makeDirectory(directory.path)
-    return await openStoreIn(directory.path, directory.lock).catch((err: unknown) => {
-      if (codeOf(rootOf(err)) !== 'ERR_DATASTORE_FULL') throw err
-      // The lock file is empty, so a full disk need not prevent an export of the pinset.
-      return openStoreIn(tmpdir(), directory.lock).catch((again: unknown) => {
-        throw isLocked(again) ? again : err
-      })
+    return await lockFile(directory.lock, {
+      scratch: directory.path,
+      createDatabase: (location) => new ClassicLevel(location, { cacheSize: 0, writeBufferSize: BUFFER })
     })
   } catch (err) {
     throw await refused(directory, program, err)
-  }
-}
-
-async function openStoreIn(parent: string, lock: string): Promise<ClassicLevel> {
-  const place = await mkdtemp(join(parent, '.lock-'))
-  try {
-    await symlink(lock, join(place, 'LOCK'))
-    const store = new ClassicLevel(place, { cacheSize: 0, writeBufferSize: BUFFER })
-    await store.open()
-    return store
-  } finally {
-    await rm(place, { recursive: true, force: true })
   }
 }
 
@@ -69,10 +51,14 @@ async function refused({ lock }: PeerDirectory, program: string, cause: unknown)
   const advice =
     `If no other ${program} process is running, remove ${lock}, or make sure that the config folder is writable ` +
     `for the user running ${program}.`
-  if (!isLocked(cause)) {
+  if (!isLockedError(cause)) {
     const root = rootOf(cause)
     const reason = `cannot acquire lock: Lock Create of ${lock} failed: ${fileFailure('open', lock, root)}`
     const code = codeOf(root)
+    if (code !== 'ERR_DATASTORE_FULL' && (root as NodeJS.ErrnoException).syscall === 'symlink') {
+      const fix = 'The lock needs a temporary link. Set TMPDIR to a writable directory that supports symbolic links.'
+      return new ClusterError('ERR_FILE_ACCESS', `${reason}. ${fix}`, { cause })
+    }
     return new ClusterError(code, code === 'ERR_DATASTORE_FULL' ? reason : `${reason}. ${advice}`, { cause })
   }
   const holder = await lockHolder(lock)
@@ -90,11 +76,6 @@ function codeOf(root: unknown): 'ERR_FILE_ACCESS' | 'ERR_DATASTORE_FULL' | 'ERR_
 function rootOf(err: unknown): unknown {
   const cause = (err as Error | undefined)?.cause
   return cause === undefined ? err : rootOf(cause)
-}
-
-function isLocked(err: unknown): boolean {
-  const codes = [err, (err as Error).cause].map((error) => (error as NodeJS.ErrnoException | undefined)?.code)
-  return codes.includes('LEVEL_LOCKED')
 }
 
 /** Process ID and command line of the process that holds the lock on a file; undefined if unknown. */

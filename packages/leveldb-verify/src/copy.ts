@@ -17,8 +17,8 @@ export interface CopyOptions {
 
 /**
  * Copies the entries of a damaged database that match their checksums into a new directory, for LevelDB's `repair`. Compact
- * the repaired database before using `get`, which may return older values until then. Intact tables are hard-linked. The
- * copy of an open database may lack tables that are being compacted.
+ * the repaired database before using `get`, which may return older values until then. Intact tables are hard-linked if
+ * the file system supports that. The copy of an open database may lack tables that are being compacted.
  *
  * Lost entries may bring back older values, and deleted keys.
  *
@@ -35,8 +35,11 @@ export async function copyIntact(from: string, to: string, options: CopyOptions 
 async function copyTable(path: string, to: string, options: CopyOptions): Promise<void> {
   const bytes = await readIntact(path)
   if (checkTable(bytes, bytes.length) === undefined) {
-    // An open database may have deleted it.
-    await link(path, join(to, basename(path))).catch(damageOf)
+    const copy = join(to, basename(path))
+    await link(path, copy)
+      .catch(async () => writeFile(copy, await readFile(path), { flush: true }))
+      // An open database may have deleted it.
+      .catch(damageOf)
     return
   }
   const name = basename(path).replace(/\.\w+$/, '.log')

@@ -28,14 +28,7 @@ export class Database {
     try {
       await this.#level.open()
     } catch (err) {
-      const cause = err instanceof Error ? err.cause : undefined
-      if (codeOf(cause) === 'LEVEL_LOCKED') {
-        throw new StartError(
-          `the database at ${this.#path} is in use by another process: stop it, or choose another directory`,
-          { cause: err }
-        )
-      }
-      throw new StartError(`cannot open the database at ${this.#path}: ${String(cause ?? err)}`, { cause: err })
+      throw openError(this.#path, err)
     }
   }
 
@@ -112,6 +105,16 @@ export class Database {
       await iterator.close()
     }
   }
+}
+
+/** Explains why the database at `path` cannot be opened or locked. */
+export function openError(path: string, err: unknown): StartError {
+  const cause = err instanceof Error ? err.cause : undefined
+  const message =
+    codeOf(cause) === 'LEVEL_LOCKED'
+      ? `the database at ${path} is in use by another process: stop it, or choose another directory`
+      : `cannot open the database at ${path}: ${String(cause ?? err)}`
+  return new StartError(message, { cause: err })
 }
 
 /** First key after all that start with `prefix`, which must contain a byte below 0xff. */

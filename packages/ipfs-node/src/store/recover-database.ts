@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
-import { link, mkdir, rename, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { checkDirectory, copyIntact } from '@ipfs-cluster/leveldb-verify'
+import { lockFile } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
 import { messageOf, StartError } from '../errors.ts'
 import type { Change } from './database.ts'
-import { Database } from './database.ts'
+import { Database, openError } from './database.ts'
 import {
   BLOCK_PREFIX,
   decodeLocation,
@@ -105,22 +106,15 @@ async function invalidateSegments(database: Database, directory: string): Promis
   await database.write([...changes, { type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
 }
 
-/** Acquires the lock of a database without opening it: an empty database beside it is locked by a link to the same file. */
+/** Acquires the lock of a database without opening it. */
 async function lock(path: string): Promise<AsyncDisposable> {
-  const directory = `${path}.lock`
-  await rm(directory, { recursive: true, force: true })
-  await mkdir(directory)
-  if (existsSync(join(path, 'LOCK'))) await link(join(path, 'LOCK'), join(directory, 'LOCK'))
-  const database = new Database(directory)
-  const release = async (): Promise<void> => {
-    await database.close()
-    await rm(directory, { recursive: true })
-  }
   try {
-    await database.open()
+    const holder = await lockFile(join(path, 'LOCK'), {
+      scratch: dirname(path),
+      createDatabase: (location) => new ClassicLevel(location)
+    })
+    return { [Symbol.asyncDispose]: () => holder.close() }
   } catch (err) {
-    await release()
-    throw err
+    throw openError(path, err)
   }
-  return { [Symbol.asyncDispose]: release }
 }

@@ -205,8 +205,11 @@ export class DatastoreRecovery {
     if (!(await isThere(complete))) return
     // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a kill.
     await moveFiles(location, aside)
-    for (const name of (await readdir(complete)).filter(isDatabaseFile))
-      await link(join(complete, name), join(location, name))
+    for (const name of (await readdir(complete)).filter(isDatabaseFile)) {
+      const [from, to] = [join(complete, name), join(location, name)]
+      // Some file systems, such as exFAT, have no links.
+      await link(from, to).catch(async () => writeFile(to, await readFile(from), { flush: true }))
+    }
     await rename(complete, this.#next)
     await syncDirectory(location)
     await rm(this.#next, { recursive: true })
