@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { ClassicLevel } from 'classic-level'
 import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,6 +21,18 @@ datastoreSuite('levelDatastore', {
     return levelDatastore({ location: join(directory, 'leveldb') })
   },
   remove: () => removeDirectory(directory)
+})
+
+it.each([true, false, undefined])('levelDatastore passes sync: %s to LevelDB', async (sync) => {
+  await using stack = new AsyncDisposableStack()
+  const { store } = await openStore(stack)
+  using batch = jest.spyOn(ClassicLevel.prototype, 'batch')
+  // The class of chained batches is not exported.
+  await store.put('/first', Buffer.of(1))
+  const chained = Object.getPrototypeOf(batch.mock.results[0]?.value) as { write(options: object): Promise<void> }
+  using write = jest.spyOn(chained, 'write')
+  await store.put('/second', Buffer.of(2), { sync })
+  expect(write.mock.calls).toEqual([[{ sync: sync ?? false }]])
 })
 
 describe('levelDatastore iteration', () => {

@@ -121,6 +121,23 @@ describe('GarbageCollector', () => {
     expect([await blocks.has(root), await blocks.has(leaf)]).toEqual([pinned, pinned])
   })
 
+  it('keeps a DAG whose pin starts after the marking, just before the removal', async () => {
+    const { blocks, leases, collector } = await setup()
+    const leaf = await put(blocks, 'leaf')
+    const root = await put(blocks, { leaf })
+    const loose = await put(blocks, 'loose')
+    using lease = leases.acquire()
+    const remove = blocks.store.remove.bind(blocks.store)
+    jest.spyOn(blocks.store, 'remove').mockImplementationOnce((...args) => {
+      // The removal first waits for the lock of the index.
+      const removing = remove(...args)
+      lease.protectDag(root)
+      return removing
+    })
+    await collect(collector.collect())
+    expect(await Promise.all([root, leaf, loose].map((cid) => blocks.has(cid)))).toEqual([true, true, false])
+  })
+
   it('releases its lock if the results are not read to the end', async () => {
     const { blocks, collector } = await setup()
     for (let i = 0; i < 600; i++) await put(blocks, { garbage: i })

@@ -1,7 +1,9 @@
-import { readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CarBlockIterator } from '@ipld/car/iterator'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
+import { ClassicLevel } from 'classic-level'
 import fc from 'fast-check'
 import { digest } from '../../src/dag/hashes.ts'
 import { decodeSectionHeader, encodeSectionHeader } from '../../src/store/car-section.ts'
@@ -16,6 +18,21 @@ async function diskSize(directory: string): Promise<number> {
 }
 
 describe('BlockStore', () => {
+  it('indexes a block only after its segment is synced, and syncs the index', async () => {
+    const directory = await temporaryDirectory()
+    const { store } = await openStore(directory)
+    const { key, bytes } = block(1)
+    await store.put(key, bytes)
+    await using handle = await open(directory)
+    using sync = jest.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'datasync')
+    using index = jest.spyOn(ClassicLevel.prototype, 'batch')
+    sync.mockRejectedValueOnce(new Error('I/O error'))
+    await expect(store.flush()).rejects.toThrow('I/O error')
+    expect(index).not.toHaveBeenCalled()
+    await store.flush()
+    expect(index.mock.calls).toEqual([[expect.anything(), { sync: true }]])
+  })
+
   it('returns blocks before and after a flush, and after a restart', async () => {
     const directory = await temporaryDirectory()
     const first = await openStore(directory, { segmentSize: 10_000 })

@@ -318,6 +318,21 @@ describe('crdt with batching', () => {
     }
   })
 
+  it('keeps an acknowledged pin that waits for its batch if all unsynced writes are lost', async () => {
+    const { consensus } = await start({ batching: { maxBatchSize: 1000, maxBatchAge: forever } })
+    let synced = await dump(datastore, '/')
+    const batch = datastore.batch.bind(datastore)
+    jest.spyOn(datastore, 'batch').mockImplementation(async (writes, options) => {
+      await batch(writes, options)
+      if (options?.sync === true) synced = await dump(datastore, '/')
+    })
+    await consensus.logPin(pinOf(cidOf('a'), 'waiting'))
+    const afterPowerLoss = await killedWith(synced)
+    await replica.stop()
+    datastore = afterPowerLoss
+    expect(await (await start()).consensus.state.get(cidOf('a'))).toMatchObject({ name: 'waiting' })
+  })
+
   it('keeps concurrent changes of a pin while its reallocation waits, also in the journal', async () => {
     const batching = { maxBatchSize: 1000, maxBatchAge: forever }
     await start()
