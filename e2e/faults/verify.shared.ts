@@ -26,12 +26,12 @@ export interface VerifyBed extends AsyncDisposable {
   damage(cid: string, kind: 'flipped' | 'truncated' | 'missing'): () => boolean
 }
 
-export async function openVerifyBed(): Promise<VerifyBed> {
+export async function openVerifyBed(env: Record<string, string> = {}): Promise<VerifyBed> {
   await using stack = new AsyncDisposableStack()
   const { path } = stack.use(temporaryDirectory())
   const namespace = stack.use(await Namespace.open())
   const kubo = stack.adopt(await startKubo(pathOf('kubo'), path, namespace), (node) => node.stop())
-  const cluster = stack.use(new TestCluster({ namespace, intervals: 'default' }))
+  const cluster = stack.use(new TestCluster({ namespace, env, intervals: 'default' }))
   const first = await cluster.make(OUR_BINS, { ipfsPort: kubo.port })
   await cluster.joinAll([first, await cluster.make(OUR_BINS, { ipfsPort: undefined })])
   const call: VerifyBed['call'] = async (command) => (await fetch(`${kubo.rpc}/${command}`, { method: 'POST' })).text()
