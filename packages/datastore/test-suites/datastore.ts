@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { liveKeys } from '@ipfs-cluster/datastore'
@@ -177,9 +178,14 @@ export function datastoreSuite(name: string, fixture: DatastoreFixture): void {
     })
 
     it('estimates sizes', async () => {
+      // Random bytes cannot be compressed. Reopening flushes recent writes, which an estimate may omit.
+      await store.put('/big', new Uint8Array(randomBytes(100_000)))
+      await store.close()
+      await store.open()
+      const size = await store.approximateSize({})
+      expect(size).toBeGreaterThan(50_000)
+      expect(size).toBeLessThan(200_000)
       expect(await store.approximateSize({ prefix: '/none/' })).toBe(0)
-      await store.put('/big', new Uint8Array(1000))
-      expect(await store.approximateSize({})).toBeGreaterThanOrEqual(0)
     })
 
     it('stops listing when the consumer stops or aborts', async () => {

@@ -99,7 +99,9 @@ describe('Repair', () => {
     await cluster.kill(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 2)
     expect(await cluster.allocations(cid!)).toEqual([B, A])
-    expect(cluster.of(B).progress().waiting + cluster.of(C).progress().waiting).toBeGreaterThanOrEqual(0)
+    await until('a peer waits for the content', () =>
+      [B, C, D, E].some((peer) => cluster.of(peer).progress().waiting === 1)
+    )
     await cluster.startOne(A)
     await until('only the existing copy is left', async () => (await cluster.allocations(cid!)).join() === A)
     expect(cluster.holders(cid!)).toEqual([A])
