@@ -2,12 +2,9 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import type { ClosingRecord } from '@ipfs-cluster/api'
-import { STREAM_BUDGET, STREAM_BUFFER, STREAM_CHUNK } from '../server/defaults.ts'
-import { EventLoopBudget } from './event-loop-budget.ts'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
+import { STREAM_BUFFER, STREAM_CHUNK } from '../server/defaults.ts'
 import type { LineBytes } from './reply.ts'
-
-/** Shared by all responses of the process. */
-const budget = new EventLoopBudget(STREAM_BUDGET)
 
 /**
  * Writes lines or bytes to a response, no faster than the client reads. Small pieces that follow each other quickly share
@@ -59,7 +56,7 @@ export class StreamWriter {
         this.#add(piece)
         // Slow lines need it too: a client that reads none of them must not fill the memory.
         if (this.#isFull) await drained(this.#response, signal)
-        if (budget.isExhausted) await budget.renew()
+        await yieldIfDue()
       }
     } finally {
       this.#flush()

@@ -21,9 +21,6 @@ export const STREAM_CHUNK = 64 * 1024
  */
 export const STREAM_BUFFER = 256 * 1024
 
-/** Milliseconds that all streaming responses together may work before the event loop gets to other work. */
-export const STREAM_BUDGET = 10
-
 /**
  * Milliseconds for which the rest of a request body is read and dropped after a response that did not need it. If the
  * connection were closed at once, the kernel would reset it, and a client that is still sending would not see the

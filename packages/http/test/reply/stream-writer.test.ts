@@ -28,6 +28,9 @@ it('shares the event-loop budget between a hundred responses', async () => {
   let working = new Set<number>()
   async function* lines(writer: number): AsyncGenerator<string, void, undefined> {
     for (;;) {
+      // As in a listing, which reads a batch of pins and then encodes it.
+      await Promise.resolve()
+      for (const start = performance.now(); performance.now() - start < 2;);
       working.add(writer)
       yield 'a line\n'
     }

@@ -1,5 +1,6 @@
-import { expect, it } from '@jest/globals'
-import { timeSliced } from '../../src/index.ts'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, it, jest } from '@jest/globals'
+import { timeSliced, yieldIfDue } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -14,4 +15,21 @@ it('timeSliced runs one long step in each turn of the event loop, however many w
   const turns = await Promise.all(Array.from({ length: 5 }, () => timeSliced(step)))
   clearImmediate(timer)
   expect(new Set(turns).size).toBe(5)
+})
+
+it('a short computation does not wait a whole slice for each endless one', async () => {
+  await nextTurn()
+  let now = 0
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false }
+  const endless = Array.from({ length: 50 }, async () => {
+    for (; !state.isDone; now += 0.01) await yieldIfDue()
+  })
+  for (let step = 0; step < 5; step++) {
+    await nextTurn()
+    await yieldIfDue()
+  }
+  state.isDone = true
+  await Promise.all(endless)
+  expect(now).toBeLessThan(250)
 })
