@@ -1,5 +1,5 @@
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
-import { frame } from '@ipfs-cluster/p2p'
+import { frame, libp2pByteStream } from '@ipfs-cluster/p2p'
 import { describe, expect, it } from '@jest/globals'
 import type { Connection, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -72,6 +72,17 @@ describe('AutoNAT', () => {
     const server = new TestServer()
     expect(await server.ask('/dns4/cluster.example.org/tcp/9096', OWN, 'outbound')).toBe('reachable')
     expect(server.dialled).toEqual([])
+  })
+
+  it.each([
+    ['41.0.0.1', '1008011a0c08001a080429000001062388'],
+    ['42.0.0.1', '0608011a020864']
+  ])('encodes the response to %s as proto2, which includes a status of 0', async (ip, expected) => {
+    const [client, server] = await streamPair({ delay: 0 })
+    const response = Array.fromAsync(libp2pByteStream(client))
+    client.send(frame(Buffer.from('0800120c0a0a120804c0a80102062388', 'hex')))
+    await new TestServer('/ip4/41.0.0.1/tcp/9096').serve(server, `/ip4/${ip}/tcp/50000`)
+    expect(Buffer.concat(await response).toString('hex')).toBe(expected)
   })
 
   it.each([

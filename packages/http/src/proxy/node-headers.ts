@@ -1,9 +1,8 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { BoundedCache } from '@ipfs-cluster/api'
+import { LRUCache } from 'lru-cache'
 import type { HeaderList } from '../reply/reply.ts'
 import { HEADERS_RETRY, MAX_ORIGINS } from './defaults.ts'
-import type { Credentials, ProxiedNode } from './proxied-node.ts'
-import { CachedValue } from './cached-value.ts'
+import type { ProxiedNode } from './proxied-node.ts'
 
 /** Headers from the preflight response to the origin of the request. */
 const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-Allow-Credentials']
@@ -29,23 +28,26 @@ export interface NodeHeadersInit {
  */
 export class NodeHeaders {
   readonly #node: Pick<ProxiedNode, 'headers' | 'credentialsFor'>
-  readonly #ttl: number
+  readonly #path: string
   readonly #names: readonly string[]
-  readonly #common: CachedValue<IncomingHttpHeaders, Credentials>
-  readonly #preflights = new BoundedCache<string, CachedValue<IncomingHttpHeaders, Credentials>>(MAX_ORIGINS)
+  readonly #common: HeaderCache
+  readonly #preflights: HeaderCache
 
   constructor(node: Pick<ProxiedNode, 'headers' | 'credentialsFor'>, { extra, path, ttl }: NodeHeadersInit) {
     this.#node = node
-    this.#ttl = ttl
+    this.#path = path
     this.#names = [...COMMON_HEADERS, ...extra]
-    this.#common = this.#cache((credentials) => node.headers('POST', path, credentials))
+    this.#common = headerCache(1, ttl)
+    this.#preflights = headerCache(MAX_ORIGINS, ttl)
   }
 
   /** Headers for the response to a request. Fewer while the node is down. */
   async for(request: IncomingMessage): Promise<HeaderList> {
     const [preflight, common] = await Promise.all([
       this.#preflight(request, request.headers.origin),
-      this.#common.get(this.#node.credentialsFor(request))
+      this.#common.forceFetch(this.#path, {
+        context: () => this.#node.headers('POST', this.#path, this.#node.credentialsFor(request))
+      })
     ])
     return [...pick(preflight, CORS_HEADERS), ...pick(common, this.#names)]
   }
@@ -73,21 +75,30 @@ export class NodeHeaders {
     origin: string | undefined,
     method = request.method ?? ''
   ): Promise<IncomingHttpHeaders> {
-    const key = `${method} ${origin ?? ''}`
-    let cached = this.#preflights.get(key)
-    if (cached === undefined) {
-      const headers = { 'Access-Control-Request-Method': method, ...(origin !== undefined && { Origin: origin }) }
-      cached = this.#cache((credentials) => this.#node.headers('OPTIONS', COMMAND, { ...headers, ...credentials }))
-      this.#preflights.set(key, cached)
-    }
-    return cached.get(this.#node.credentialsFor(request))
+    const headers = { 'Access-Control-Request-Method': method, ...(origin !== undefined && { Origin: origin }) }
+    return this.#preflights.forceFetch(`${method} ${origin ?? ''}`, {
+      context: () => this.#node.headers('OPTIONS', COMMAND, { ...headers, ...this.#node.credentialsFor(request) })
+    })
   }
+}
 
-  #cache(
-    fetch: (credentials: Credentials) => Promise<IncomingHttpHeaders>
-  ): CachedValue<IncomingHttpHeaders, Credentials> {
-    return new CachedValue(fetch, { initial: {}, ttl: this.#ttl, retryDelay: HEADERS_RETRY })
-  }
+/** The context of a fetch sends the request to the node. */
+type HeaderCache = LRUCache<string, IncomingHttpHeaders, () => Promise<IncomingHttpHeaders>>
+
+/** If a request fails, the last headers stay in use until the next attempt. */
+function headerCache(max: number, ttl: number): HeaderCache {
+  return new LRUCache({
+    max,
+    ttl: Math.ceil(ttl),
+    ttlResolution: 0,
+    // A caller still needs its headers if other origins evict the entry during the request.
+    ignoreFetchAbort: true,
+    fetchMethod: (_key, stale, { context: send, options }) =>
+      send().catch(() => {
+        options.ttl = HEADERS_RETRY
+        return stale ?? {}
+      })
+  })
 }
 
 function pick(headers: IncomingHttpHeaders, names: readonly string[]): string[] {

@@ -11,7 +11,7 @@ import {
   writeTar
 } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/dag/read'
-import { contentType, isKnownTag, requestedRange } from '@ipfs-cluster/ipfs-node/gateway'
+import { contentType, disposition, isKnownTag, requestedRange } from '@ipfs-cluster/ipfs-node/gateway'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { empty, lines } from '../reply/reply.ts'
@@ -88,7 +88,7 @@ async function tarReply(source: ContentSource, found: Found, request: HttpReques
   const { raw, signal } = request
   // Files without a modification time get that of the request, so the ETag is a weak one.
   const tag = `W/"${cidToText(node.cid)}.tar"`
-  const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition('attachment', `${name}.tar`)]
+  const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(`${name}.tar`, true)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
   const bytes = await withFirstChunk(archive(source, found, signal), request)
   return bytesReply({ headers, bytes, contentType: 'application/x-tar' })
@@ -122,10 +122,7 @@ async function fileReply(
   const tag = `"${cidToText(node.cid)}"`
   const shownAs = filename === '' ? name : filename
   const isNamed = isDownload || filename !== ''
-  const headers = [
-    ...cacheHeaders(tag),
-    ...(isNamed ? ['Content-Disposition', disposition(isDownload ? 'attachment' : 'inline', shownAs)] : [])
-  ]
+  const headers = [...cacheHeaders(tag), ...(isNamed ? ['Content-Disposition', disposition(shownAs, isDownload)] : [])]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
   if (node.type !== 'file') return symlinkReply(node, headers)
   const { size } = node
@@ -173,13 +170,6 @@ function bytesReply(
 
 function cacheHeaders(tag: string): HeaderList {
   return ['ETag', tag, 'Cache-Control', IMMUTABLE]
-}
-
-/** `Content-Disposition` with a UTF-8 name (RFC 6266), and an ASCII name for older clients. */
-function disposition(kind: 'attachment' | 'inline', name: string): string {
-  const plain = name.replace(/[^\x20-\x7e]|["\\%]/g, '_')
-  const encoded = encodeURIComponent(name).replace(/['()*]/g, (character) => `%${character.charCodeAt(0).toString(16)}`)
-  return `${kind}; filename="${plain}"; filename*=UTF-8''${encoded}`
 }
 
 /** Error of this API for an error of the UnixFS functions. */

@@ -112,7 +112,7 @@ describe('GET /content', () => {
   it('sets the name of the saved file', async () => {
     const response = await get(`${root}/page.html?download=true&filename=a%22%0d%0ab%C3%A9.txt`)
     expect(header(response, 'Content-Disposition')).toBe(
-      `attachment; filename="a___b_.txt"; filename*=UTF-8''a%22%0D%0Ab%C3%A9.txt`
+      `attachment; filename="a\\"__b_.txt"; filename*=UTF-8''a%22%0D%0Ab%C3%A9.txt`
     )
     expect(header(response, 'Content-Type')).toBe('text/plain; charset=utf-8')
     expect(header(await get(`${root}/page.html`), 'Content-Disposition')).toBeUndefined()

@@ -1,10 +1,10 @@
 import { frame } from '@ipfs-cluster/p2p'
-import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { Libp2p, PeerId } from '@libp2p/interface'
 import type { SingleKadDHT } from '@libp2p/kad-dht'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { Uint8ArrayList } from 'uint8arraylist'
+import { Message } from '../../proto/dht.js'
 import { sendAll } from '../exchange/stream.ts'
 import { DHT_PROTOCOL } from '../network/defaults.ts'
 import { LOOKUP_TIMEOUT, SEND_TIMEOUT } from './defaults.ts'
@@ -24,9 +24,7 @@ export interface Neighborhood {
   send(multihashes: readonly Uint8Array[], signal: AbortSignal): Promise<void>
 }
 
-/** Fields of a [DHT message](https://specs.ipfs.tech/routing/kad-dht/#rpc-messages). */
-const MessageField = { TYPE: 1, KEY: 2, PROVIDER_PEERS: 9 } as const
-const PeerField = { ID: 1, ADDRS: 2 } as const
+/** Value of `Message.type`. */
 const ADD_PROVIDER = 2
 
 /** Share of the servers that must accept a record. */
@@ -90,10 +88,6 @@ export class ProviderRecords {
 }
 
 function encodeAddProvider(multihash: Uint8Array, provider: PeerId, addresses: readonly Multiaddr[]): Uint8Array {
-  const message = new ProtobufWriter().uint64(MessageField.TYPE, ADD_PROVIDER).bytes(MessageField.KEY, multihash)
-  message.message(MessageField.PROVIDER_PEERS, (peer) => {
-    peer.bytes(PeerField.ID, provider.toMultihash().bytes)
-    for (const { bytes } of addresses) peer.alwaysBytes(PeerField.ADDRS, bytes)
-  })
-  return frame(message.finish())
+  const peer = { id: provider.toMultihash().bytes, addrs: addresses.map(({ bytes }) => bytes) }
+  return frame(Message.encode({ type: ADD_PROVIDER, key: multihash, providerPeers: [peer] }))
 }

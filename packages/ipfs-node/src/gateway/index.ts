@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Content types, ETags and ranges of files, for gateways without a node.
+ * Content types, names, ETags and ranges of files, for gateways without a node.
  *
  * @example
  * if (isKnownTag(request.headers, `"${cid}"`)) response.writeHead(304).end()
@@ -9,3 +9,4 @@
 export { isKnownTag, requestedRange } from './conditions.ts'
 export { contentType } from './content-type.ts'
 export type { ByteRange } from './range.ts'
+export { disposition } from './representation.ts'

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import { TokenBucket } from './token-bucket.ts'
 import type { RateLimit } from './token-bucket.ts'
 
@@ -5,10 +6,11 @@ import type { RateLimit } from './token-bucket.ts'
 const MAX_SENDERS = 4096
 
 /** Rate limiter with a token bucket per sender. */
-export class RateLimiter<K> {
+export class RateLimiter<K extends string> {
   readonly #init: RateLimit
   readonly #now: () => number
-  readonly #buckets = new Map<K, TokenBucket>()
+  // Unlike `max`, `maxSize` allocates nothing in advance. Most limiters have few senders.
+  readonly #buckets = new LRUCache<K, TokenBucket>({ maxSize: MAX_SENDERS, sizeCalculation: () => 1 })
 
   /** @param now - monotonic clock in milliseconds */
   constructor(init: RateLimit, now: () => number) {
@@ -35,21 +37,12 @@ export class RateLimiter<K> {
     const delay = bucket.delayFor(units)
     const isAllowed = delay <= maxDelay
     if (isAllowed) bucket.consume(units)
-    this.#buckets.delete(sender)
     this.#buckets.set(sender, bucket)
-    if (this.#buckets.size > MAX_SENDERS) this.#dropOldest()
     return isAllowed ? delay : undefined
   }
 
   /** Drops the bucket of a sender that has disconnected. */
   forget(sender: K): void {
     this.#buckets.delete(sender)
-  }
-
-  #dropOldest(): void {
-    for (const sender of this.#buckets.keys()) {
-      this.#buckets.delete(sender)
-      return
-    }
   }
 }

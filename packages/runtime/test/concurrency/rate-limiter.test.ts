@@ -14,6 +14,16 @@ describe('RateLimiter', () => {
     expect(limit.tryConsume('a', 1)).toBe(false)
   })
 
+  it('drops the sender that was inactive for longest when there are too many', () => {
+    const limit = new RateLimiter<string>({ perSecond: 1, burst: 1 }, () => 0)
+    for (const sender of ['active', 'idle']) limit.tryConsume(sender, 1)
+    for (let i = 0; i < 5000; i++) {
+      limit.tryConsume(String(i), 1)
+      expect(limit.tryConsume('active', 1)).toBe(false)
+    }
+    expect(limit.tryConsume('idle', 1)).toBe(true)
+  })
+
   it('never exceeds burst plus rate', () => {
     const step = fc.record({ wait: fc.nat(2000), units: fc.nat(30) })
     fc.assert(

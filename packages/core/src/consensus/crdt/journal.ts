@@ -1,7 +1,7 @@
 import { Time } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { MerkleCrdt } from '@ipfs-cluster/merkle-crdt'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
+import { JournalEntry } from '../../../proto/journal.js'
 import { setChange } from './local-changes.ts'
 import type { DeferrableChange } from './local-changes.ts'
 
@@ -10,8 +10,6 @@ export interface LoggedChange {
   readonly change: DeferrableChange
   readonly key: string
 }
-
-const RecordField = { REMOVE: 1, KEY: 2, VALUE: 3, EXPIRED_BY: 4, REPLACES: 5, IS_REPIN: 6 } as const
 
 /** Digits of a sequence number in a key, so that keys sort numerically. */
 const SEQUENCE_DIGITS = 16
@@ -65,35 +63,13 @@ export class Journal {
 }
 
 function encodeChange(change: DeferrableChange): Uint8Array {
-  const writer = new ProtobufWriter().uint64(RecordField.REMOVE, Number(change.type === 'remove'))
-  writer.string(RecordField.KEY, change.key)
-  if (change.type === 'add') {
-    writer.bytes(RecordField.VALUE, change.value)
-    if (change.replaces !== undefined) writer.bytes(RecordField.REPLACES, change.replaces)
-    writer.uint64(RecordField.IS_REPIN, Number(change.isRepin === true))
-  } else if (change.expiredBy !== undefined) {
-    writer.uint64(RecordField.EXPIRED_BY, change.expiredBy.seconds)
-  }
-  return writer.finish()
+  if (change.type === 'add') return JournalEntry.encode(change)
+  const { key, expiredBy } = change
+  return JournalEntry.encode({ isRemoval: true, key, ...(expiredBy && { expiredBy: expiredBy.seconds }) })
 }
 
 function decodeChange(bytes: Uint8Array): DeferrableChange {
-  let remove = false
-  let isRepin = false
-  let key = ''
-  let value: Uint8Array = new Uint8Array(0)
-  let expiredBy: Time | undefined
-  let replaces: Uint8Array | undefined
-  const reader = new ProtobufReader(bytes)
-  while (reader.next()) {
-    if (reader.field === RecordField.REMOVE) remove = reader.uint32() === 1
-    else if (reader.field === RecordField.KEY) key = reader.string()
-    else if (reader.field === RecordField.VALUE) value = reader.bytes()
-    else if (reader.field === RecordField.EXPIRED_BY) expiredBy = new Time(reader.uint64())
-    else if (reader.field === RecordField.REPLACES) replaces = reader.bytes()
-    else if (reader.field === RecordField.IS_REPIN) isRepin = reader.uint32() === 1
-    else reader.skip()
-  }
-  if (remove) return { type: 'remove', key, ...(expiredBy && { expiredBy }) }
-  return { type: 'add', key, value, ...(replaces && { replaces }), ...(isRepin && { isRepin }) }
+  const { isRemoval, key, value, expiredBy, replaces, isRepin } = JournalEntry.decode(bytes)
+  if (!isRemoval) return { type: 'add', key, value, ...(replaces && { replaces }), ...(isRepin && { isRepin }) }
+  return { type: 'remove', key, ...(expiredBy !== undefined && { expiredBy: new Time(expiredBy) }) }
 }

@@ -1,13 +1,13 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { RateLimiter, toError } from '@ipfs-cluster/runtime'
-import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Connection, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
 import { isPrivate } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import { Message } from '../../../proto/autonat.js'
 import { publicIp } from './addresses.ts'
 import {
   AUTONAT_PROTOCOL,
@@ -21,11 +21,11 @@ import {
 /** Result of a dial-back; `unknown` if the other peer refused it. */
 export type Reachability = 'reachable' | 'unreachable' | 'unknown'
 
-/** `Message.ResponseStatus` of autonat.proto. */
+/** Values of `DialResponse.status`. */
 const STATUS = { reachable: 0, unreachable: 100, unknown: 101 } as const
 
-/** `type: DIAL` and `status: OK` have the value 0 in field 1, which proto2 writes out. */
-const ZERO_IN_FIELD_1 = Uint8Array.of(0x08, 0)
+/** Values of `Message.type`. */
+const MessageType = { DIAL: 0, DIAL_RESPONSE: 1 } as const
 
 /**
  * Asks a peer to dial this one.
@@ -37,14 +37,12 @@ export async function requestDialBack(
   self: { id: Libp2pPeerId; addresses: readonly Multiaddr[] },
   signal: AbortSignal
 ): Promise<Reachability> {
-  const peer = new ProtobufWriter().bytes(1, self.id.toMultihash().bytes)
-  for (const { bytes } of self.addresses) peer.bytes(2, bytes)
-  const dial = new ProtobufWriter().bytes(2, new ProtobufWriter().bytes(1, peer.finish()).finish())
+  const peer = { id: self.id.toMultihash().bytes, addrs: self.addresses.map(({ bytes }) => bytes) }
   return exchange(await connection.newStream(AUTONAT_PROTOCOL, { signal }), signal, async (stream) => {
-    await stream.write(frame(Buffer.concat([ZERO_IN_FIELD_1, dial.finish()])))
-    const [response] = fields(await readMessage(stream), 3)
-    if (response === undefined) return 'unknown'
-    const status = statusOf(response)
+    await stream.write(frame(Message.encode({ type: MessageType.DIAL, dial: { peer } })))
+    const { dialResponse } = await readMessage(stream)
+    if (dialResponse === undefined) return 'unknown'
+    const { status = STATUS.reachable } = dialResponse
     if (status === STATUS.reachable) return 'reachable'
     return status === STATUS.unreachable ? 'unreachable' : 'unknown'
   })
@@ -76,14 +74,11 @@ export class AutoNatServer {
   /** @throws Error if the request is malformed or too slow; the stream is aborted then */
   async serve(stream: Stream, connection: Connection, signal = AbortSignal.timeout(AUTONAT_TIMEOUT)): Promise<void> {
     await exchange(stream, signal, async (bytes) => {
-      const peers = fields(await readMessage(bytes), 2).flatMap((dial) => fields(dial, 1))
-      const addresses = peers.flatMap((peer) => fields(peer, 2))
-      const result = await this.#test(connection, addresses, signal)
-      const response =
-        typeof result === 'string'
-          ? new ProtobufWriter().uint64(1, STATUS[result]).finish()
-          : Buffer.concat([ZERO_IN_FIELD_1, new ProtobufWriter().bytes(3, result.bytes).finish()])
-      await bytes.write(frame(new ProtobufWriter().uint64(1, 1).bytes(3, response).finish()))
+      const { dial } = await readMessage(bytes)
+      const result = await this.#test(connection, dial?.peer?.addrs ?? [], signal)
+      const dialResponse =
+        typeof result === 'string' ? { status: STATUS[result] } : { status: STATUS.reachable, addr: result.bytes }
+      await bytes.write(frame(Message.encode({ type: MessageType.DIAL_RESPONSE, dialResponse })))
     })
   }
 
@@ -134,24 +129,7 @@ async function exchange<T>(stream: Stream, signal: AbortSignal, run: (bytes: Byt
   }
 }
 
-async function readMessage(stream: ByteStream): Promise<Uint8Array> {
-  for await (const message of readFrames(stream, MAX_AUTONAT_MESSAGE)) return message
+async function readMessage(stream: ByteStream): Promise<Message> {
+  for await (const message of readFrames(stream, MAX_AUTONAT_MESSAGE)) return Message.decode(message)
   throw new ClusterError('ERR_STREAM', 'the stream ended before the AutoNAT message')
-}
-
-/** Values of a length-delimited field. */
-function fields(message: Uint8Array, field: number): Uint8Array[] {
-  const values: Uint8Array[] = []
-  for (const reader = new ProtobufReader(message); reader.next();) {
-    if (reader.field === field) values.push(reader.bytes())
-    else reader.skip()
-  }
-  return values
-}
-
-function statusOf(response: Uint8Array): number {
-  for (const reader = new ProtobufReader(response); reader.next(); reader.skip()) {
-    if (reader.field === 1) return reader.uint32()
-  }
-  return STATUS.reachable
 }
