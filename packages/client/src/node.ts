@@ -16,7 +16,7 @@ import { parseEndpoint } from './endpoint.ts'
 import type { Endpoint } from './endpoint.ts'
 import { failover, roundRobin } from './failover.ts'
 import type { Transport } from './transport/interface.ts'
-import type { TlsTrust } from './transport/socket/node-connection.ts'
+import type { TlsTrust } from './transport/socket/connect.ts'
 import { undiciTransport } from './transport/undici.ts'
 
 export type { DiscoveryOptions } from './discovery.ts'

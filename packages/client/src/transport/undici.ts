@@ -14,7 +14,7 @@ import type { Endpoint } from '../endpoint.ts'
 import { bodyFailed, requestFailed } from './failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 import { followRedirects } from './redirect.ts'
-import type { TlsTrust } from './socket/node-connection.ts'
+import type { TlsTrust } from './socket/connect.ts'
 import { SocketTransport } from './socket/transport.ts'
 
 /** Options of {@link undiciTransport}. */

@@ -4,7 +4,7 @@ import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '../../src/index.ts'
 import type { Endpoint, Transport } from '../../src/index.ts'
 import { socketTransport, undiciTransport } from '../../src/node.ts'
-import type { TlsTrust } from '../../src/transport/socket/node-connection.ts'
+import type { TlsTrust } from '../../src/transport/socket/connect.ts'
 import { serve } from '../server.ts'
 import type { Answer } from '../server.ts'
 

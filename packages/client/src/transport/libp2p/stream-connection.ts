@@ -1,38 +1,36 @@
+import { Duplex } from 'node:stream'
 import type { ByteStream } from '@ipfs-cluster/p2p'
+import { toError } from '@ipfs-cluster/runtime'
 import { TransportError } from '../../errors.ts'
-import type { Connection } from '../socket/connection.ts'
 
-/** A connection over a stream to a peer. */
-export class StreamConnection implements Connection {
+/** A stream to a peer as a connection for `node:http`. A reset takes effect after the bytes that preceded it. */
+export class StreamConnection extends Duplex {
   readonly #stream: ByteStream
   readonly #chunks: AsyncIterator<Uint8Array, void, undefined>
 
   constructor(stream: ByteStream) {
+    // A failure would discard the bytes that were read ahead.
+    super({ readableHighWaterMark: 0 })
     this.#stream = stream
     this.#chunks = stream[Symbol.asyncIterator]()
   }
 
-  async next(): Promise<Uint8Array | undefined> {
-    try {
-      return (await this.#chunks.next()).value ?? undefined
-    } catch (cause) {
-      if (isReset(cause)) throw new TransportError('ERR_UNREACHABLE', 'stream reset', { cause })
-      throw cause
-    }
+  override _read(): void {
+    this.#chunks.next().then(
+      ({ value }) => this.push(value ?? null),
+      (cause: unknown) =>
+        this.destroy(isReset(cause) ? new TransportError('ERR_UNREACHABLE', 'stream reset', { cause }) : toError(cause))
+    )
   }
 
-  async write(bytes: Uint8Array): Promise<boolean> {
-    try {
-      await this.#stream.write(bytes)
-      return true
-    } catch {
-      // The reader gets the cause, after the response if there is one.
-      return false
-    }
+  override _write(chunk: Uint8Array, _encoding: string, done: () => void): void {
+    // A failed write stalls the upload. The reader gets the cause, after the response if there is one.
+    this.#stream.write(chunk).then(done, () => {})
   }
 
-  destroy(cause: unknown = new Error('the request has ended')): void {
-    this.#stream.abort(cause instanceof Error ? cause : new Error(String(cause)))
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#stream.abort(error ?? new Error('the request has ended'))
+    done(error)
   }
 }
 

@@ -1,82 +1,131 @@
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { TransportError } from '../../errors.ts'
 import { bodyFailed } from '../failure.ts'
 import type { TransportRequest, TransportResponse } from '../interface.ts'
-import type { Connection } from './connection.ts'
-import { ResponseReader } from './http1.ts'
-import type { ResponseHead } from './http1.ts'
-import { sendChunked } from './send.ts'
 
-const encoder = new TextEncoder()
+/** Bytes of all headers, or of all trailers. Trailers may contain a long error message for each peer. */
+const MAX_HEADER_SIZE = 1024 * 1024
+
+/** Bytes of a malformed response that an error quotes. */
+const MAX_QUOTED = 200
 
 /**
- * Sends one request on a new connection, which is closed after the response.
+ * Sends one request on an open connection, which is closed after the response.
  *
  * @param host - value of the Host header
  */
 export async function exchange(
-  connection: Connection,
+  connection: Duplex,
   request: TransportRequest,
   host: string
 ): Promise<TransportResponse> {
-  const exchanged = new Exchange(connection, request.signal)
-  try {
-    exchanged.send(requestHead(request, host), request.body)
-    const head = await exchanged.reader.head()
-    return {
-      status: head.status,
-      header: (name) => head.headers.get(name)?.join(', '),
-      body: exchanged.body(head),
-      trailer: (name) => exchanged.reader.trailer(name)
-    }
-  } catch (error) {
-    exchanged.end()
-    throw error
+  const { method, path, body, signal } = request
+  const headers = { host, ...request.headers, ...(body && { 'transfer-encoding': 'chunked' }), connection: 'close' }
+  const exchanged = new Exchange(connection, signal)
+  const response = await exchanged.send({ method, path, headers }, body)
+  return {
+    status: response.statusCode ?? 0,
+    header: (name) => response.headersDistinct[name]?.map(toUtf8).join(', '),
+    body: exchanged.read(response),
+    trailer: (name) => (response.complete ? (response.trailersDistinct[name]?.map(toUtf8) ?? []) : [])
   }
 }
 
-function requestHead(request: TransportRequest, host: string): string {
-  const lines = [`${request.method} ${request.path} HTTP/1.1`, `host: ${host}`]
-  for (const [name, value] of Object.entries(request.headers)) lines.push(`${name}: ${value}`)
-  if (request.body !== undefined) lines.push('transfer-encoding: chunked')
-  else if (request.method === 'POST') lines.push('content-length: 0')
-  return `${lines.join('\r\n')}\r\nconnection: close\r\n\r\n`
-}
-
-/** One request and its response. */
-class Exchange {
-  readonly reader: ResponseReader
-  readonly #connection: Connection
+/** One request of `node:http`. The first failure of the connection, the upload or the signal ends it. */
+export class Exchange {
+  readonly #connection: Duplex
   readonly #signal: AbortSignal | undefined
-  readonly #abort = (): void => this.#connection.destroy(this.#signal?.reason)
+  readonly #head = Promise.withResolvers<IncomingMessage>()
+  #response: IncomingMessage | undefined
+  #failure: { cause: unknown } | undefined
 
-  constructor(connection: Connection, signal: AbortSignal | undefined) {
+  constructor(connection: Duplex, signal: AbortSignal | undefined) {
     this.#connection = connection
     this.#signal = signal
-    this.reader = new ResponseReader(connection)
-    signal?.addEventListener('abort', this.#abort, { once: true })
+    const abort = (): void => this.#fail(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    connection.on('error', (error) => this.#fail(error))
+    connection.once('close', () => {
+      signal?.removeEventListener('abort', abort)
+      this.#head.reject(unexpectedEof())
+    })
   }
 
-  /** Sends in the background: a server may respond before it has read the whole body. */
-  send(head: string, body: AsyncIterable<Uint8Array> | undefined): void {
-    this.#sendAll(encoder.encode(head), body).catch((error: unknown) => this.#connection.destroy(error))
+  /** Resolves with the head of the response. The upload continues, because a server may respond before its end. */
+  send(options: RequestOptions, body?: AsyncIterable<Uint8Array>): Promise<IncomingMessage> {
+    this.#send(options, body).catch((error: unknown) => this.#fail(error))
+    return this.#head.promise
   }
 
-  async *body(head: ResponseHead): AsyncGenerator<Uint8Array, void, void> {
+  /** Yields all content that has arrived, even if the response then turns out to be truncated. */
+  async *read(response: IncomingMessage): AsyncGenerator<Uint8Array, void, void> {
     try {
-      yield* this.reader.body(head)
-    } catch (error) {
-      throw bodyFailed(error, this.#signal)
+      yield* response as AsyncIterable<Uint8Array>
+    } catch (cause) {
+      this.#failure ??= { cause }
+      // The iterator of a destroyed stream skips its buffer.
+      for (let rest: unknown; (rest = response.read()) !== null;) yield rest as Uint8Array
     } finally {
-      this.end()
+      this.#connection.destroy()
     }
+    // Without a length or chunks, node:http takes a failed connection for the end of the content.
+    if (this.#failure !== undefined) throw bodyFailed(this.#failure.cause, this.#signal)
   }
 
-  end(): void {
-    this.#signal?.removeEventListener('abort', this.#abort)
+  async #send(options: RequestOptions, body: AsyncIterable<Uint8Array> | undefined): Promise<void> {
+    // An `import` would evaluate all getters of the module, one of which loads undici (70 ms).
+    const http = process.getBuiltinModule('node:http')
+    this.#signal?.throwIfAborted()
+    const request = http.request({
+      ...options,
+      maxHeaderSize: MAX_HEADER_SIZE,
+      createConnection: () => this.#connection
+    })
+    request.on('error', (error) => this.#fail(explain(error, this.#response !== undefined)))
+    request.once(options.method === 'CONNECT' ? 'connect' : 'response', (response: IncomingMessage) => {
+      this.#response = response
+      this.#head.resolve(response)
+    })
+    if (body === undefined) request.end()
+    else await upload(body, request)
+  }
+
+  /** Destroys the connection, not the request, which would discard the unread part of the response. */
+  #fail(cause: unknown): void {
+    if (this.#response?.complete !== true) this.#failure ??= { cause }
+    this.#head.reject(cause)
     this.#connection.destroy()
   }
+}
 
-  async #sendAll(head: Uint8Array, body: AsyncIterable<Uint8Array> | undefined): Promise<void> {
-    await this.#connection.write(head)
-    if (body !== undefined) await sendChunked(this.#connection, body)
+/** Sends a body no faster than the connection. Unlike `pipeline`, leaves the response readable if that fails. */
+async function upload(body: AsyncIterable<Uint8Array>, request: ClientRequest): Promise<void> {
+  let resume: (() => void) | undefined
+  for (const event of ['drain', 'close']) request.on(event, () => resume?.())
+  request.flushHeaders()
+  for await (const chunk of body) {
+    if (!request.destroyed && !request.write(chunk)) await new Promise<void>((resolve) => (resume = resolve))
+    if (request.destroyed) return
   }
+  request.end()
+}
+
+/** Converts an error of `node:http` about the response to the message of the Go release. */
+function explain(cause: NodeJS.ErrnoException & { rawPacket?: Buffer }, hasHead: boolean): Error {
+  if (cause.code === 'ECONNRESET' && cause.syscall === undefined) return unexpectedEof()
+  if (cause.code?.startsWith('HPE_') !== true) return cause
+  const [line = ''] = cause.rawPacket?.toString('utf8', 0, MAX_QUOTED).split(/\r?\n/) ?? []
+  const isHttp = hasHead || cause.code === 'HPE_HEADER_OVERFLOW' || /^HTTP\/1\.[01] \d{3}\b/.test(line)
+  const reason = isHttp ? cause.message : `malformed HTTP response ${JSON.stringify(line)}`
+  return new TransportError('ERR_BAD_RESPONSE', `net/http: HTTP/1.x transport connection broken: ${reason}`, { cause })
+}
+
+function unexpectedEof(): TransportError {
+  return new TransportError('ERR_BAD_RESPONSE', 'unexpected EOF')
+}
+
+/** Peers send UTF-8 in headers and trailers, while `node:http` reads one character for each byte. */
+function toUtf8(value: string): string {
+  return Buffer.from(value, 'latin1').toString()
 }

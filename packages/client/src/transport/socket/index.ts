@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * A transport for short-lived programs: HTTP/1.1 over a plain socket, one connection per request. It loads about 30 ms
- * faster than `node:http` (Node 24), behaves alike on Node and Bun, and supports trailers, unlike `fetch`.
+ * A transport for short-lived programs: `node:http` with one connection per request. It runs on both Node and Bun, unlike
+ * undici, and supports trailers, unlike `fetch`.
  *
  * @example
  * const transport = socketTransport({ endpoint: parseEndpoint('/ip4/127.0.0.1/tcp/9094') })
@@ -13,7 +13,7 @@ import { followRedirects } from '../redirect.ts'
 import { SocketTransport } from './transport.ts'
 import type { SocketTransportInit } from './transport.ts'
 
-export type { TlsTrust } from './node-connection.ts'
+export type { TlsTrust } from './connect.ts'
 export type { ProxyServer } from './proxy.ts'
 export type { SocketTransportInit } from './transport.ts'
 

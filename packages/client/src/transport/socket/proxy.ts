@@ -1,9 +1,9 @@
+import type { Socket } from 'node:net'
 import type { Endpoint } from '../../endpoint.ts'
 import { authority, originOf, portOrDefault } from '../../endpoint.ts'
 import { TransportError } from '../../errors.ts'
 import type { TransportRequest } from '../interface.ts'
-import type { Connection } from './connection.ts'
-import { ResponseReader } from './http1.ts'
+import { Exchange } from './exchange.ts'
 
 /** An HTTP proxy. */
 export interface ProxyServer {
@@ -12,8 +12,6 @@ export interface ProxyServer {
   /** Value of the `Proxy-Authorization` header. */
   readonly authorization?: string
 }
-
-const encoder = new TextEncoder()
 
 /** Converts a plain HTTP request for a proxy, which expects the whole URL in the request line. */
 export function viaProxy(request: TransportRequest, endpoint: Endpoint, proxy: ProxyServer): TransportRequest {
@@ -30,12 +28,20 @@ export function viaProxy(request: TransportRequest, endpoint: Endpoint, proxy: P
  * @param connection - connection to the proxy
  * @throws TransportError if the proxy refuses
  */
-export async function openTunnel(connection: Connection, endpoint: Endpoint, proxy: ProxyServer): Promise<void> {
+export async function openTunnel(
+  connection: Socket,
+  endpoint: Endpoint,
+  proxy: ProxyServer,
+  signal: AbortSignal | undefined
+): Promise<void> {
   const target = authority({ ...endpoint, port: portOrDefault(endpoint) })
-  const fields = Object.entries({ host: target, ...credentials(proxy) }).map(([name, value]) => `${name}: ${value}`)
-  await connection.write(encoder.encode([`CONNECT ${target} HTTP/1.1`, ...fields, '', ''].join('\r\n')))
+  const headers = { host: target, connection: 'keep-alive', ...credentials(proxy) }
   // In TLS the client speaks first, so no bytes follow the head of the response.
-  const { status } = await new ResponseReader(connection).head()
+  const { statusCode: status } = await new Exchange(connection, signal).send({
+    method: 'CONNECT',
+    path: target,
+    headers
+  })
   if (status !== 200) {
     throw new TransportError('ERR_UNREACHABLE', `the proxy ${authority(proxy.endpoint)} responded with ${status}`)
   }

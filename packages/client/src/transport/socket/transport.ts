@@ -1,11 +1,11 @@
+import type { Socket } from 'node:net'
 import { authority, originOf } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { requestFailed } from '../failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from '../interface.ts'
-import type { Connection } from './connection.ts'
 import { exchange } from './exchange.ts'
-import { openNodeConnection, secure } from './node-connection.ts'
-import type { TlsTrust } from './node-connection.ts'
+import { connect, secure } from './connect.ts'
+import type { TlsTrust } from './connect.ts'
 import { openTunnel, viaProxy } from './proxy.ts'
 import type { ProxyServer } from './proxy.ts'
 
@@ -34,6 +34,7 @@ export class SocketTransport implements Transport {
   async request(request: TransportRequest): Promise<TransportResponse> {
     const proxy = this.#proxy
     try {
+      // The body stays unread until the connection is open, so that a failover can still send it to another peer.
       const connection = await this.#open(request.signal)
       const isPlainProxy = proxy !== undefined && this.#endpoint.scheme === 'http'
       const sent = isPlainProxy ? viaProxy(request, this.#endpoint, proxy) : request
@@ -48,13 +49,13 @@ export class SocketTransport implements Transport {
   /** Does nothing: no connection outlives its request. */
   async close(): Promise<void> {}
 
-  async #open(signal: AbortSignal | undefined): Promise<Connection> {
+  async #open(signal: AbortSignal | undefined): Promise<Socket> {
     const proxy = this.#proxy
-    if (proxy === undefined) return openNodeConnection(this.#endpoint, this.#trust, signal)
-    if (this.#endpoint.scheme === 'http') return openNodeConnection(proxy.endpoint, this.#trust, signal)
-    const outer = await openNodeConnection(proxy.endpoint, this.#trust, signal)
+    if (proxy === undefined) return connect(this.#endpoint, this.#trust, signal)
+    if (this.#endpoint.scheme === 'http') return connect(proxy.endpoint, this.#trust, signal)
+    const outer = await connect(proxy.endpoint, this.#trust, signal)
     try {
-      await openTunnel(outer, this.#endpoint, proxy)
+      await openTunnel(outer, this.#endpoint, proxy, signal)
       return await secure(outer, this.#endpoint, this.#trust, signal)
     } catch (error) {
       outer.destroy()

@@ -7,7 +7,7 @@ import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '../../../src/index.ts'
 import { socketTransport } from '../../../src/transport/socket/index.ts'
 import type { SocketTransportInit } from '../../../src/transport/socket/index.ts'
-import { serve } from '../../server.ts'
+import { serve, serveRaw } from '../../server.ts'
 
 const pem = await readFile(join(import.meta.dirname, '../../fixtures/tls.pem'), 'utf8')
 const GET = { method: 'GET', path: '/x', headers: {} } as const
@@ -31,6 +31,8 @@ async function openProxy(refusal?: string): Promise<TestProxy> {
     const behind = connect(Number(port), host, () => socket.write('HTTP/1.1 200 Connection established\r\n\r\n'))
     behind.on('error', () => socket.destroy())
     socket.on('error', () => behind.destroy())
+    // The close_notify of the client may arrive later, and unread bytes would keep the socket open.
+    behind.on('unpipe', () => socket.resume())
     return socket.pipe(behind).pipe(socket)
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -68,6 +70,14 @@ describe('a socket transport with a proxy', () => {
     const response = await transport.request(GET)
     expect(await readAll(response.body)).toBe('for 192.0.2.1:9094')
     expect(proxy.asked).toEqual(['http://192.0.2.1:9094/x'])
+  })
+
+  it('times out if the proxy does not open the tunnel', async () => {
+    const time = new AbortController()
+    await using silent = await serveRaw(() => time.abort(new DOMException('time is up', 'TimeoutError')))
+    const endpoint = parseEndpoint('/ip4/192.0.2.1/tcp/9094', { tls: true })
+    const transport = socketTransport({ endpoint, proxy: { endpoint: parseEndpoint(silent.host) } })
+    await expect(transport.request({ ...GET, signal: time.signal })).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
   })
 
   it('reports that the proxy refused', async () => {

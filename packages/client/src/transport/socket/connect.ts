@@ -2,8 +2,6 @@ import type { Socket } from 'node:net'
 import type * as Tls from 'node:tls'
 import { portOrDefault } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
-import { Inbox } from './connection.ts'
-import type { Connection } from './connection.ts'
 
 /** Verification of the server's certificate. */
 export interface TlsTrust {
@@ -16,40 +14,36 @@ export interface TlsTrust {
 }
 
 /** Opens a connection with `node:net`, or `node:tls` for HTTPS. */
-export async function openNodeConnection(
-  endpoint: Endpoint,
-  trust: TlsTrust,
-  signal: AbortSignal | undefined
-): Promise<NodeConnection> {
+export async function connect(endpoint: Endpoint, trust: TlsTrust, signal: AbortSignal | undefined): Promise<Socket> {
   const target = targetOf(endpoint)
   // Loaded on demand: these modules take much of the start-up time of a short-lived program.
   if (endpoint.scheme === 'http') {
     const net = await import('node:net')
     signal?.throwIfAborted()
-    return new NodeConnection(await opened(net.connect(target), 'connect', signal))
+    return opened(net.connect(target), 'connect', signal)
   }
   const tls = await import('node:tls')
   signal?.throwIfAborted()
   const socket = tls.connect({ ...target, ...serverName(endpoint), ...verification(tls, trust) })
-  return new NodeConnection(await opened(socket, 'secureConnect', signal))
+  return opened(socket, 'secureConnect', signal)
 }
 
-/** Starts TLS on an open connection, of which all received bytes have been read. */
+/** Starts TLS on a tunnel through a proxy. */
 export async function secure(
-  connection: NodeConnection,
+  tunnel: Socket,
   endpoint: Endpoint,
   trust: TlsTrust,
   signal: AbortSignal | undefined
-): Promise<NodeConnection> {
+): Promise<Socket> {
   const tls = await import('node:tls')
   signal?.throwIfAborted()
   const socket = tls.connect({
-    socket: connection.release(),
+    socket: tunnel,
     host: endpoint.host,
     ...serverName(endpoint),
     ...verification(tls, trust)
   })
-  return new NodeConnection(await opened(socket, 'secureConnect', signal))
+  return opened(socket, 'secureConnect', signal)
 }
 
 /** Parsing the system store takes too long to repeat it for each connection. */
@@ -102,50 +96,4 @@ async function opened(
     signal?.removeEventListener('abort', abort)
   }
   return socket
-}
-
-/** A connection over a socket of Node. */
-export class NodeConnection implements Connection {
-  readonly #socket: Socket
-  readonly #inbox: Inbox
-
-  constructor(socket: Socket) {
-    this.#socket = socket
-    this.#inbox = new Inbox(socket)
-    socket.on('data', (chunk: Uint8Array) => this.#inbox.push(chunk))
-    socket.on('end', () => this.#inbox.end())
-    socket.on('close', () => this.#inbox.end())
-    socket.on('error', (error) => this.#inbox.fail(error))
-    socket.pause()
-  }
-
-  next(): Promise<Uint8Array | undefined> {
-    return this.#inbox.next()
-  }
-
-  /** Detaches the socket and returns it. */
-  release(): Socket {
-    this.#socket.removeAllListeners()
-    return this.#socket
-  }
-
-  write(bytes: Uint8Array): Promise<boolean> | boolean {
-    if (!this.#socket.writable) return false
-    if (this.#socket.write(bytes)) return true
-    return new Promise((resolve) => {
-      // A failed socket never drains; `next` throws its error.
-      const done = (): void => {
-        this.#socket.off('drain', done)
-        this.#socket.off('close', done)
-        resolve(this.#socket.writable)
-      }
-      this.#socket.on('drain', done)
-      this.#socket.on('close', done)
-    })
-  }
-
-  destroy(cause?: unknown): void {
-    if (cause !== undefined) this.#inbox.fail(cause)
-    this.#socket.destroy()
-  }
 }
