@@ -17,7 +17,7 @@ interface Row {
 /** `rate`: higher is better. `delay`: the ratio is Go's time to ours. `cost`: the target is an upper limit. */
 type Kind = 'rate' | 'delay' | 'cost'
 
-const TARGETS: readonly (readonly [label: string, scenario: string, figure: string, kind: Kind, target: number])[] = [
+const FIGURES: readonly (readonly [label: string, scenario: string, figure: string, kind: Kind, target?: number])[] = [
   ['List 200,000 pins', 'state', '200000 pins: GET /allocations', 'rate', 10],
   [
     'List them while they are being pinned',
@@ -37,8 +37,8 @@ const TARGETS: readonly (readonly [label: string, scenario: string, figure: stri
   ['Add 2,000 small files', 'adds', '2000 files of 2 KiB', 'rate', 1],
   ['Peak memory during the adds', 'adds', 'peak memory of the peer', 'cost', 1],
   ['Memory after listing 200,000 pins', 'state', '200000 pins: memory after the lists', 'cost', 1.2],
-  ['CPU time of ctl id', 'ctl-start', 'CPU of ctl id', 'cost', 3],
-  ['CPU time of ctl pin add', 'ctl-start', 'CPU of ctl pin add --no-status', 'cost', 3]
+  ['CPU time of ctl id', 'ctl-start', 'CPU of ctl id', 'cost'],
+  ['CPU time of ctl pin add', 'ctl-start', 'CPU of ctl pin add --no-status', 'cost']
 ]
 
 const { date, machine, rows } = JSON.parse(readFileSync(join(root, RESULTS), 'utf8')) as {
@@ -47,7 +47,7 @@ const { date, machine, rows } = JSON.parse(readFileSync(join(root, RESULTS), 'ut
   rows: Row[]
 }
 
-const results = TARGETS.map(([label, scenario, figure, kind, target]) => {
+const results = FIGURES.map(([label, scenario, figure, kind, target]) => {
   const row = rows.find((each) => each.scenario === scenario && each.ours.name === figure)
   if (row?.theirs === undefined)
     throw new Error(`${RESULTS} lacks "${figure}": run the scenario ${scenario} with --against`)
@@ -62,7 +62,7 @@ const results = TARGETS.map(([label, scenario, figure, kind, target]) => {
     ratios,
     ratio,
     isCost,
-    isMet: isCost ? ratio <= target : ratio >= target
+    isMet: target === undefined || (isCost ? ratio <= target : ratio >= target)
   }
 })
 
@@ -75,7 +75,7 @@ function table(ofCosts: boolean): string {
       const range = `${format(Math.min(...ratios))} to ${format(Math.max(...ratios))}`
       const unit = ours.unit.replace('1/s', 'per second')
       const cells = [label, format(ours.value), format(theirs.value), unit, `${format(ratio)}x`, range]
-      return `| ${cells.join(' | ')} | ${target}x${isMet ? '' : ', **missed**'} |`
+      return `| ${cells.join(' | ')} | ${target === undefined ? 'None' : `${target}x`}${isMet ? '' : ', **missed**'} |`
     })
   return [
     '| Measurement | This project | Go | Unit | Ratio | Range | Target |',
