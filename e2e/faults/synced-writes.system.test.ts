@@ -107,7 +107,7 @@ class TracedPeer {
     const durable = durableAt(calls, reply.start)
     return {
       body,
-      expectSynced(file, change) {
+      expectSynced(this: Acknowledgment, file, change) {
         expectIn(durable, file, change)
         return this
       }
