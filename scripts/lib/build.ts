@@ -15,6 +15,7 @@ import {
 import { basename, dirname, join, relative } from 'node:path'
 import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
+import { lazyCommonJs } from './lazy-commonjs.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
 import { BIN_DIRECTORY, root, SOURCE_CONDITION } from './project.ts'
@@ -73,7 +74,7 @@ const ESBUILD: BuildOptions = {
   },
   minifySyntax: true,
   minifyWhitespace: true,
-  plugins: [ssdpVersion, lazyBuiltins],
+  plugins: [ssdpVersion, lazyBuiltins, lazyCommonJs],
   sourcemap: 'linked',
   metafile: true,
   logLevel: 'warning'
@@ -96,9 +97,16 @@ export async function buildPrograms(log: (text: string) => void): Promise<void> 
 
 async function buildStale(log: (text: string) => void): Promise<void> {
   const recipe = recipeHash(
-    ['build.ts', 'compile-ctl.ts', 'console.ts', 'licenses.ts', 'lazy-builtins.ts', 'ssdp-version.ts', 'stale.ts'].map(
-      (name) => join(import.meta.dirname, name)
-    ),
+    [
+      'build.ts',
+      'compile-ctl.ts',
+      'console.ts',
+      'licenses.ts',
+      'lazy-builtins.ts',
+      'lazy-commonjs.ts',
+      'ssdp-version.ts',
+      'stale.ts'
+    ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])

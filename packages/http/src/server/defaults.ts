@@ -21,9 +21,6 @@ export const STREAM_CHUNK = 64 * 1024
  */
 export const STREAM_BUFFER = 256 * 1024
 
-/** Milliseconds that all streaming responses together may work before the event loop gets to other work. */
-export const STREAM_BUDGET = 10
-
 /** Milliseconds without data, and in total, after which the server stops discarding a body that it does not need. */
 export const LINGER_TIMEOUT = 2000
 export const MAX_LINGER_TIME = 10_000
