@@ -3,8 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { git } from './lib/git.ts'
 import { root } from './lib/project.ts'
+import { releaseNotes } from './lib/release/notes.ts'
 
 const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) as { version: string }
+// Stops lerna before it tags a version without notes.
+releaseNotes(version)
 const chart = join(root, 'deploy/helm/ipfs-cluster/Chart.yaml')
 writeFileSync(chart, readFileSync(chart, 'utf8').replaceAll(/^(version|appVersion): .*$/gm, `$1: ${version}`))
 git('add', chart)

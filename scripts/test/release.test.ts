@@ -9,34 +9,29 @@ import { publishCommands } from '../lib/release/publish.ts'
 import { sbom } from '../lib/release/sbom.ts'
 import { strip } from '../lib/release/strip.ts'
 
-const CHANGELOG = `# Change Log
+const CHANGELOG = `# Changelog
 
-## [1.3.1](https://example.org/compare/v1.3.0...v1.3.1) (2026-02-01)
+## 1.3.1
 
-### Bug Fixes
+### Fixes
 
-- **ctl:** one
+- one
 
-# [1.3.0](https://example.org/compare/v1.2.0...v1.3.0) (2026-01-01)
-
-### Features
+## 1.3.0-rc.1
 
 - two
-
-## 1.2.0 (2025-12-01)
-
-**Note:** Version bump only
 `
 
 describe('releaseNotes', () => {
   it.each([
-    ['1.3.1', '### Bug Fixes\n\n- **ctl:** one'],
-    ['1.3.0', '### Features\n\n- two'],
-    ['1.2.0', '**Note:** Version bump only'],
-    ['1.3', undefined],
-    ['2.0.0', undefined]
+    ['1.3.1', '### Fixes\n\n- one'],
+    ['1.3.0-rc.1', '- two']
   ])('returns the section for %s', (version, notes) => {
     expect(releaseNotes(version, CHANGELOG)).toBe(notes)
+  })
+
+  it('rejects a version without a section', () => {
+    expect(() => releaseNotes('1.3.0', CHANGELOG)).toThrow('Add the section "## 1.3.0"')
   })
 })
 

@@ -27,8 +27,8 @@ const RETIRED: readonly (readonly [pattern: string, replacement: string])[] = [
   ['whoever|somebody', '"you", or the role of the person']
 ]
 
-/** Changelogs quote commit subjects, and fixtures record the output of other programs. */
-const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures', '**/CHANGELOG.md']
+/** Fixtures record the output of other programs. */
+const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures']
 
 /**
  * Finds retired phrases outside of code and link targets, in all Markdown files below `root`. The generated reference
