@@ -133,11 +133,6 @@ export default defineConfig({
   },
   overrides: [
     {
-      files: ['packages/*/src/**'],
-      // The published packages must also run on Node 22.
-      rules: { 'no-restricted-globals': ['error', 'AsyncDisposableStack', 'DisposableStack'] }
-    },
-    {
       // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.
       files: ['packages/api/src/**'],
       rules: { 'typescript/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }] }

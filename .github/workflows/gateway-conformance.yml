@@ -14,8 +14,9 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
           cache: npm
+      - run: npm ci --ignore-scripts
       - run: npm run build
       - uses: ipfs/gateway-conformance/.github/actions/extract-fixtures@v0.13.2
         with:

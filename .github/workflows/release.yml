@@ -13,7 +13,8 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
+      - run: npm ci --ignore-scripts
       - run: npm run release -- --dry-run
       - uses: actions/upload-artifact@v4
         with:
@@ -32,11 +33,12 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
       - uses: actions/download-artifact@v4
         with:
           name: release
           path: dist/tried
+      - run: npm ci --ignore-scripts
       - run: npm run test:long -- release
         env:
           IPFS_CLUSTER_RELEASE: dist/tried
@@ -54,7 +56,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
       - uses: docker/login-action@v3
@@ -62,6 +64,7 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
+      - run: npm ci --ignore-scripts
       - run: npm run release
         env:
           GH_TOKEN: ${{ github.token }}

@@ -9,7 +9,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
-  # `npm test` and `npm run test:system`. Namespaces and mounts need root.
+  # The static checks, `npm test` and `npm run test:system`. Namespaces and mounts need root.
   ci:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -25,8 +25,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: ubuntu-latest, node: 18 }
-          - { os: macos-latest, node: 24 }
+          - { os: ubuntu-latest, node: 20.0.0 }
+          - { os: macos-latest, node-file: .node-version }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -34,6 +34,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
+          node-version-file: ${{ matrix.node-file }}
           cache: npm
       - run: npm test
   go:
@@ -57,6 +58,7 @@ jobs:
           done
           echo "IPFS_CLUSTER_GO_BINS=$PWD/go-release" >> "$GITHUB_ENV"
       - run: chmod o+x "$HOME"
+      - run: npm ci --ignore-scripts
       - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run install-tools -- go
       - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run test:go
   coverage:
@@ -66,8 +68,9 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
           cache: npm
+      - run: npm ci --ignore-scripts
       - run: npm run test:unit -- --coverage | tee coverage.log
         shell: bash # with pipefail
       - run: grep '^|' coverage.log >> "$GITHUB_STEP_SUMMARY"
@@ -91,8 +94,9 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
           cache: npm
+      - run: npm ci --ignore-scripts
       - run: npm run docs-api
       - uses: actions/upload-artifact@v4
         with:

@@ -15,6 +15,7 @@ jobs:
       - uses: ./.github/actions/setup
       # Some tests run the programs as another user, who must be able to reach the checkout.
       - run: chmod o+x "$HOME"
+      - run: npm ci --ignore-scripts
       - run: sudo env "PATH=$PATH" npm run install-tools -- long
       - run: sudo env "PATH=$PATH" npm run test:long
   # Unlike the node of the long test, kind runs the real image, CoreDNS and a volume provisioner.
@@ -32,6 +33,7 @@ jobs:
           cluster_name: kind
       - run: docker build --tag localhost/ipfs-cluster:test .
       - run: kind load docker-image localhost/ipfs-cluster:test
+      - run: npm ci --ignore-scripts
       - run: sudo env "PATH=$PATH" "IPFS_CLUSTER_KUBECONFIG=$HOME/.kube/config" npm run test:long -- kubernetes
   bench:
     runs-on: ubuntu-latest
@@ -40,6 +42,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
           cache: npm
+      - run: npm ci --ignore-scripts
       - run: npm run bench -- --small

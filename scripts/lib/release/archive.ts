@@ -55,12 +55,13 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
   const directory = join(temporary, program)
   try {
     copyProgram(program, join(directory, 'lib'), platform.nodeName)
-    const runtime = program === 'ipfs-cluster-ctl' ? addCtl(directory, platform) : addNode(program, directory, platform)
+    const runtimes =
+      program === 'ipfs-cluster-ctl' ? [addCtl(directory, platform)] : addNode(program, directory, platform)
     const packages = bundledPackages(program)
-    const licenses = licensesOf([...packages, relative(root, fetchPackage(runtime))])
+    const licenses = licensesOf([...packages, ...runtimes.map((each) => relative(root, fetchPackage(each)))])
     const texts = {
       ...(await documentsOf(program, new Date(time * 1000).toISOString().slice(0, 10))),
-      'LICENSES-THIRD-PARTY.txt': runtime === platform.bun ? licenses + BUN_LICENSES : licenses
+      'LICENSES-THIRD-PARTY.txt': runtimes.includes(platform.bun) ? licenses + BUN_LICENSES : licenses
     }
     for (const [path, text] of Object.entries(texts)) {
       mkdirSync(dirname(join(directory, path)), { recursive: true })
@@ -75,19 +76,20 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
     const addons = platformAddons(program, platform.nodeName)
     writeFileSync(
       join(destination, `${name}.cdx.json`),
-      sbom(subject, [...packages.map(lockedPackage), ...addons, runtime])
+      sbom(subject, [...packages.map(lockedPackage), ...addons, ...runtimes])
     )
   } finally {
     rmSync(temporary, { recursive: true, force: true })
   }
 }
 
-/** Adds Node and the script that starts the program with it. */
-function addNode(program: ProgramName, directory: string, { node }: Platform): BundledPackage {
+/** Adds the script that starts the program, and Node if the platform has it. */
+function addNode(program: ProgramName, directory: string, { node }: Platform): BundledPackage[] {
+  renameSync(join(directory, 'lib/bin', program), join(directory, program))
+  if (node === undefined) return []
   const executable = readFileSync(join(fetchPackage(node), 'bin/node'))
   writeFileSync(join(directory, 'lib/bin/node'), strip(executable), { mode: 0o755 })
-  renameSync(join(directory, 'lib/bin', program), join(directory, program))
-  return { ...node, cpe: `cpe:2.3:a:nodejs:node.js:${node.version}:*:*:*:*:*:*:*` }
+  return [{ ...node, cpe: `cpe:2.3:a:nodejs:node.js:${node.version}:*:*:*:*:*:*:*` }]
 }
 
 /** Adds the executable, which starts the Node bundle in `lib` for some commands. */
