@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directories: [/, /scripts/lerna, /scripts/site]
+    directories: [/, '/scripts/**/*', '/e2e/**/*']
     schedule:
       interval: weekly
     # A compromised release is usually withdrawn within days.

@@ -8,8 +8,12 @@ permissions:
   contents: read
 jobs:
   long:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
@@ -17,7 +21,20 @@ jobs:
       - run: chmod o+x "$HOME"
       - run: npm ci --ignore-scripts
       - run: sudo env "PATH=$PATH" npm run install-tools -- long
-      - run: sudo env "PATH=$PATH" npm run test:long
+      - run: sudo env "PATH=$PATH" npm run test:long -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
+  # Other runs of `npm test` use a fixed seed.
+  random-seed:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .node-version
+          cache: npm
+      - run: npm test
+        env:
+          IPFS_CLUSTER_TEST_SEED: random
   # Unlike the node of the long test, kind runs the real image, CoreDNS and a volume provisioner.
   kind:
     runs-on: ubuntu-latest
