@@ -8,6 +8,6 @@ import { root } from './lib/project.ts'
 const destination = join(root, 'dist/packages')
 await buildPrograms((text) => process.stderr.write(`${text}\n`))
 rmSync(destination, { recursive: true, force: true })
-const tarballs = await packPackages([...manifests().keys()], destination)
+const tarballs = await packPackages(manifests(), destination)
 process.stdout.write(`${tarballs.length} packages are in ${destination}. In another project:\n\n`)
 process.stdout.write(`  npm install ${destination}/*.tgz\n`)

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, toolPath } from '../../scripts/lib/project.ts'
@@ -7,26 +7,6 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { installPacked } from '../harness/installed.ts'
 import type { Outcome } from '../harness/process.ts'
 import { Program, runProgram } from '../harness/process.ts'
-
-const PACKAGES = [
-  'api',
-  'client',
-  'config',
-  'core',
-  'datastore',
-  'gorpc',
-  'raft',
-  'denylist',
-  'erasure',
-  'p2p',
-  'http',
-  'ipfs-node',
-  'leveldb-verify',
-  'merkle-crdt',
-  'multipart',
-  'dag',
-  'runtime'
-]
 
 const TSCONFIG = {
   compilerOptions: {
@@ -47,7 +27,7 @@ needs('tar').describe('a program of a user', () => {
   let member: Program | undefined
 
   beforeAll(async () => {
-    await installPacked(PACKAGES, project.path)
+    await installPacked(project.path)
     const page = readFileSync(join(root, 'docs/how-to/embedding.md'), 'utf8')
     for (const [, name = '', code = ''] of page.matchAll(/```ts\n\/\/ (\S+)\n([\s\S]*?)```/g)) write(name, code)
     writeFileSync(join(project.path, 'tsconfig.json'), JSON.stringify(TSCONFIG))
@@ -75,6 +55,18 @@ needs('tar').describe('a program of a user', () => {
     writeFileSync(join(project.path, 'client.ts'), client.replace(/\/ip4\/[^']+/, address))
     expect(await node('client.ts')).toEqual({ code: 0, stdout: expect.stringMatching(GREETING), stderr: '' })
     expect(await member.stop('SIGTERM')).toBe(0)
+  })
+
+  it('gets the license texts with each library', () => {
+    const scope = join(project.path, 'node_modules/@ipfs-cluster')
+    for (const name of readdirSync(scope)) {
+      expect(readdirSync(join(scope, name))).toEqual(expect.arrayContaining(['LICENSE-APACHE', 'LICENSE-MIT']))
+    }
+  })
+
+  it('gets an install command if it imports the libp2p client without libp2p', async () => {
+    const outcome = await node('--eval', "import('@ipfs-cluster/client/libp2p').catch((err) => console.log(err.next))")
+    expect(outcome.stdout).toMatch(/^Run: npm install .* libp2p /)
   })
 
   /** The ports of the page may be in use here, and nobody is to be called. */

@@ -5,17 +5,14 @@ import { root } from '../../scripts/lib/project.ts'
 import { unpack } from '../../scripts/lib/tar.ts'
 
 /**
- * Creates a project with packages of this repository installed from their tarballs. Works without a registry: their
- * dependencies are links into this repository. Each package gets only the ones that it declares.
- *
- * @param directories - names of directories in `packages`, including those of all dependencies in this repository
+ * Creates a project with the libraries of this repository installed from their tarballs. Works without a registry: their
+ * dependencies are links into this repository. Each package gets only the ones that it declares, and no peer dependencies.
  */
-export async function installPacked(directories: readonly string[], project: string): Promise<void> {
-  const tarballs = await packPackages(directories, join(project, 'tarballs'))
-  const known = manifests()
-  const own = new Set([...known.values()].map(({ name }) => name))
-  for (const [index, directory] of directories.entries()) {
-    const { name, dependencies = {} } = known.get(directory) ?? { name: directory }
+export async function installPacked(project: string): Promise<void> {
+  const libraries = [...manifests()].filter(([, manifest]) => !('bin' in manifest))
+  const tarballs = await packPackages(new Map(libraries), join(project, 'tarballs'))
+  const own = new Set(libraries.map(([, { name }]) => name))
+  for (const [index, [directory, { name, dependencies = {} }]] of libraries.entries()) {
     const target = join(project, 'node_modules', name)
     unpack(tarballs[index] ?? '', target)
     for (const dependency of Object.keys(dependencies).filter((each) => !own.has(each))) {

@@ -1,7 +1,9 @@
 import { oclifManifest } from '@ipfs-cluster/cli-kit/oclif'
 import {
   copyFileSync,
+  cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -10,7 +12,7 @@ import {
   writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { npm } from './npm.ts'
 import { root, runNode, toolPath } from './project.ts'
 import { copyBundle, LICENSES, programFiles, PROGRAMS } from './release/program-files.ts'
@@ -22,36 +24,59 @@ export interface Manifest {
   readonly version: string
   readonly private?: boolean
   readonly description?: string
-  readonly license?: string
-  readonly bin?: Readonly<Record<string, string>>
-  /** Where oclif's tools find the commands. */
-  readonly oclif?: object
-  readonly dependencies?: Readonly<Record<string, string>>
-  readonly optionalDependencies?: Readonly<Record<string, string>>
+  readonly repository?: unknown
+  readonly files?: readonly string[]
+  readonly dependencies?: Dependencies
+  readonly optionalDependencies?: Dependencies
+  readonly peerDependencies?: Dependencies
 }
 
-/** Manifests of all published packages of this repository by their directory in `packages`. */
+type Dependencies = Readonly<Record<string, string>>
+
+const SCOPE = '@ipfs-cluster/'
+const INTERNAL_NOTICE = 'Internal code of IPFS Cluster. Do not import it: any release can change or remove it.'
+
+const programs = new Map(PROGRAMS.map((program) => [programFiles(program).directory, program]))
+const workspace = new Map(
+  globSync('*/package.json', { cwd: join(root, 'packages') })
+    .map((path) => dirname(path))
+    .sort()
+    .map((directory) => [directory, readManifest(join(root, 'packages', directory))])
+)
+
+/**
+ * Manifests as they are published, by their directory in `packages`. A library follows its dependencies.
+ *
+ * A private library is published only if a public one needs it, and then as `@ipfs-cluster/internal-NAME`. Bundling it
+ * into each public library instead would duplicate its classes, which breaks `instanceof` and their types.
+ */
 export function manifests(): Map<string, Manifest> {
-  const directories = readdirSync(join(root, 'packages')).filter((name) =>
-    existsSync(join(root, 'packages', name, 'package.json'))
-  )
-  const all = directories.map((name) => [name, readManifest(join(root, 'packages', name))] as const)
-  // The web console is part of the program that serves it.
-  return new Map(all.filter(([, manifest]) => manifest.private !== true))
+  const published = new Map<string, Manifest>()
+  const add = (directory: string): void => {
+    const source = workspace.get(directory)
+    if (source === undefined || published.has(directory)) return
+    const program = programs.get(directory)
+    if (program === undefined) {
+      const needed = Object.keys({ ...source.dependencies, ...source.peerDependencies })
+      for (const name of needed) if (name.startsWith(SCOPE)) add(name.slice(SCOPE.length))
+    }
+    published.set(directory, program === undefined ? libraryManifest(source) : programManifest(program, source))
+  }
+  for (const [directory, source] of workspace) if (source.private !== true) add(directory)
+  return published
 }
 
 /**
  * Creates the tarballs that are published on npm: libraries compiled, with sources and types; programs as bundles,
  * which have few dependencies.
  *
- * @param directories - names of directories in `packages`; programs must be built
+ * @param packages - entries of {@link manifests}; programs must be built
  * @param destination - directory for the tarballs; created if missing
  * @returns paths of the tarballs
  * @throws Error if a package does not compile or cannot be packed
  */
-export async function packPackages(directories: readonly string[], destination: string): Promise<string[]> {
-  const programs = new Map(PROGRAMS.map((program) => [programFiles(program).directory, program]))
-  const libraries = directories.filter((name) => !programs.has(name)).map((name) => `packages/${name}`)
+export async function packPackages(packages: ReadonlyMap<string, Manifest>, destination: string): Promise<string[]> {
+  const libraries = [...packages.keys()].filter((name) => !programs.has(name)).map((name) => `packages/${name}`)
   const suites = libraries.map((each) => `${each}/tsconfig.suites.json`).filter((path) => existsSync(join(root, path)))
   // The compiler of `npm run typecheck`. Another one would discard its output, and compile everything again.
   const compiler = toolPath('typescript-native/bin/tsc')
@@ -63,10 +88,7 @@ export async function packPackages(directories: readonly string[], destination: 
   const staged = mkdtempSync(join(tmpdir(), 'ipfs-cluster-pack-'))
   try {
     const sources = await Promise.all(
-      directories.map(async (name) => {
-        const program = programs.get(name)
-        return program === undefined ? join(root, 'packages', name) : await stageProgram(program, join(staged, name))
-      })
+      Array.from(packages, async ([name, manifest]) => await stage(name, manifest, join(staged, name)))
     )
     const packed = npm(['pack', '--json', '--ignore-scripts', `--pack-destination=${destination}`, ...sources])
     return (JSON.parse(packed) as { filename: string }[]).map(({ filename }) => join(destination, filename))
@@ -85,37 +107,65 @@ function removeOrphans(directory: string): void {
   }
 }
 
-/** Creates the package of a program in a directory. Returns the directory. */
-async function stageProgram(program: ProgramName, directory: string): Promise<string> {
-  const source = join(root, 'packages', programFiles(program).directory)
-  copyBundle(program, directory)
-  copyFileSync(join(source, 'README.md'), join(directory, 'README.md'))
-  for (const name of LICENSES) copyFileSync(join(root, name), join(directory, name))
-  writeFileSync(join(directory, 'package.json'), `${JSON.stringify(programManifest(program), undefined, 2)}\n`)
-  writeFileSync(join(directory, 'oclif.manifest.json'), JSON.stringify(await oclifManifest(source)))
+/** Creates the package of `packages/NAME` in a directory. Returns the directory. */
+async function stage(name: string, manifest: Manifest, directory: string): Promise<string> {
+  const source = join(root, 'packages', name)
+  const program = programs.get(name)
+  if (program === undefined) {
+    // npm applies the exclusions.
+    const included = manifest.files?.filter((path) => !path.startsWith('!')) ?? []
+    for (const path of included) cpSync(join(source, path), join(directory, path), { recursive: true })
+    for (const path of globSync('**/*.{js,ts}', { cwd: directory })) {
+      writeFileSync(join(directory, path), renamePrivate(readFileSync(join(directory, path), 'utf8')))
+    }
+  } else {
+    copyBundle(program, directory)
+    writeFileSync(join(directory, 'oclif.manifest.json'), JSON.stringify(await oclifManifest(source)))
+  }
+  const readme = isPrivate(name) ? `${INTERNAL_NOTICE}\n` : readFileSync(join(source, 'README.md'))
+  writeFileSync(join(directory, 'README.md'), readme)
+  for (const license of LICENSES) copyFileSync(join(root, license), join(directory, license))
+  writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
   return directory
 }
 
-/** The manifest of a program's package, without the dependencies that are in the bundle. */
-function programManifest(program: ProgramName): object {
-  const { directory, packages, hasNode } = programFiles(program)
-  const { name, version, description, license, bin, oclif } = readManifest(join(root, 'packages', directory))
-  // npm installs the one addon that fits the machine.
-  const addons = hasNode ? readManifest(toolPath('@chainsafe/libp2p-quic')).optionalDependencies : {}
-  const optionalDependencies = { ...addons, ...readManifest(root).optionalDependencies }
-  return {
-    name,
-    version,
-    description,
-    license,
-    type: 'module',
-    bin,
-    oclif,
-    // Any Node can install it: if the Node on PATH is too old, the program runs with the one of optionalDependencies.
-    engines: { node: '>=18' },
-    dependencies: Object.fromEntries(packages.map((each) => [each, readManifest(toolPath(each)).version])),
-    optionalDependencies
+/** The published manifest of a library. */
+export function libraryManifest(source: Manifest): Manifest {
+  // lerna does not update peer dependencies, so the source accepts any version of our own packages.
+  const peers = Object.entries(source.peerDependencies ?? {}).map(
+    ([name, range]) => [name, name.startsWith(SCOPE) ? source.version : range] as const
+  )
+  const manifest = {
+    ...without(source, ['private', 'devDependencies']),
+    ...(source.private === true && { description: INTERNAL_NOTICE }),
+    ...(peers.length > 0 && { peerDependencies: Object.fromEntries(peers) }),
+    files: [...(source.files ?? []), ...LICENSES]
   }
+  return JSON.parse(renamePrivate(JSON.stringify(manifest))) as Manifest
+}
+
+/** The published manifest of a program: it exports nothing, and omits the dependencies that are in the bundle. */
+export function programManifest(program: ProgramName, source: Manifest): Manifest {
+  const { packages, hasNode } = programFiles(program)
+  return {
+    ...without(source, ['exports', 'files', 'sideEffects', 'devDependencies']),
+    dependencies: Object.fromEntries(packages.map((each) => [each, readManifest(toolPath(each)).version])),
+    // npm installs the one addon that fits the machine.
+    ...(hasNode && { optionalDependencies: readManifest(toolPath('@chainsafe/libp2p-quic')).optionalDependencies })
+  }
+}
+
+function without(manifest: Manifest, fields: readonly string[]): Manifest {
+  return Object.fromEntries(Object.entries(manifest).filter(([field]) => !fields.includes(field))) as Manifest
+}
+
+/** Replaces the names of private libraries with their published names. */
+function renamePrivate(text: string): string {
+  return text.replaceAll(/(?<=@ipfs-cluster\/)[\w-]+/g, (name) => (isPrivate(name) ? `internal-${name}` : name))
+}
+
+function isPrivate(directory: string): boolean {
+  return workspace.get(directory)?.private === true
 }
 
 function readManifest(directory: string): Manifest {

@@ -29,7 +29,7 @@ export async function makeRelease(
     }
   }
   log('Packing the npm packages')
-  await packPackages([...manifests().keys()], join(destination, PACKAGES_DIRECTORY))
+  await packPackages(manifests(), join(destination, PACKAGES_DIRECTORY))
   writeSums(destination)
   writeSums(join(destination, PACKAGES_DIRECTORY))
 }

@@ -2,13 +2,14 @@
  * @packageDocumentation
  *
  * The REST API over libp2p, for Node: encrypted without certificates, with the peer authenticated by its ID. Only this
- * entry loads libp2p.
+ * entry loads libp2p. Importing it throws `ERR_CONFIG` if the optional peer dependencies are not installed.
  *
  * @example
  * const client = libp2pClient({ host: '/ip4/10.1.2.3/tcp/9100/p2p/12D3KooW...' })
  * console.log(await client.id())
  * await client.close()
  */
+import { ClusterError } from '@ipfs-cluster/api'
 import type { ClusterClient, ClusterClientInit } from '../../client.ts'
 import { clusterClient } from '../../index.ts'
 import type { Endpoint } from '../../endpoint.ts'
@@ -16,10 +17,18 @@ import type { Transport } from '../interface.ts'
 import { followRedirects } from '../redirect.ts'
 import { SocketTransport } from '../socket/transport.ts'
 import { parsePeerTarget } from './target.ts'
-import { Libp2pTransport } from './transport.ts'
 import type { Libp2pTransportInit } from './transport.ts'
 
 export type { Libp2pTransportInit } from './transport.ts'
+
+// A static import would report only the first missing package, without a fix.
+const { Libp2pTransport } = await import('./transport.ts').catch((cause: unknown) => {
+  if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause
+  throw new ClusterError('ERR_CONFIG', 'cannot load the libp2p transport: its optional dependencies are missing', {
+    cause,
+    next: 'Run: npm install @ipfs-cluster/internal-p2p libp2p @libp2p/noise @libp2p/tcp @libp2p/websockets @libp2p/yamux @multiformats/multiaddr'
+  })
+})
 
 /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
 export function libp2pTransport(init: Libp2pTransportInit): Transport {
