@@ -1,9 +1,10 @@
 /**
- * `npm run release`: creates the files of a release in `dist/release` and publishes the container image, a draft
- * release on GitHub and the npm packages. With `--dry-run`, prints the publishing commands instead of running them.
+ * `npm run release -- --dry-run`: creates the files of a release in `dist/release`, and prints the publishing commands.
  * `--platform linux-amd64`, which can be repeated, creates only the archives of that platform.
+ *
+ * `npm run release`: publishes those files unchanged, on npm and as a draft release on GitHub, and the container image.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildPrograms } from './lib/build.ts'
@@ -29,7 +30,6 @@ const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) a
 const notes = releaseNotes(version)
 const repository = process.env['GITHUB_REPOSITORY']
 if (!isDryRun) {
-  if (notes === undefined) fail(`CHANGELOG.md has no section for ${version}: run npm run lerna -- version first`)
   if (repository === undefined)
     fail('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
   if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
@@ -41,27 +41,24 @@ const release = {
   time: releaseTime(),
   destination: join(root, 'dist/release')
 }
-const log = (text: string): void => void process.stderr.write(`${text}\n`)
-await buildPrograms(log)
-await makeRelease(
-  release,
-  PLATFORMS.filter(({ name }) => wanted.includes(name)),
-  log
-)
-
 const publication = {
   repository: repository ?? '<owner>/<repository>',
   revision: git('rev-parse', 'HEAD'),
   notes: join(root, 'dist/release-notes.md')
 }
-writeFileSync(publication.notes, `${notes ?? 'The changelog has no section for this version yet.'}\n`)
+mkdirSync(join(root, 'dist'), { recursive: true })
+writeFileSync(publication.notes, `${notes}\n`)
 if (isDryRun) {
+  const log = (text: string): void => void process.stderr.write(`${text}\n`)
+  const platforms = PLATFORMS.filter(({ name }) => wanted.includes(name))
+  await buildPrograms(log)
+  await makeRelease(release, platforms, log)
   const commands = publishCommands(release, publication, () => false).map((command) => `  ${command.join(' ')}\n`)
   process.stdout.write(
     `Version ${version} is in ${release.destination}. Commands to publish it:\n\n${commands.join('')}`
   )
 } else {
-  await publish(release, publication)
+  await publish(release, publication).catch((err: unknown) => fail(err instanceof Error ? err.message : String(err)))
   process.stdout.write(`The draft release v${version} is on GitHub. Review and publish it there\n`)
 }
 

@@ -57,6 +57,10 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version-file: .node-version
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: dist/release
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
       - uses: docker/login-action@v3
@@ -68,7 +72,6 @@ jobs:
       - run: npm run release
         env:
           GH_TOKEN: ${{ github.token }}
-      # Attests the files that this job has built and attached to the draft.
       - uses: actions/attest-build-provenance@v3
         with:
           subject-path: |

@@ -6,7 +6,7 @@ import { mkdir } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { releaseTime } from '../../scripts/lib/git.ts'
 import { root } from '../../scripts/lib/project.ts'
@@ -24,7 +24,9 @@ const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-foll
 /** The files of a release on a machine that has neither this repository nor a Node that works. */
 needs('curl', 'tar').describe('a release', () => {
   const machine = temporaryDirectory()
-  const env = { PATH: `${machine.path}/no-node:/usr/bin:/bin` }
+  const withNode = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` }
+  // Only the Linux archives include Node.
+  const env = process.platform === 'linux' ? { PATH: `${machine.path}/no-node:/usr/bin:/bin` } : withNode
 
   beforeAll(async () => {
     await mkdir(join(machine.path, 'no-node'))
@@ -60,16 +62,21 @@ needs('curl', 'tar').describe('a release', () => {
     await addSomething(bins, env)
   })
 
-  it('is installed by npm, and runs a peer', async () => {
+  it('is installed by npm, and runs a peer as a program and as a library', async () => {
     const project = join(machine.path, 'project')
     await mkdir(project)
-    writeFileSync(join(project, 'package.json'), '{}')
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
     const packages = join(RELEASE, 'npm')
-    const tarballs = readdirSync(packages).filter((name) => /^ipfs-cluster-(service|ctl|follow)-/.test(name))
+    const tarballs = readdirSync(packages).filter((name) => name.endsWith('.tgz'))
     const args = ['install', '--no-audit', '--no-fund', ...tarballs.map((name) => join(packages, name))]
     const env = { ...networkEnv(), HOME: machine.path }
     expect(await runProgram('npm', args, { cwd: project, env })).toMatchObject({ code: 0 })
-    await addSomething(join(project, 'node_modules/.bin'))
+    await addSomething(join(project, 'node_modules/.bin'), withNode)
+    const guide = readFileSync(join(root, 'docs/how-to/embedding.md'), 'utf8')
+    const [example = ''] = /\/\/ single\.ts\n.*?(?=```)/s.exec(guide) ?? []
+    writeFileSync(join(project, 'single.ts'), `import '@ipfs-cluster/client/libp2p'\n${example}`)
+    const outcome = await runProgram(process.execPath, ['single.ts'], { cwd: project })
+    expect(outcome).toEqual({ code: 0, stdout: expect.stringContaining(' greeting '), stderr: '' })
   }, 300_000)
 
   // Releases are made on this platform: what Node compresses differs between kinds of processors.
@@ -86,7 +93,7 @@ needs('curl', 'tar').describe('a release', () => {
     900_000
   )
 
-  async function addSomething(bins: string, env: Record<string, string> = {}): Promise<void> {
+  async function addSomething(bins: string, env: Record<string, string>): Promise<void> {
     using directory = temporaryDirectory()
     const peer = await Peer.init({ directory: directory.path, bins, env })
     await peer.start()

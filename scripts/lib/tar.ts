@@ -1,35 +1,36 @@
-import { spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { packTar } from 'modern-tar'
+import type { TarEntry } from 'modern-tar'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 
 /** Unpacks a tarball of npm, whose files are all in one directory. */
 export function unpack(tarball: string, directory: string): void {
   mkdirSync(directory, { recursive: true })
-  tar(['-xzf', tarball, '-C', directory, '--strip-components=1'])
+  execFileSync('tar', ['-xzf', tarball, '-C', directory, '--strip-components=1'])
 }
 
-/** Options for reproducible archives: independent of users, umask, directory order and time. */
-const REPRODUCIBLE = [
-  '--format=ustar',
-  '--sort=name',
-  '--owner=0',
-  '--group=0',
-  '--numeric-owner',
-  '--mode=u=rwX,go=rX',
-  // Not compressed by Node, whose zlib gives different results on each processor architecture.
-  '--use-compress-program=gzip --no-name'
-]
-
 /**
- * Creates a reproducible archive of a directory. Needs GNU tar.
+ * Creates a reproducible, compressed archive of a directory.
  *
  * @param time - modification time of all files, in seconds since 1970
  */
-export function packDirectory(directory: string, archive: string, time: number): void {
-  tar([...REPRODUCIBLE, `--mtime=@${time}`, '-cf', archive, '-C', dirname(directory), basename(directory)])
+export async function packDirectory(directory: string, archive: string, time: number): Promise<void> {
+  // Not compressed by Node, whose zlib gives different results on each processor architecture.
+  writeFileSync(archive, execFileSync('gzip', ['-n'], { input: await tarOf(directory, time), maxBuffer: Infinity }))
 }
 
-function tar(args: readonly string[]): void {
-  const { status, stderr, error } = spawnSync('tar', args, { encoding: 'utf8' })
-  if (status !== 0) throw new Error(`tar ${args.join(' ')} failed: ${error?.message ?? stderr}`)
+/** An archive that is independent of users, umask, directory order and time. BSD tar has no options for that. */
+export async function tarOf(directory: string, time: number): Promise<Uint8Array> {
+  const paths = ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })].sort()
+  const mtime = new Date(time * 1000)
+  return await packTar(
+    paths.map((path): TarEntry => {
+      const name = join(basename(directory), path)
+      const stats = statSync(join(directory, path))
+      if (stats.isDirectory()) return { header: { name: `${name}/`, type: 'directory', size: 0, mode: 0o755, mtime } }
+      const mode = (stats.mode & 0o100) === 0 ? 0o644 : 0o755
+      return { header: { name, size: stats.size, mode, mtime }, body: readFileSync(join(directory, path)) }
+    })
+  )
 }

@@ -1,13 +1,16 @@
 import { describe, expect, it } from '@jest/globals'
+import { unpackTar } from 'modern-tar'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { needs } from '../jest/needs.ts'
+import { verifyRelease, writeSums } from '../lib/release/make.ts'
 import { releaseNotes } from '../lib/release/notes.ts'
 import { publishCommands } from '../lib/release/publish.ts'
 import { sbom } from '../lib/release/sbom.ts'
 import { strip } from '../lib/release/strip.ts'
+import { tarOf } from '../lib/tar.ts'
 
 const CHANGELOG = `# Changelog
 
@@ -69,6 +72,36 @@ describe('publishCommands', () => {
       rmSync(destination, { recursive: true })
     }
   }
+})
+
+it('verifyRelease rejects another version, a missing platform and a changed package', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'ipfs-cluster-release-'))
+  const release = { version: '1.3.0', time: 0, destination: directory.path }
+  const platforms = [{ name: 'linux-amd64' }]
+  const archives = ['service', 'follow', 'ctl'].map((name) => `ipfs-cluster-${name}_v1.3.0_linux-amd64.tar.gz`)
+  mkdirSync(join(directory.path, 'npm'))
+  for (const path of [...archives, 'npm/a.tgz']) writeFileSync(join(directory.path, path), 'tested')
+  writeSums(directory.path)
+  verifyRelease(release, platforms)
+  expect(() => verifyRelease({ ...release, version: '1.3.1' }, platforms)).toThrow(/has no .*v1\.3\.1/)
+  expect(() => verifyRelease(release, [{ name: 'linux-arm64' }])).toThrow(/has no .*linux-arm64/)
+  writeFileSync(join(directory.path, 'npm/a.tgz'), 'rebuilt')
+  expect(() => verifyRelease(release, platforms)).toThrow('do not match SHA256SUMS')
+})
+
+it('tarOf sorts the files, and normalizes their modes, owners and times', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'ipfs-cluster-tar-'))
+  const top = join(directory.path, 'top')
+  mkdirSync(join(top, 'lib'), { recursive: true, mode: 0o700 })
+  writeFileSync(join(top, 'run'), 'ab', { mode: 0o700 })
+  writeFileSync(join(top, 'lib/data'), 'c', { mode: 0o600 })
+  const common = { uid: 0, gid: 0, mtime: new Date(5000) }
+  expect((await unpackTar(await tarOf(top, 5))).map(({ header }) => header)).toMatchObject([
+    { ...common, name: 'top/', mode: 0o755 },
+    { ...common, name: 'top/lib/', mode: 0o755 },
+    { ...common, name: 'top/lib/data', mode: 0o644, size: 1 },
+    { ...common, name: 'top/run', mode: 0o755, size: 2 }
+  ])
 })
 
 describe('sbom', () => {

@@ -71,7 +71,7 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
     if (program === 'ipfs-cluster-service') {
       cpSync(join(root, 'deploy/systemd'), join(directory, 'systemd'), { recursive: true })
     }
-    packDirectory(directory, join(destination, `${name}.tar.gz`), time)
+    await packDirectory(directory, join(destination, `${name}.tar.gz`), time)
     const subject = { name: program, version, license: 'MIT OR Apache-2.0', time }
     const addons = platformAddons(program, platform.nodeName)
     writeFileSync(

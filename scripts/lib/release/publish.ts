@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { manifests } from '../pack.ts'
 import { run } from '../project.ts'
 import type { Release } from './archive.ts'
-import { PACKAGES_DIRECTORY } from './make.ts'
+import { PACKAGES_DIRECTORY, verifyRelease } from './make.ts'
+import { PLATFORMS } from './platforms.ts'
 
 /** A command with its arguments. */
 type Command = readonly [program: string, ...args: string[]]
@@ -65,11 +66,17 @@ export function publishCommands(
 }
 
 /**
- * Publishes a release.
+ * Publishes the existing files of a release.
  *
- * @throws Error if a command fails; the rest is not run
+ * @throws Error before publishing anything if the release is incomplete, or at the first command that fails
  */
 export async function publish(release: Release, publication: Publication): Promise<void> {
+  verifyRelease(release, PLATFORMS)
+  for (const { name, repository } of manifests().values()) {
+    if (repository === undefined) {
+      throw new Error(`${name} has no repository field, which npm requires for provenance. See docs/releasing.md`)
+    }
+  }
   const isPublished = (name: string): boolean =>
     spawnSync('npm', ['view', `${name}@${release.version}`, 'version'], { encoding: 'utf8' }).stdout.trim() !== ''
   for (const [program, ...args] of publishCommands(release, publication, isPublished)) {
