@@ -64,19 +64,3 @@ export class DataFile implements Disposable {
     return bytes
   }
 }
-
-/** A set of open files that are closed together. */
-export class DataFiles implements Disposable {
-  readonly #files: DataFile[] = []
-
-  /** @throws UnreadableDatastoreError if it is missing */
-  open(path: string): DataFile {
-    const file = new DataFile(path)
-    this.#files.push(file)
-    return file
-  }
-
-  [Symbol.dispose](): void {
-    for (const file of this.#files) file[Symbol.dispose]()
-  }
-}

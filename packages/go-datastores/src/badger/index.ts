@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeKey } from '../change.ts'
 import type { Change } from '../change.ts'
-import { DataFile, DataFiles } from '../data-file.ts'
+import { DataFile } from '../data-file.ts'
 import { damaged, unsupported } from '../errors.ts'
 import { badger1 } from './badger1.ts'
 import { badger3 } from './badger3.ts'
@@ -47,12 +47,12 @@ interface Files {
   readonly names: readonly string[]
   readonly tables: readonly Source[]
   readonly values: ValueLogs
-  readonly opened: DataFiles
+  readonly opened: DisposableStack
 }
 
 function* readBadger(location: string, format: BadgerFormat, readLogs: LogReader): Generator<readonly Change[]> {
   const names = readdirSync(location)
-  using opened = new DataFiles()
+  using opened = new DisposableStack()
   using values = new ValueLogs(location, format)
   const tables = openTables(location, names, format, opened)
   const sources = [...readLogs({ location, names, tables, values, opened }), ...tables]
@@ -79,7 +79,12 @@ function valueOf(newest: Version, values: ValueLogs, moved: MovedValues): Buffer
 }
 
 /** Tables as sources, the newest first. */
-function openTables(location: string, names: readonly string[], format: BadgerFormat, opened: DataFiles): Source[] {
+function openTables(
+  location: string,
+  names: readonly string[],
+  format: BadgerFormat,
+  opened: DisposableStack
+): Source[] {
   using manifest = new DataFile(join(location, 'MANIFEST'))
   const { tables, isTorn } = readManifest(manifest, format.version)
   const nameOf = ({ number }: Table): string => `${String(number).padStart(6, '0')}.sst`
@@ -91,7 +96,7 @@ function openTables(location: string, names: readonly string[], format: BadgerFo
   const mayHaveOther = !isTorn && names.some((name) => name.endsWith(format.logEnding))
   if (other !== undefined && !mayHaveOther) damaged('MANIFEST', `the manifest is truncated and does not list ${other}`)
   const sourceOf = (table: Table): Source => {
-    const file = opened.open(join(location, nameOf(table)))
+    const file = opened.use(new DataFile(join(location, nameOf(table))))
     return { [Symbol.iterator]: () => format.readTable(file, table) }
   }
   const newestFirst = tables.toSorted((a, b) => a.level - b.level || b.number - a.number)
@@ -104,7 +109,7 @@ function readMemoryLogs({ location, names, opened }: Files): Source[] {
     .filter((name) => name.endsWith(badger3.logEnding))
     .sort((a, b) => Number.parseInt(b) - Number.parseInt(a))
   return logs.map((name, index) => {
-    const file = opened.open(join(location, name))
+    const file = opened.use(new DataFile(join(location, name)))
     if (file.size < FILE_HEADER) return []
     if (file.read(0, 8).readBigUInt64LE(0) !== 0n) unsupported(name, 'an encrypted log')
     return readLog(file, { format: badger3, start: FILE_HEADER, mayBeTorn: index === 0 })
