@@ -65,8 +65,8 @@ needs('tar').describe('a program of a user', () => {
   })
 
   it('gets an install command if it imports the libp2p client without libp2p', async () => {
-    const outcome = await node('--eval', "import('@ipfs-cluster/client/libp2p').catch((err) => console.log(err.next))")
-    expect(outcome.stdout).toMatch(/^Run: npm install .* libp2p /)
+    const outcome = await node('--eval', "import('@ipfs-cluster/client/libp2p')")
+    expect(outcome.stderr).toMatch(/^ClusterError: .* Run: npm install libp2p /m)
   })
 
   /** The ports of the page may be in use here, and nobody is to be called. */

@@ -210,6 +210,8 @@ export const ERRORS = {
   ERR_OIDC_PROVIDER: { status: 503, next: 'Check that the peer can reach the issuer URL in `access.oidc`.' },
   /** An application that embeds a peer did not provide a required component. */
   ERR_MISSING_COMPONENT: { status: 500, next: 'Pass the missing component when you create the peer.' },
+  /** An application uses a feature of a library without its optional peer dependencies. */
+  ERR_MISSING_DEPENDENCY: { status: 0, next: 'Install the packages that the error message lists.' },
   /** The requested file or path was not found. */
   ERR_NO_FILE: { status: 404, next: 'Check the path. To list a directory, use `GET /content/{cid}`.' },
   /** The Raft cluster has no leader, usually because it has lost quorum. You can still read the pinset. */

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * The REST API over libp2p, for Node: encrypted without certificates, with the peer authenticated by its ID. Only this
- * entry loads libp2p. Importing it throws `ERR_CONFIG` if the optional peer dependencies are not installed.
+ * entry loads libp2p. Importing it throws `ERR_MISSING_DEPENDENCY` without the optional peer dependencies.
  *
  * @example
  * const client = libp2pClient({ host: '/ip4/10.1.2.3/tcp/9100/p2p/12D3KooW...' })
@@ -24,10 +24,10 @@ export type { Libp2pTransportInit } from './transport.ts'
 // A static import would report only the first missing package, without a fix.
 const { Libp2pTransport } = await import('./transport.ts').catch((cause: unknown) => {
   if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause
-  throw new ClusterError('ERR_CONFIG', 'cannot load the libp2p transport: its optional dependencies are missing', {
-    cause,
-    next: 'Run: npm install @ipfs-cluster/internal-p2p libp2p @libp2p/noise @libp2p/tcp @libp2p/websockets @libp2p/yamux @multiformats/multiaddr'
-  })
+  const message =
+    'cannot load the libp2p transport: its optional dependencies are missing. Run: npm install libp2p ' +
+    '@ipfs-cluster/internal-p2p @libp2p/noise @libp2p/tcp @libp2p/websockets @libp2p/yamux @multiformats/multiaddr'
+  throw new ClusterError('ERR_MISSING_DEPENDENCY', message, { cause })
 })
 
 /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
