@@ -113,7 +113,7 @@ async function stage(name: string, manifest: Manifest, directory: string): Promi
   const program = programs.get(name)
   if (program === undefined) {
     // npm applies the exclusions.
-    const included = manifest.files?.filter((path) => !path.startsWith('!')) ?? []
+    const included = readManifest(source).files?.filter((path) => !path.startsWith('!')) ?? []
     for (const path of included) cpSync(join(source, path), join(directory, path), { recursive: true })
     for (const path of globSync('**/*.{js,ts}', { cwd: directory })) {
       writeFileSync(join(directory, path), renamePrivate(readFileSync(join(directory, path), 'utf8')))
