@@ -66,6 +66,7 @@ needs('curl', 'tar').describe('a release', () => {
     const project = join(machine.path, 'project')
     await mkdir(project)
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
+    writeFileSync(join(project, 'package-lock.json'), thirdPartyLockfile())
     const packages = join(RELEASE, 'npm')
     const tarballs = readdirSync(packages).filter((name) => name.endsWith('.tgz'))
     const args = ['install', '--no-audit', '--no-fund', ...tarballs.map((name) => join(packages, name))]
@@ -112,6 +113,13 @@ async function makeRelease(checkout: string): Promise<void> {
   // The copy of the checkout has no commit to take the time from.
   const env = { SOURCE_DATE_EPOCH: String(releaseTime()) }
   expect(await runProgram(process.execPath, args, { cwd: checkout, env })).toMatchObject({ code: 0 })
+}
+
+/** Makes npm prefer the versions that we test with, so that new releases of other projects cannot fail the test. */
+function thirdPartyLockfile(): string {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { packages: object }
+  const entries = Object.entries(packages).filter(([path]) => /^node_modules\/(?!@?ipfs-cluster)/.test(path))
+  return JSON.stringify({ lockfileVersion: 3, packages: { '': {}, ...Object.fromEntries(entries) } })
 }
 
 /** Variables without which this machine may not reach the npm registry. */
