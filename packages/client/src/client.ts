@@ -422,7 +422,7 @@ export class ClusterClient {
   /**
    * Counts the pins in each replication state.
    *
-   * @param options.without - peers to treat as down, to simulate their failure
+   * @param options - `without`: peers to treat as down, to simulate their failure
    */
   async safety({ without = [], ...options }: AbortOptions & { without?: readonly PeerId[] } = {}): Promise<Safety> {
     const query = without.length === 0 ? '' : `?without=${without.join()}`
@@ -642,7 +642,7 @@ export class ClusterClient {
   /**
    * Lists the content that peers keep after a pin has moved, until the new replicas are confirmed.
    *
-   * @param options.peer - restricts the list to one peer. The request fails if that peer is down.
+   * @param options - `peer`: restricts the list to one peer. The request fails if that peer is down.
    */
   async retained({ peer, ...options }: AbortOptions & { peer?: PeerId } = {}): Promise<RetainedPinInfo[]> {
     const query = peer === undefined ? '' : `?peer=${encodeURIComponent(peer)}`
@@ -653,7 +653,7 @@ export class ClusterClient {
    * Makes a peer unpin content that has moved to other peers, even if they have not confirmed their replicas. This can
    * delete the last replica.
    *
-   * @param options.cid - the pin to release. By default, the peer releases all retained pins.
+   * @param options - `cid`: the pin to release. By default, the peer releases all retained pins.
    * @returns the number of released pins
    */
   async peerRelease(peer: PeerId, { cid, ...options }: AbortOptions & { cid?: CID | undefined } = {}): Promise<number> {

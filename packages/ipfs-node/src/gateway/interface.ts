@@ -21,7 +21,7 @@ export interface GatewayOptions {
   dnslink?: boolean | undefined
   /**
    * Sends only responses that clients can verify: blocks, CARs and IPNS records. Other requests fail with status 406.
-   * Does not apply to the sites of {@link GatewayHooks.site}.
+   * Does not apply to the sites of `GatewayHooks.site`.
    *
    * @default false
    */
@@ -54,7 +54,7 @@ export interface AdmissionRequest {
   segments: readonly string[]
   /** Undefined for a file, a directory or a block in its own codec. */
   format: GatewayFormat | undefined
-  /** Source of the root: the URL's path, a subdomain, the DNSLink of `Host`, or {@link GatewayHooks.site}. */
+  /** Source of the root: the URL's path, a subdomain, the DNSLink of `Host`, or `GatewayHooks.site`. */
   via: 'path' | 'subdomain' | 'dnslink' | 'site'
 }
 
