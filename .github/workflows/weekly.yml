@@ -8,15 +8,33 @@ permissions:
   contents: read
 jobs:
   long:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       # Some tests run the programs as another user, who must be able to reach the checkout.
       - run: chmod o+x "$HOME"
+      - run: npm ci --ignore-scripts
       - run: sudo env "PATH=$PATH" npm run install-tools -- long
-      - run: sudo env "PATH=$PATH" npm run test:long
+      - run: sudo env "PATH=$PATH" npm run test:long -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
+  # Other runs of `npm test` use a fixed seed.
+  random-seed:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .node-version
+          cache: npm
+      - run: npm test
+        env:
+          IPFS_CLUSTER_TEST_SEED: random
   # Unlike the node of the long test, kind runs the real image, CoreDNS and a volume provisioner.
   kind:
     runs-on: ubuntu-latest
@@ -32,6 +50,7 @@ jobs:
           cluster_name: kind
       - run: docker build --tag localhost/ipfs-cluster:test .
       - run: kind load docker-image localhost/ipfs-cluster:test
+      - run: npm ci --ignore-scripts
       - run: sudo env "PATH=$PATH" "IPFS_CLUSTER_KUBECONFIG=$HOME/.kube/config" npm run test:long -- kubernetes
   bench:
     runs-on: ubuntu-latest
@@ -40,6 +59,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
           cache: npm
+      - run: npm ci --ignore-scripts
       - run: npm run bench -- --small
