@@ -78,7 +78,7 @@ export interface Consensus extends Startable {
   readonly heads?: readonly CID[]
 
   /**
-   * Merges the {@link heads} of another peer, if it is trusted. Absent where the pinset is not a CRDT.
+   * Merges the `heads` of another peer, if it is trusted. Absent where the pinset is not a CRDT.
    *
    * @param timeout - milliseconds to wait for the merge, which continues afterwards
    * @returns true if the heads are merged

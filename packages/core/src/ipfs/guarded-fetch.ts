@@ -18,9 +18,6 @@ import type { ResponseLimits, Trailers } from './response-collector.ts'
 /** Milliseconds of silence after which `fetch` fails. */
 const FETCH_TIMEOUT = 300_000
 
-/** First version of undici, as major and minor, that publishes the chunks of a response. */
-const MIN_UNDICI = '7.11'
-
 /** Members of the messages of all channels. */
 interface Message {
   request: object
@@ -45,8 +42,7 @@ export function canFetch({ origin, socketPath, family }: Endpoint, requestTimeou
   const isAddress = isIP(new URL(origin).hostname.replace(/^\[|\]$/g, '')) !== 0
   if (socketPath !== undefined || (family !== undefined && !isAddress)) return false
   if (process.env['HTTP_PROXY'] || process.env['http_proxy']) return false
-  const isObservable = (process.versions['undici'] ?? '').localeCompare(MIN_UNDICI, 'en', { numeric: true }) >= 0
-  return isObservable && requestTimeout > 0 && requestTimeout <= FETCH_TIMEOUT
+  return requestTimeout > 0 && requestTimeout <= FETCH_TIMEOUT
 }
 
 /**
