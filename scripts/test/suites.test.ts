@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { globSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { root } from '../lib/project.ts'
 import { BUILT_IN, declaredNeeds, expand } from '../lib/testing/prerequisites.ts'
 import { allTestFiles, suiteOf } from '../lib/testing/suites.ts'
@@ -24,8 +24,10 @@ describe('the test files', () => {
     expect(pathsWhere(({ path, suite }) => suite === 'default' && /\.\w+\.test\.ts$/.test(path))).toEqual([])
   })
 
-  it('are unit tests unless they are in e2e', () => {
-    expect(pathsWhere(({ path, suite }) => suite !== 'default' && !path.startsWith('e2e/'))).toEqual([])
+  it('include some of each package in npm test', () => {
+    const quick = pathsWhere(({ suite }) => suite === 'default')
+    const packages = globSync('packages/*/package.json', { cwd: root }).map((path) => `${dirname(path)}/`)
+    expect(packages.filter((directory) => !quick.some((path) => path.startsWith(directory)))).toEqual([])
   })
 
   it('need nothing but Node if npm test runs them', () => {

@@ -49,9 +49,7 @@ describe('ipfs-cluster-ctl as a process', () => {
   })
 
   it('has an exit status for wrong command lines', async () => {
-    const { status, stdout } = await shell(
-      'ctl --nope; echo $?; ctl frobnicate; echo $?; ctl pin >/dev/null; echo $?'
-    )
+    const { status, stdout } = await shell('ctl --nope; echo $?; ctl frobnicate; echo $?; ctl pin >/dev/null; echo $?')
     expect(status).toBe(0)
     expect(stdout.split('\n').filter((line) => /^\d$/.test(line))).toEqual(['1', '3', '0'])
   })

@@ -141,7 +141,11 @@ beforeAll(async () => {
     ipfsHttp: { nodeMultiaddress: node.apiMultiaddr },
     overrides: { datastore: () => memoryDatastore(), admission: [check] }
   })
-  const init = { ...LONG_DEADLINES, httpListenMultiaddress: [anyPort], basicAuthCredentials: { alice: 'secret', bob: 'secret' } }
+  const init = {
+    ...LONG_DEADLINES,
+    httpListenMultiaddress: [anyPort],
+    basicAuthCredentials: { alice: 'secret', bob: 'secret' }
+  }
   const components = { cluster: peer.cluster, logger: nullLogger }
   apis = {
     restapi: restApi(init)(components),

@@ -19,7 +19,10 @@ export interface Served extends AsyncDisposable {
 
 export async function serve(init: Partial<RestApiInit> = {}, logger: ComponentLogger = nullLogger): Promise<Served> {
   const cluster = new FakeCluster()
-  const api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({ cluster, logger })
+  const api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'], ...init })({
+    cluster,
+    logger
+  })
   await api.start()
   const target = targetOf(api.addresses[0]!)
   return { api, cluster, target, send: (request) => send(target, request), [Symbol.asyncDispose]: () => api.stop() }

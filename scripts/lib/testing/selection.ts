@@ -25,7 +25,8 @@ export function selectFiles(command: Command, { patterns = [], projects }: Selec
   const candidates = allTestFiles()
     .filter((file) => projects?.includes(projectOf(file)) ?? true)
     .sort()
-  const isOwn = (file: string): boolean => (command === 'unit' ? projectOf(file) === 'unit' : suiteOf(file) === command)
+  const isOwn = (file: string): boolean =>
+    command === 'unit' ? projectOf(file) === 'unit' && suiteOf(file) === 'default' : suiteOf(file) === command
   const selected = (patterns.length > 0 ? patterns : ['.']).flatMap((pattern) => {
     const executor = new TestPathPatterns([pattern]).toExecutor({ rootDir: root })
     const matching = candidates.filter((file) => executor.isMatch(join(root, file)))

@@ -109,7 +109,10 @@ export class Auth {
       if (response.closed || ('caller' in result && result.caller.role === caller.role)) return
       clearInterval(timer)
       // The abort lets the response report the cause. A handler that waits for the client does not notice it.
-      const grace: NodeJS.Timeout = setTimeout(() => (isLingering(request.raw) ? grace.refresh() : response.destroy()), ABORT_GRACE)
+      const grace: NodeJS.Timeout = setTimeout(
+        () => (isLingering(request.raw) ? grace.refresh() : response.destroy()),
+        ABORT_GRACE
+      )
       grace.unref()
       response.once('close', () => clearTimeout(grace))
       const message = 'refusal' in result ? result.refusal.message : 'unauthorized: the role of the user has changed'

@@ -49,7 +49,8 @@ beforeAll(async () => {
   const remote = ['main', 'rotating', 'down', 'keyless', 'huge'].map((name) => ({ issuer: `${origin}/${name}` }))
   const issuers = [...remote, { issuer: KUBERNETES, jwks: JWKS }]
   api = restApi({
-    ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES,
+    httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     basicAuthCredentials: { root: 'secret' },
     oidc: oidcIssuers.read(issuers.map((each) => ({ ...each, audience: 'cluster', rules: RULES })))
   })({ cluster: served.cluster, logger: nullLogger })

@@ -26,7 +26,10 @@ beforeEach(async () => {
     overrides: { datastore: () => memoryDatastore() }
   })
   logger = new RecordingLog()
-  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger })
+  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({
+    cluster: peer.cluster,
+    logger
+  })
   await startAll([peer, api])
 })
 afterEach(() => stopAll([peer, api]))

@@ -34,7 +34,10 @@ export interface ServedPinsvc extends AsyncDisposable {
 
 export async function servePinsvc(): Promise<ServedPinsvc> {
   const cluster = new FakeCluster()
-  const api = pinsvcApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster, logger: nullLogger })
+  const api = pinsvcApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({
+    cluster,
+    logger: nullLogger
+  })
   await api.start()
   const target = targetOf(api.addresses[0]!)
   const fetchJson = async <T>(request: RawRequest, status: number): Promise<T> => {

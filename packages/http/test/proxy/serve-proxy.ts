@@ -20,7 +20,8 @@ export async function serveProxy(init: Partial<IpfsProxyInit> = {}, given?: Fake
   const node = given ?? (await FakeNode.start())
   const cluster = new FakeCluster()
   const proxy = ipfsProxy({
-    ...LONG_DEADLINES, listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES,
+    listenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     nodeMultiaddress: node.multiaddr,
     stopGrace: 100,
     ...init

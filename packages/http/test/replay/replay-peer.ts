@@ -63,7 +63,8 @@ export async function replayPeer({ makeNode, raft, ...init }: ReplayPeerInit): P
   await peer.start()
   await peer.cluster.ready()
   const settings = {
-    ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
+    ...LONG_DEADLINES,
+    httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'],
     corsAllowedOrigins: ['*'],
     corsAllowedMethods: ['GET'],
     corsAllowCredentials: true

@@ -43,7 +43,10 @@ beforeAll(async () => {
     logger: nullLogger
   })
   await peer.start()
-  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({ cluster: peer.cluster, logger: nullLogger })
+  api = restApi({ ...LONG_DEADLINES, httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/0'] })({
+    cluster: peer.cluster,
+    logger: nullLogger
+  })
   await api.start()
 })
 
