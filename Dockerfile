@@ -10,9 +10,9 @@ FROM --platform=${BUILDPLATFORM:-linux/amd64} ${NODE} AS programs
 WORKDIR /source
 COPY . .
 ARG TARGETARCH
-# Cache mounts keep about 900 MB of build dependencies out of the layers.
+# Cache mounts keep about 450 MB of build dependencies out of the layers.
 RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_modules,sharing=locked \
-    npm ci --ignore-scripts --loglevel=error \
+    npm ci --omit=dev --ignore-scripts --loglevel=error \
     && node --conditions=@ipfs-cluster/source scripts/copy-programs.ts /programs "${TARGETARCH}" \
     && mkdir /addon \
     && cp -r node_modules/classic-level node_modules/napi-macros /addon/

@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directories: [/, '/scripts/**/*', '/e2e/**/*']
+    directories: [/, '/scripts/tools/*']
     schedule:
       interval: weekly
     # A compromised release is usually withdrawn within days.

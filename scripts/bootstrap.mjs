@@ -32,6 +32,8 @@ function runTask() {
   })
   // Ctrl-C signals the whole process group, `kill` only this process. Tasks ignore a signal that arrives twice at once.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  child.on('error', (err) => fail(`Cannot start Node: ${err.message}. Delete node_modules, then run the command again.`))
+  child.on('error', (err) =>
+    fail(`Cannot start Node: ${err.message}. Delete node_modules, then run the command again.`)
+  )
   child.on('exit', (code, signal) => process.exit(code === null ? 128 + constants.signals[signal] : code))
 }

@@ -9,11 +9,12 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildPrograms } from './lib/build.ts'
 import { git, releaseTime } from './lib/git.ts'
-import { root } from './lib/project.ts'
+import { failWith, root } from './lib/project.ts'
 import { makeRelease } from './lib/release/make.ts'
 import { releaseNotes } from './lib/release/notes.ts'
 import { PLATFORMS } from './lib/release/platforms.ts'
 import { publish, publishCommands } from './lib/release/publish.ts'
+import { installTool } from './lib/tools.ts'
 
 const { values } = parseArgs({
   options: { 'dry-run': { type: 'boolean', default: false }, platform: { type: 'string', multiple: true } }
@@ -22,18 +23,18 @@ const isDryRun = values['dry-run']
 const wanted = values.platform ?? PLATFORMS.map(({ name }) => name)
 const unknown = wanted.filter((name) => !PLATFORMS.some((platform) => platform.name === name))
 if (unknown.length > 0)
-  fail(`unknown platform: ${unknown.join(', ')}. Use one of ${PLATFORMS.map(({ name }) => name).join(', ')}`)
+  failWith(`unknown platform: ${unknown.join(', ')}. Use one of ${PLATFORMS.map(({ name }) => name).join(', ')}`)
 if (!isDryRun && wanted.length < PLATFORMS.length)
-  fail('a release needs the archives of all platforms: use --platform only with --dry-run')
+  failWith('a release needs the archives of all platforms: use --platform only with --dry-run')
 
 const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) as { version: string }
 const notes = releaseNotes(version)
 const repository = process.env['GITHUB_REPOSITORY']
 if (!isDryRun) {
   if (repository === undefined)
-    fail('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
+    failWith('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
   if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
-    fail(`this commit does not have the tag v${version}`)
+    failWith(`this commit does not have the tag v${version}`)
 }
 
 const release = {
@@ -51,6 +52,7 @@ writeFileSync(publication.notes, `${notes}\n`)
 if (isDryRun) {
   const log = (text: string): void => void process.stderr.write(`${text}\n`)
   const platforms = PLATFORMS.filter(({ name }) => wanted.includes(name))
+  await installTool('bun')
   await buildPrograms(log)
   await makeRelease(release, platforms, log)
   const commands = publishCommands(release, publication, () => false).map((command) => `  ${command.join(' ')}\n`)
@@ -58,11 +60,6 @@ if (isDryRun) {
     `Version ${version} is in ${release.destination}. Commands to publish it:\n\n${commands.join('')}`
   )
 } else {
-  await publish(release, publication).catch((err: unknown) => fail(err instanceof Error ? err.message : String(err)))
+  await publish(release, publication).catch(failWith)
   process.stdout.write(`The draft release v${version} is on GitHub. Review and publish it there\n`)
-}
-
-function fail(message: string): never {
-  process.stderr.write(`${message}\n`)
-  process.exit(1)
 }

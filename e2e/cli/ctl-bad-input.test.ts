@@ -70,7 +70,9 @@ describe('the built ipfs-cluster-ctl', () => {
       socket.once('data', () => socket.end(`${HEAD}${chunk(`{"cid":"${CID}"}\n`)}0\r\n\r\n`))
     })
     const script = `"$0" --host ${server.host} pin ls >/dev/full; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], { env: { HOME: directory.path } })
+    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], {
+      env: { HOME: directory.path }
+    })
     expect(stdout).toBe('1\n')
     expect(stderr).toContain('no space left on device')
     expect(stderr.split('\n').length).toBeLessThan(4)
@@ -80,7 +82,9 @@ describe('the built ipfs-cluster-ctl', () => {
     const gone = join(directory.path, 'gone')
     mkdirSync(gone)
     const script = `cd "${gone}" && rmdir "${gone}" && "$0" --version; echo $?`
-    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], { env: { HOME: directory.path } })
+    const { stdout, stderr } = await runProgram('sh', ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl')], {
+      env: { HOME: directory.path }
+    })
     const isRun = /^ipfs-cluster-ctl version .*\n0\n$/.test(stdout)
     expect(isRun || /directory was deleted/.test(stderr)).toBe(true)
   })

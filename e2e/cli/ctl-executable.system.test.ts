@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { readFileSync } from 'node:fs'
+import { readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root } from '../../scripts/lib/project.ts'
@@ -12,6 +12,10 @@ const EXECUTABLE = join(root, 'packages/ctl/dist/bin/ipfs-cluster-ctl')
 const LAUNCHER = join(root, 'packages/ctl/bin/ipfs-cluster-ctl')
 
 needs('bun').describe('the executable of ipfs-cluster-ctl', () => {
+  it('is linked into dist/bin', () => {
+    expect(realpathSync(join(root, 'dist/bin/ipfs-cluster-ctl'))).toBe(EXECUTABLE)
+  })
+
   it.each(['packages', 'node_modules'])('does not contain the path of %s in the checkout', (directory) => {
     expect(readFileSync(EXECUTABLE).includes(join(root, directory))).toBe(false)
   })

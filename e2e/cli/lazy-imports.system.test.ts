@@ -150,7 +150,7 @@ const SCENARIOS: Record<string, Scenario> = {
 async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   const namespace = stack.use(await Namespace.open())
   const { prefix } = namespace
-  const provider = start(stack, process.execPath, [join(PROGRAMS, 'oidc-provider.ts'), 'http://localhost/'], { prefix })
+  const provider = start(stack, process.execPath, [pathOf('oidc-provider'), 'http://localhost/'], { prefix })
   await provider.waitFor(/issuer: .*\n/)
   const issuer = /issuer: (.*)/.exec(provider.stdout)?.[1]
   const cluster = stack.use(new TestCluster({ namespace, env }))
@@ -227,34 +227,37 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   })
 }
 
-needs('garage', 'kubo', 'namespaces', 'nftables', 'openssl').describe('lazy imports in the built programs', () => {
-  const directory = temporaryDirectory()
-  const log = join(directory.path, 'imports')
-  const runs = new Map<Scenario, Promise<void>>()
-  afterAll(() => directory[Symbol.dispose]())
+needs('bun', 'garage', 'kubo', 'nftables', 'oidc-provider', 'openssl').describe(
+  'lazy imports in the built programs',
+  () => {
+    const directory = temporaryDirectory()
+    const log = join(directory.path, 'imports')
+    const runs = new Map<Scenario, Promise<void>>()
+    afterAll(() => directory[Symbol.dispose]())
 
-  /** Runs a scenario only once, so that the tests work in any order and selection. */
-  async function runOnce(scenario: Scenario): Promise<void> {
-    await using stack = new AsyncDisposableStack()
-    if (!runs.has(scenario)) runs.set(scenario, scenario(recordImports(log), stack))
-    await runs.get(scenario)
+    /** Runs a scenario only once, so that the tests work in any order and selection. */
+    async function runOnce(scenario: Scenario): Promise<void> {
+      await using stack = new AsyncDisposableStack()
+      if (!runs.has(scenario)) runs.set(scenario, scenario(recordImports(log), stack))
+      await runs.get(scenario)
+    }
+
+    it.each(Object.entries(SCENARIOS))('work for %s', (_name, scenario) => runOnce(scenario))
+
+    it('have all run', async () => {
+      // A failed scenario has its own test.
+      for (const scenario of Object.values(SCENARIOS)) await runOnce(scenario).catch(() => {})
+      const imports = lazyImports(log)
+      expect(imports.size).toBeGreaterThan(0)
+      const missed = [...imports].filter(([, hasRun]) => !hasRun).map(([name]) => name)
+      if (missed.length === 0) return
+      throw new Error(
+        `These lazy imports did not run in the built programs:\n${missed.sort().join('\n')}\n` +
+          'Use the feature of each in a scenario of this file and check its result, or replace it with a static import.'
+      )
+    })
   }
-
-  it.each(Object.entries(SCENARIOS))('work for %s', (_name, scenario) => runOnce(scenario))
-
-  it('have all run', async () => {
-    // A failed scenario has its own test.
-    for (const scenario of Object.values(SCENARIOS)) await runOnce(scenario).catch(() => {})
-    const imports = lazyImports(log)
-    expect(imports.size).toBeGreaterThan(0)
-    const missed = [...imports].filter(([, hasRun]) => !hasRun).map(([name]) => name)
-    if (missed.length === 0) return
-    throw new Error(
-      `These lazy imports did not run in the built programs:\n${missed.sort().join('\n')}\n` +
-        'Use the feature of each in a scenario of this file and check its result, or replace it with a static import.'
-    )
-  })
-})
+)
 
 /** Replaces sections of service.json. */
 function configure(peer: Peer, sections: object): void {

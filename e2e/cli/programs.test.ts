@@ -1,7 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { chmodSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { needs } from '../../scripts/jest/needs.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
@@ -124,9 +123,8 @@ it.each([
   expect(texts[id]).toBe(help)
 })
 
-needs('linux', 'bun').it('ctl is the compiled executable', () => {
-  const head = readFileSync(join(OUR_BINS, 'ipfs-cluster-ctl')).subarray(0, 4).toString('latin1')
-  expect(head).toBe('\x7fELF')
+it('dist/bin has only the three programs', () => {
+  expect(readdirSync(OUR_BINS).sort()).toEqual(PROGRAMS.toSorted())
 })
 
 it('bundles include the licenses of all bundled packages', () => {

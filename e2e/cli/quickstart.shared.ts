@@ -8,7 +8,7 @@ import { allEnded } from '../harness/processes.ts'
 
 export const SCRIPT = ['--disable-warning=ExperimentalWarning', '--conditions=@ipfs-cluster/source', 'scripts/start.ts']
 export const root = join(import.meta.dirname, '../..')
-// The same cache for all runs, as `npm start` has it.
+// The same cache for all runs.
 export const env = { HOME: '/nowhere', NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/node') }
 
 export const directory = temporaryDirectory()

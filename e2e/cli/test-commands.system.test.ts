@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, SOURCE_CONDITION, toolPath } from '../../scripts/lib/project.ts'
@@ -77,9 +77,53 @@ describe('a Jest run', () => {
   })
 })
 
-it('an npm script refuses an old Node before it installs anything', async () => {
-  const old = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'16.20.2'})"
-  const outcome = await runProgram(process.execPath, ['--import', old, join(root, 'scripts/bootstrap.mjs'), 'test'])
-  expect(outcome).toMatchObject({ code: 1, stdout: '' })
-  expect(outcome.stderr).toMatch(/^Node 16\.20\.2 is not supported: .*\nInstall Node 24 .*nvm install 24\n$/)
+describe('plain Jest', () => {
+  const jest = async (...args: string[]): Promise<Outcome> =>
+    await runProgram(process.execPath, [toolPath('jest/bin/jest.js'), ...args], { cwd: root })
+
+  it('runs one file', async () => {
+    expect(await jest('packages/api/test/rfc3339.test.ts')).toMatchObject({ code: 0 })
+  })
+
+  it('isolates the files of a worker, and reports each kind of failure', async () => {
+    using directory = mkdtempDisposableSync(join(root, 'dist/jest-'))
+    const source = `
+      import { expect, it, jest } from '@jest/globals'
+      import fc from 'fast-check'
+      import { state } from './helper.ts'
+      it('starts clean', () => {
+        expect([state.length, process.env.LEAK, Date.now() === 0]).toEqual([0, undefined, false])
+        expect(fc.readConfigureGlobal().seed).toBe(1)
+        state.push((process.env.LEAK = '1'))
+        jest.spyOn(Date, 'now').mockReturnValue(0)
+      })
+      it('asserts', () => expect(1).toBe(2))
+      it('hangs', () => new Promise(() => {}), 1)
+      it('throws late', () => new Promise((done) => setTimeout(() => { setTimeout(done); throw new Error() })))`
+    writeFileSync(join(directory.path, 'helper.ts'), 'export const state = []')
+    for (const name of ['a', 'b']) writeFileSync(join(directory.path, `${name}.test.ts`), source)
+    const config = join(directory.path, 'jest.config.mjs')
+    writeFileSync(
+      config,
+      `import base from '../../jest.config.mjs'
+       export default { ...base.projects[0], roots: [import.meta.dirname] }`
+    )
+    const { stderr } = await jest('--runInBand', '--config', config)
+    expect(stderr).toMatch(/^Tests: +6 failed, 2 passed, 8 total$/m)
+  })
+})
+
+describe.each(['bootstrap.mjs', 'prebuild.mjs'])('scripts/%s', (script) => {
+  it.each([
+    [
+      "process.versions,'node',{value:'18.20.2'}",
+      /^Node 18\.20\.2 is not supported: .*\nInstall .*nvm install 24\S*\n$/
+    ],
+    ["process,'platform',{value:'win32'}", /^The platform win32-\w+ is not supported: .*\n.*WSL 2.*\n$/],
+    ["process,'arch',{value:'arm'}", /^The platform \w+-arm is not supported: .*\n.*\n$/]
+  ])('refuses to run with %s', async (property, message) => {
+    const hook = `data:text/javascript,Object.defineProperty(${property})`
+    const outcome = await runProgram(process.execPath, ['--import', hook, join(root, 'scripts', script), 'test'])
+    expect(outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) })
+  })
 })

@@ -7,8 +7,7 @@ import { runProgram } from '../harness/process.ts'
 const DAY = 86_400_000
 const NEXT_YEAR = new Date().getUTCFullYear() + 1
 
-/** With a pattern, `npm test` omits the static checks, which do not depend on the date. */
-const TEST = [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts/test.ts'), 'default', '.test.ts']
+const TEST = [`--conditions=${SOURCE_CONDITION}`, join(root, 'scripts/test.ts'), 'default']
 
 needs('faketime').describe('the tests of npm test pass', () => {
   it.each([

@@ -82,6 +82,7 @@ const PREREQUISITES = {
   'kubernetes-validate': programs(['kubernetes-validate'], pypi('kubernetes-validate', '1.37.0')),
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
+  'oidc-provider': toolFile('browser', 'oidc-provider.ts'),
   openssl: debian('openssl'),
   'pinning-service-compliance': {
     ...toolFile('compliance', 'node_modules/.bin/pinning-service-compliance'),
@@ -174,7 +175,9 @@ export function describeMissing(missing: readonly Missing[]): string {
 
 /** Value of PATH that also finds the tools that `npm run install-tools` has installed. */
 export function toolsPath(): string {
-  return [...globSync(`${TOOLS}/*/bin`, { cwd: root }).map((path) => join(root, path)), process.env['PATH'] ?? ''].join(delimiter)
+  return [...globSync(`${TOOLS}/*/bin`, { cwd: root }).map((path) => join(root, path)), process.env['PATH'] ?? ''].join(
+    delimiter
+  )
 }
 
 /** Absolute path of a program in {@link toolsPath}, if it is there. */
