@@ -68,6 +68,7 @@ export default class extends Runtime {
     // V8 measures only modules that load after it has started. A module that waits for a fake timer would wait forever.
     sharesSources = !this.#measuresCoverage && !readFileSync(path, 'utf8').includes('useFakeTimers')
     globalThis[Symbol.for('@jest/globals')] = this.requireModuleOrMock(path, '@jest/globals')
-    await import(`${pathToFileURL(path).href}?test=${++fileNumber}`)
+    fileNumber++
+    await import(`${pathToFileURL(path).href}?test=${fileNumber}`)
   }
 }

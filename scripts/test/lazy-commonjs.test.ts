@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { build } from 'esbuild'
-import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { lazyCommonJs } from '../lib/lazy-commonjs.ts'
 
 const FILES = {
@@ -19,7 +19,7 @@ const FILES = {
 }
 
 it('a bundle imports CommonJS modules on demand, with the same exports as in Node', async () => {
-  using directory = temporaryDirectory()
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'lazy-commonjs-'))
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory.path, name), text)
   await build({
     absWorkingDir: directory.path,

@@ -87,6 +87,7 @@ export function installClock(scheduler: () => Scheduler): void {
   process.hrtime.bigint = () => BigInt(Math.round(performance.now() * 1e6))
   Date.now = () => Math.floor(EPOCH + scheduler().now + scheduler().current.clock.skew)
   // Peers send timestamps in their time zone, which would make hashes depend on the machine.
+  // oxlint-disable-next-line no-extend-native -- the simulator replaces the clock of the platform
   Date.prototype.getTimezoneOffset = () => 0
   globalThis.Date = new Proxy(Date, {
     construct: (target, args) => Reflect.construct(target, args.length > 0 ? args : [Date.now()]) as Date

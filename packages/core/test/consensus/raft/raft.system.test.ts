@@ -147,14 +147,13 @@ describe('three peers', () => {
   })
 
   it('fail a change at once without a majority, and continue with a single peer that forces a new cluster', async () => {
-    const [a, b, c] = await cluster.three()
+    // Longer than the test may take, so the change cannot fail by this timeout.
+    const [a, b, c] = await cluster.three({ waitForLeaderTimeout: 3_600_000 })
     await a.raft.logPin(pin(1))
     await cluster.agree(['pin 1'])
     for (const { peerId } of [b, c]) await cluster.stop(peerId)
     await until('it is noticed', () => a.raft.outage?.missing.length === 2)
-    const began = performance.now()
     await expect(a.raft.logPin(pin(2))).rejects.toThrow(/^timed out waiting for leader: .* Missing: b, c\. /)
-    expect(performance.now() - began).toBeLessThan(5000)
     expect(await a.names()).toBe('pin 1')
 
     await cluster.stop(a.peerId)
