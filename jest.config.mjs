@@ -11,9 +11,6 @@ process.env.TZ = 'UTC'
 
 const rootDir = import.meta.dirname
 
-// The workers share compiled code and stripped types.
-process.env.NODE_COMPILE_CACHE ??= join(rootDir, 'node_modules/.cache/node')
-
 const cores = availableParallelism()
 
 /** Files and number of workers of each suite (scripts/lib/testing/suites.ts). */

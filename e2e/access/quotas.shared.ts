@@ -39,7 +39,10 @@ export function quotaSuite(maxBytes: number): void {
     cluster = new TestCluster({ env: { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'root:secret', ...replicas } })
     for (let i = 0; i < 3; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined })
     root = clientOf(cluster.at(0))
-    await until(async () => (await root.metrics('freespace')).length === 3)
+    // Each peer allocates with its own metrics.
+    for (const client of cluster.peers.map((peer) => clientOf(peer))) {
+      for (const name of ['freespace', 'tag:group']) await until(async () => (await client.metrics(name)).length === 3)
+    }
   })
   afterAll(() => cluster[Symbol.asyncDispose]())
 

@@ -32,7 +32,7 @@ describe('a collaborative cluster', () => {
   const cids: string[] = []
 
   beforeAll(async () => {
-    const env = { CLUSTER_MONITORPINGINTERVAL: '1s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
+    const env = { CLUSTER_MONITORPINGINTERVAL: '3s', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' }
     trusted = await Peer.init({ directory: join(directory.path, 'trusted'), env })
     await trusted.start()
     publisher = await Publisher.start(join(directory.path, 'published'))
@@ -115,7 +115,7 @@ describe('a collaborative cluster', () => {
     expect((await alone.command('info')).stdout).toContain('Cluster Peer online: true\nIPFS peer online: true\n')
     const info = JSON.parse((await beside.command('info', '--json')).stdout) as Record<string, unknown>
     expect(info).toMatchObject({ id: beside.id, trusted_peers: [trusted.id], peer_online: true, config_source: url })
-    expect((await trusted.ctl('status', cids[0] ?? '')).stdout.match(/: PINNED/g)).toHaveLength(4)
+    await until(async () => (await trusted.ctl('status', cids[0] ?? '')).stdout.match(/: PINNED/g)?.length === 4)
   })
 
   it('propagates unpins to followers', async () => {

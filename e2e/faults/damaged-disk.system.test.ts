@@ -17,6 +17,7 @@ describe('a peer with a flipped bit in its embedded IPFS node', () => {
   beforeAll(async () => {
     hit = await cluster.add(undefined, { ipfsPort: undefined })
     other = await cluster.add(undefined, { ipfsPort: undefined })
+    await cluster.settled()
     const path = join(hit.directory, 'file')
     writeFileSync(path, content)
     cid = (await hit.ctl('add', '-Q', path)).stdout.trim()

@@ -36,7 +36,7 @@ export class Follower {
       HOME: directory,
       IPFS_CLUSTER_PATH: directory,
       CLUSTER_MDNSINTERVAL: '0s',
-      CLUSTER_MONITORPINGINTERVAL: '1s',
+      CLUSTER_MONITORPINGINTERVAL: '3s',
       ...(ipfsPort !== undefined && { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: `/ip4/127.0.0.1/tcp/${ipfsPort}` }),
       ...env
     }

@@ -491,6 +491,7 @@ describe('a drain', () => {
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
     await cluster.of(B).uncordon(A)
     cluster.addContent((await cluster.allocations(cid!))[1]!, cid!)
+    await until('the new replica is complete', () => cluster.isSettled([cid!], 3))
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(await cluster.isSettled([cid!], 3)).toBe(true)
   })
