@@ -3,6 +3,7 @@
  * still sending gets EPIPE instead of the response. So the server first discards the rest of the request body.
  */
 import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { LINGER_TIMEOUT, MAX_LINGER_TIME } from '../server/defaults.ts'
@@ -36,4 +37,11 @@ export async function linger(request: IncomingMessage, limit: number = MAX_LINGE
 /** True if the handler of a request has ended, and its body is being discarded. */
 export function isLingering(request: IncomingMessage): boolean {
   return lingering.has(request)
+}
+
+/** Sends a complete response on a connection that has no valid request, and discards input until the client closes. */
+export function refuseConnection(socket: Duplex, response: string): void {
+  const timer = setTimeout(() => socket.destroy(), MAX_LINGER_TIME).unref()
+  socket.once('close', () => clearTimeout(timer))
+  socket.end(response).resume()
 }

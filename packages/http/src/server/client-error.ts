@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { refuseConnection } from '../reply/linger.ts'
 
 interface ParserError extends Error {
   code?: string
@@ -11,10 +12,9 @@ const REQUEST_LINE = /^[!#$%&'*+.^_`|~\w-]+ \S+ HTTP\/1\.[01]\r?\n/
  * Responds to input that node:http cannot parse, with the texts of the Go release (docs/spec/rest.md#2-common-rules).
  */
 export function respondToClientError(error: ParserError, socket: Socket): void {
-  if (socket.writable && error.code !== 'ECONNRESET' && error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') {
-    socket.end(responseTo(error))
-  }
-  socket.destroySoon()
+  if (error.code === 'ECONNRESET' || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') socket.destroySoon()
+  // The parser reports each further piece of input too.
+  else if (socket.writable) refuseConnection(socket, responseTo(error))
 }
 
 function responseTo(error: ParserError): string {

@@ -5,6 +5,7 @@ import { createSecureContext } from 'node:tls'
 import { ClusterError } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import { refuseConnection } from '../reply/linger.ts'
 
 /** TLS certificate and private key in PEM. */
 export interface TlsFiles {
@@ -101,7 +102,7 @@ export function acceptTls(socket: Socket, timeout: number, onTls: (socket: Socke
     if (first === null) return
     socket.off('readable', inspect).off('error', drop).off('end', drop).off('timeout', drop).setTimeout(0)
     if (first[0] !== HANDSHAKE) {
-      socket.on('error', drop).end(NOT_TLS, () => socket.destroySoon())
+      refuseConnection(socket.on('error', drop), NOT_TLS)
       return
     }
     socket.unshift(first)

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import { tlsReloader } from '../../src/server/tls.ts'
 import type { TlsFiles } from '../../src/server/tls.ts'
+import { open } from '../raw-client.ts'
 import { serve, until } from '../serve.ts'
 
 const fixture = (name: string): Buffer => readFileSync(join(import.meta.dirname, '../fixtures/tls', name))
@@ -82,4 +83,19 @@ describe('a TLS certificate', () => {
     expect(used).toEqual([RENEWED])
     expect(lines).toEqual([expect.stringContaining('cannot reload'), expect.stringContaining('reloaded')])
   })
+})
+
+it.each([
+  ['plain HTTP to a TLS port', true, 'HTTP request to an HTTPS server'],
+  ['too many headers', false, '431 Request Header Fields Too Large']
+])('does not reset an upload that it refuses for %s', async (_reason, hasTls, response) => {
+  const [sslCertFile, sslKeyFile] = ['cert', 'key'].map((name) =>
+    join(import.meta.dirname, `../fixtures/tls/${name}.pem`)
+  )
+  await using served = await serve(hasTls ? { sslCertFile, sslKeyFile } : {})
+  const socket = open(served.target).on('error', () => {})
+  const body = Buffer.alloc(16 << 20)
+  socket.write(`POST /add HTTP/1.1\r\nHost: a\r\nX: ${'a'.repeat(9000)}\r\nContent-Length: ${body.length}\r\n\r\n`)
+  expect(await new Promise((resolve) => socket.write(body, resolve))).toBeFalsy()
+  expect(Buffer.concat(await socket.toArray()).toString()).toContain(response)
 })
