@@ -113,7 +113,7 @@ describe('plain Jest', () => {
   })
 })
 
-describe.each(['bootstrap.mjs', 'prebuild.mjs'])('scripts/%s', (script) => {
+describe.each(['bootstrap.mjs', 'preflight.mjs'])('scripts/%s', (script) => {
   it.each([
     [
       "process.versions,'node',{value:'18.20.2'}",

@@ -1,5 +1,5 @@
 import type { BuildOptions } from 'esbuild'
-import { build } from 'esbuild'
+import { build, formatMessages } from 'esbuild'
 import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -77,7 +77,8 @@ const ESBUILD: BuildOptions = {
   plugins: [ssdpVersion, lazyBuiltins, lazyCommonJs],
   sourcemap: 'linked',
   metafile: true,
-  logLevel: 'warning'
+  // A failed build throws its first errors. On a full disk, esbuild would log one for each file.
+  logLevel: 'silent'
 }
 
 /**
@@ -120,6 +121,7 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
   log(`Building ${bundle.product}`)
   const start = Date.now()
   const result = await build({ ...ESBUILD, ...entriesOf(bundle) })
+  for (const warning of await formatMessages(result.warnings, { kind: 'warning' })) log(warning)
   removeStaleChunks(join(dirname(product), bundle.chunks), result.metafile?.outputs ?? {})
   const inputs = Object.keys(result.metafile?.inputs ?? {})
   writeFileSync(`${product}.LICENSES.txt`, licensesOf(packagesOf(inputs)))

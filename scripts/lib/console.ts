@@ -1,5 +1,5 @@
 import type { BuildOptions } from 'esbuild'
-import { build } from 'esbuild'
+import { build, formatMessages } from 'esbuild'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
@@ -32,7 +32,8 @@ export const CONSOLE_OPTIONS: BuildOptions = {
   minify: true,
   legalComments: 'none',
   metafile: true,
-  logLevel: 'warning'
+  // A failed build throws its first errors. On a full disk, esbuild would log one for each file.
+  logLevel: 'silent'
 }
 
 /** Builds the web console if it is out of date: the page with its script and style, each also compressed. */
@@ -42,7 +43,8 @@ export async function buildConsole(recipe: string, log: (text: string) => void):
   const start = Date.now()
   rmSync(CONSOLE_DIRECTORY, { recursive: true, force: true })
   mkdirSync(CONSOLE_DIRECTORY, { recursive: true })
-  const { metafile } = await build(CONSOLE_OPTIONS)
+  const { metafile, warnings } = await build(CONSOLE_OPTIONS)
+  for (const warning of await formatMessages(warnings, { kind: 'warning' })) log(warning)
   const outputs = Object.keys(metafile?.outputs ?? {}).map((path) => basename(path))
   writeFileSync(PAGE, pageWith(outputs))
   writeFileSync(join(CONSOLE_DIRECTORY, 'icon.svg'), readFileSync(join(SOURCE, 'icon.svg')))

@@ -13,6 +13,8 @@ const INVENTORY = 'node_modules/.package-lock.json'
 const INSTALL_SETTINGS =
   /^npm_config_(omit|include|only|production|optional|dry_run|global|workspaces?|prefix|package_lock_only)$/i
 
+const DISK_FULL = /ENOSPC|EDQUOT/
+
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP']
 
 /** Bytes. npm drops an optional package that does not fit without an error, and the largest is about this size. */
@@ -69,10 +71,13 @@ async function npmCi(directory, dev) {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !INSTALL_SETTINGS.test(name)))
   })
-  let log = ''
-  child.stderr.setEncoding('utf8').on('data', (text) => (log += text))
   // On other signals, npm first finishes its downloads.
   const stop = () => child.kill('SIGKILL')
+  let log = ''
+  child.stderr.setEncoding('utf8').on('data', (text) => {
+    log += text
+    if (DISK_FULL.test(text)) stop()
+  })
   for (const signal of STOP_SIGNALS) process.on(signal, stop)
   try {
     const [status] = await once(child, 'close')
@@ -84,13 +89,13 @@ async function npmCi(directory, dev) {
 
 /** Returns the cause of a failed install with the next step, or undefined if the install is complete. */
 function diagnose(directory, dev, { status, log }) {
-  if (status === null) return 'the install was interrupted. Run the command again.'
   const [missing] = findUninstalled(directory, { dev })
   const { bavail, bsize } = statfsSync(directory)
   // npm reports a file that it could not write as a warning, and can still exit with 0.
-  if (/ENOSPC|EDQUOT/.test(log) || (status === 0 && missing !== undefined && bavail * bsize < LOW_DISK_SPACE)) {
+  if (DISK_FULL.test(log) || (status === 0 && missing !== undefined && bavail * bsize < LOW_DISK_SPACE)) {
     return `the disk is full. Free 1.5 GB for ${directory} and the npm cache, then run the command again.`
   }
+  if (status === null) return 'the install was interrupted. Run the command again.'
   const errors = log.split('\n').filter((line) => /^npm (error|ERR!)|TAR_ENTRY_ERROR/.test(line))
   if (status !== 0 || errors.length > 0) {
     return `npm ci failed.\n${errors.slice(0, 20).join('\n')}\nFix this error, then run the command again.`
