@@ -5,7 +5,7 @@ import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { checkPlatform, fail, installsNode } from './lib/platform.mjs'
+import { checkPlatform, fail, hasGlibc } from './lib/platform.mjs'
 
 const INSTALLS = {
   start: { name: 'the runtime dependencies (about 450 MB)', dev: false },
@@ -24,7 +24,7 @@ import('./lib/install.mjs')
   .catch((err) => fail(err.message))
 
 function runTask() {
-  const node = installsNode() ? join(root, `node_modules/node-linux-${process.arch}/bin/node`) : process.execPath
+  const node = hasGlibc() ? join(root, `node_modules/node-linux-${process.arch}/bin/node`) : process.execPath
   const child = spawn(node, ['--conditions=@ipfs-cluster/source', join(root, 'scripts', `${task}.ts`), ...args], {
     cwd: root,
     stdio: 'inherit',

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
+import { hasGlibc } from './platform.mjs'
 
 /** npm's list of the installed packages. npm writes it last, so an interrupted install has none. */
 const INVENTORY = 'node_modules/.package-lock.json'
@@ -58,8 +59,9 @@ function readInventory(directory) {
 function isRequired(locked, dev) {
   if (!dev && (locked.dev || locked.devOptional)) return false
   if (!locked.optional) return true
-  // npm may have skipped it for its C library, or for the version of the system's Node.
-  if (locked.libc || (locked.dev && locked.engines)) return false
+  // npm may have skipped it for the version of the system's Node.
+  if (locked.dev && locked.engines) return false
+  if (locked.libc && !locked.libc.includes(hasGlibc() ? 'glibc' : 'musl')) return false
   return [locked.os].flat().includes(process.platform) && [locked.cpu].flat().includes(process.arch)
 }
 

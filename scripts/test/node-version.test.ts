@@ -21,7 +21,7 @@ it.each<[string, string[], RegExp, string[]]>([
   ['the bundles', ['scripts/lib/*.ts'], /target: 'node(.*)'/g, [MINIMUM]],
   ['the image', ['Dockerfile', ...PAGES], /\bnode:([\d.]+)-/g, [PINNED]],
   ['the documentation', PAGES, /Node(?:\.js)?\s([\d.]+)\sor\s(?:newer|later)/g, [MINIMUM, INSTALLER]],
-  ['the workflows', ['.github/**/*.yml'], /\bnode[a-z-]*: ([^$\s]+)/g, ['.node-version', `${INSTALLER}.0.0`]]
+  ['the workflows', ['.github/**/*.yml'], /\bnode[a-z-]*: ([^$\s]+)/g, ['.node-version', `${INSTALLER}.0`]]
 ])('the Node version of %s matches .node-version', (_name, files, pattern, allowed) => {
   const found = globSync(files, { cwd: root }).flatMap((file) =>
     Array.from(read(file).matchAll(pattern), ([, version = '']) => ({ file, version }))
