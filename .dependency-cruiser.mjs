@@ -124,7 +124,7 @@ export default {
       name: 'not-to-dev-dep',
       comment: 'What ships must name what it needs in its own package.json.',
       severity: 'error',
-      from: { path: '^packages/[^/]+/src/', pathNot: '^packages/simulator/' },
+      from: { path: '^packages/[^/]+/(src|proto)/', pathNot: '^packages/simulator/' },
       to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['type-only'] }
     },
     {
