@@ -45,7 +45,7 @@ let machines: GuideMachines
 
 /** Prerequisites and faults that a guide describes only in prose, by the section before which they apply. */
 const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promise<unknown>>>>> = {
-  'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s ${root}/node_modules .`) },
+  'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
   'how-to/cluster-of-clusters': {
