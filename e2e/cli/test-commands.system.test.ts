@@ -89,6 +89,7 @@ describe('plain Jest', () => {
     using directory = mkdtempDisposableSync(join(root, 'dist/jest-'))
     const source = `
       import { expect, it, jest } from '@jest/globals'
+      import { AsyncLocalStorage } from 'node:async_hooks'
       import fc from 'fast-check'
       import { state } from './helper.ts'
       it('starts clean', () => {
@@ -96,6 +97,15 @@ describe('plain Jest', () => {
         expect(fc.readConfigureGlobal().seed).toBe(1)
         state.push((process.env.LEAK = '1'))
         jest.spyOn(Date, 'now').mockReturnValue(0)
+      })
+      it('fakes only its own timers', async () => {
+        jest.useFakeTimers()
+        globalThis.leftover?.()
+        process.nextTick(() => {})
+        setTimeout(() => {})
+        expect(jest.getTimerCount()).toBe(1)
+        jest.useRealTimers()
+        globalThis.leftover = AsyncLocalStorage.bind(() => setTimeout(() => {}))
       })
       it('asserts', () => expect(1).toBe(2))
       it('hangs', () => new Promise(() => {}), 1)
@@ -109,7 +119,7 @@ describe('plain Jest', () => {
        export default { ...base.projects[0], roots: [import.meta.dirname] }`
     )
     const { stderr } = await jest('--runInBand', '--config', config)
-    expect(stderr).toMatch(/^Tests: +6 failed, 2 passed, 8 total$/m)
+    expect(stderr).toMatch(/^Tests: +6 failed, 4 passed, 10 total$/m)
   })
 })
 

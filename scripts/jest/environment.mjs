@@ -1,5 +1,6 @@
 // Runs tests with the real global object of the worker, which runtime.mjs requires. It seeds `Math.random` for each
 // test file, and afterward undoes what the file and Jest have changed in the process.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { relative } from 'node:path'
 import process from 'node:process'
 import { ModernFakeTimers } from '@jest/fake-timers'
@@ -18,6 +19,26 @@ function recordedTimeout(...args) {
 // With its properties, one of which `util.promisify` reads.
 globalThis.setTimeout = Object.defineProperties(recordedTimeout, Object.getOwnPropertyDescriptors(setTimeout))
 
+const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [`set${kind}`, `clear${kind}`])
+
+/** The fake timers of the test file that has started the current asynchronous work. */
+const owner = new AsyncLocalStorage()
+
+/** Fake timers that apply only to the work of one test file, not to Node itself or to what earlier files left running. */
+class FileTimers extends ModernFakeTimers {
+  useFakeTimers(config = {}) {
+    this.useRealTimers()
+    const originals = TIMER_FUNCTIONS.map((name) => [name, globalThis[name]])
+    super.useFakeTimers({ ...config, doNotFake: ['nextTick', 'queueMicrotask', ...(config.doNotFake ?? [])] })
+    for (const [name, real] of originals) {
+      if (globalThis[name] === real) continue
+      globalThis[name] = new Proxy(globalThis[name], {
+        apply: (fake, _receiver, args) => (owner.getStore() === this ? fake : real)(...args)
+      })
+    }
+  }
+}
+
 export default class {
   global = globalThis
   moduleMocker = new ModuleMocker(globalThis)
@@ -25,7 +46,8 @@ export default class {
   #saved = { console, random: Math.random, exit: process.exit, env: { ...process.env } }
 
   constructor({ projectConfig }, { testPath }) {
-    this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global: globalThis })
+    this.fakeTimersModern = new FileTimers({ config: projectConfig, global: globalThis })
+    owner.enterWith(this.fakeTimersModern)
     const random = new Random(`${process.env.IPFS_CLUSTER_RUN_SEED} ${relative(projectConfig.rootDir, testPath)}`)
     Math.random = () => random.uniform()
   }
