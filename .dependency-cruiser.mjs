@@ -1,27 +1,19 @@
 // The directions of imports (docs/architecture.md). A directory of core may import what stands above it, be it types alone;
 // what it needs of others is a narrow interface of its own.
-const CORE_LAYERS = [
-  ['codec', 'admission'],
-  ['state', 'network'],
-  ['ipfs'],
-  ['records'],
-  ['policies', 'denials'],
-  ['rpc', 'informer', 'access'],
-  ['monitor'],
-  ['consensus', 'allocator'],
-  ['pintracker', 'adder'],
-  ['replicas', 'volunteer'],
-  ['shards'],
-  ['repair', 'verify'],
-  ['health', 'events'],
-  ['members'],
-  ['status', 'pinning'],
-  ['adding'],
-  ['requests'],
-  ['sizes'],
-  ['transitions', 'aliases'],
-  ['webhooks'],
-  ['peer']
+const CORE_DIRECTORIES = [
+  'state',
+  'ipfs',
+  'network',
+  'consensus',
+  'allocation',
+  'access',
+  'tracker',
+  'content',
+  'members',
+  'operations',
+  'controllers',
+  'health',
+  'peer'
 ]
 
 /** What each package may import of the others. */
@@ -80,28 +72,26 @@ const PACKAGES = {
   ]
 }
 
-const coreRules = CORE_LAYERS.flatMap((layer, index) =>
-  layer.map((directory) => {
-    const allowed = [directory, ...CORE_LAYERS.slice(0, index).flat()]
-    return {
-      name: `core-${directory}`,
-      comment: `core/src/${directory} may import only: ${allowed.join(', ')}`,
-      severity: 'error',
-      from: { path: `^packages/core/src/${directory}/` },
-      to: {
-        path: '^packages/core/src/',
-        pathNot: `^packages/core/src/(${allowed.join('|')})/`
-      }
+const coreRules = CORE_DIRECTORIES.map((directory, index) => {
+  const allowed = CORE_DIRECTORIES.slice(0, index + 1)
+  return {
+    name: `core-${directory}`,
+    comment: `core/src/${directory} may import only: ${allowed.join(', ')}`,
+    severity: 'error',
+    from: { path: `^packages/core/src/${directory}/` },
+    to: {
+      path: '^packages/core/src/',
+      pathNot: `^packages/core/src/(${allowed.join('|')})/`
     }
-  })
-)
+  }
+})
 
 const packageRules = Object.entries(PACKAGES).map(([name, allowed]) => ({
   name: `package-${name}`,
-  comment: `packages/${name} may import only: ${allowed.join(', ') || 'no other package of this repository'}`,
+  comment: `${name} may import only: ${allowed.join(', ') || 'no other package of this repository'}`,
   severity: 'error',
-  from: { path: `^packages/${name}/src/` },
-  to: { path: '^packages/', pathNot: `^packages/(${[name, ...allowed].join('|')})/` }
+  from: { path: `^packages/(lib/)?${name}/src/` },
+  to: { path: '^packages/', pathNot: `^packages/(lib/)?(${[name, ...allowed].join('|')})/` }
 }))
 
 export default {
@@ -116,7 +106,7 @@ export default {
     {
       name: 'not-to-test',
       severity: 'error',
-      from: { path: '^packages/[^/]+/src/' },
+      from: { path: '^packages/(lib/|)[^/]+/src/' },
       to: { path: '/(test|test-suites)/' }
     },
     { name: 'not-to-unresolvable', severity: 'error', from: { path: '/src/' }, to: { couldNotResolve: true } },
@@ -124,7 +114,7 @@ export default {
       name: 'not-to-dev-dep',
       comment: 'What ships must name what it needs in its own package.json.',
       severity: 'error',
-      from: { path: '^packages/[^/]+/(src|proto)/', pathNot: '^packages/simulator/' },
+      from: { path: '^packages/(lib/|)[^/]+/(src|proto)/', pathNot: '^packages/simulator/' },
       to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['type-only'] }
     },
     {
@@ -140,6 +130,13 @@ export default {
       severity: 'error',
       from: { path: '^e2e/' },
       to: { path: '^bench/' }
+    },
+    {
+      name: 'core-directories',
+      comment: 'A feature belongs in the existing directories of core (docs/architecture.md).',
+      severity: 'error',
+      from: {},
+      to: { path: '^packages/core/src/[^/]+/', pathNot: `^packages/core/src/(${CORE_DIRECTORIES.join('|')})/` }
     },
     ...coreRules,
     ...packageRules

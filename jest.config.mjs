@@ -44,7 +44,7 @@ function project(displayName, directories) {
     testMatch: suite.testMatch,
     testEnvironment: '<rootDir>/scripts/jest/environment.mjs',
     resolver: '<rootDir>/scripts/jest/resolver.cjs',
-    modulePathIgnorePatterns: ['<rootDir>/packages/[^/]+/dist/'],
+    modulePathIgnorePatterns: ['<rootDir>/packages/(lib/)?[^/]+/dist/'],
     runtime: join(rootDir, 'scripts/jest/runtime.mjs'),
     // Node strips the types.
     transform: {}
@@ -58,7 +58,7 @@ export default {
   testSequencer: '<rootDir>/scripts/jest/sequencer.mjs',
   // Type stripping keeps lines and columns, so the coverage of V8 needs neither instrumentation nor source maps.
   coverageProvider: 'v8',
-  collectCoverageFrom: ['packages/*/src/**/*.{ts,tsx}'],
+  collectCoverageFrom: ['packages/{*,lib/*}/src/**/*.{ts,tsx}'],
   coverageReporters: ['lcov', join(rootDir, 'scripts/jest/coverage-by-package.cjs')],
   watchman: false,
   maxWorkers: suite.maxWorkers,

@@ -121,7 +121,7 @@ export default defineConfig({
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
   categories: { correctness: 'off' },
-  ignorePatterns: ['**/fixtures/**', 'packages/*/proto/**', 'scripts/tools/{site,verified-fetch}/**'],
+  ignorePatterns: ['**/fixtures/**', 'packages/**/proto/**', 'scripts/tools/{site,verified-fetch}/**'],
   rules: {
     ...Object.fromEntries(RULES.map((rule) => [rule, 'error'])),
     'typescript/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],

@@ -4,8 +4,8 @@ import type { FlagMap, Program } from '@ipfs-cluster/cli-kit'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram } from 'ipfs-cluster-follow'
 import { program as service } from 'ipfs-cluster-service'
-import { walk } from '../../packages/cli-kit/src/program.ts'
-import { inProcess } from '../../packages/cli-kit/test-suites/replay/in-process.ts'
+import { walk } from '../../packages/lib/cli-kit/src/program.ts'
+import { inProcess } from '../../packages/lib/cli-kit/test-suites/replay/in-process.ts'
 
 /** @param goCommands - matches the commands of the Go release, which ignore surplus arguments */
 function checkCommands<G extends FlagMap>(program: Program<G>, goCommands: RegExp, globalFlag: string): void {

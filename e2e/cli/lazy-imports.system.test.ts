@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from '@jest/globals'
-import { unpackFixtures } from '../../packages/go-datastores/test-suites/fixtures.ts'
+import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fixtures.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'

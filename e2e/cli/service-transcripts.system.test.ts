@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { MockIpfs } from '../../packages/service/test/helpers/mock-ipfs.ts'
 import { Service } from '../../packages/service/test/helpers/service.ts'
-import { differences } from '../../packages/cli-kit/test-suites/replay/differences.ts'
+import { differences } from '../../packages/lib/cli-kit/test-suites/replay/differences.ts'
 import { runHere } from '../../packages/service/test/helpers/run-here.ts'
-import { fillIn, readTranscripts } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders, Transcript } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
+import { fillIn, readTranscripts } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders, Transcript } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(join(import.meta.dirname, '../../packages/service/test'), 'service-daemon')
 const named = (name: string): Transcript => transcripts.find((transcript) => transcript.name === name)!

@@ -134,7 +134,7 @@ function networkEnv(): Record<string, string> {
 async function copyOfCheckout(): Promise<Disposable & { path: string }> {
   const directory = join(root, 'dist/again')
   const script = `rm -rf "$1" && mkdir -p "$1" && cp -a $(ls -A | grep -vxE 'dist|node_modules|.git|.tools') "$1" &&
-    cp -al node_modules "$1" && rm -rf "$1"/packages/*/dist`
+    cp -al node_modules "$1" && rm -rf "$1"/packages/*/dist "$1"/packages/lib/*/dist`
   expect(await runProgram('sh', ['-c', script, 'sh', directory], { cwd: root })).toMatchObject({ code: 0, stderr: '' })
   return { path: directory, [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) }
 }

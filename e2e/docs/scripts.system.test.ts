@@ -3,7 +3,7 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { unpackFixtures } from '../../packages/go-datastores/test-suites/fixtures.ts'
+import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fixtures.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -18,17 +18,17 @@ const FIXTURES: Readonly<Record<string, (directory: string) => unknown>> = {
       cpSync(join(peer.directory, 'peer', file), join(directory, '.ipfs-cluster', file))
     }
   },
-  'packages/go-datastores/README.md': async (directory) => {
+  'packages/lib/go-datastores/README.md': async (directory) => {
     using fixtures = await unpackFixtures('pebble-24')
     cpSync(fixtures.get('pebble-24').location, join(directory, '.ipfs-cluster/pebble'), { recursive: true })
   },
-  'packages/leveldb-verify/README.md': async (directory) => {
+  'packages/lib/leveldb-verify/README.md': async (directory) => {
     const datastore = levelDatastore({ location: join(directory, 'data/leveldb') })
     await datastore.open()
     await datastore.batch([{ type: 'put', key: 'greeting', value: Buffer.from('hello') }])
     await datastore.close()
   },
-  'packages/multipart/README.md': (directory) => writeFileSync(join(directory, 'a.txt'), 'hello')
+  'packages/lib/multipart/README.md': (directory) => writeFileSync(join(directory, 'a.txt'), 'hello')
 }
 
 const cluster = new TestCluster()

@@ -4,9 +4,9 @@ import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { DeltaBlock } from '@ipfs-cluster/merkle-crdt'
-import { decodeVarint } from '../../packages/merkle-crdt/src/set/varint.ts'
-import { startChild } from '../../packages/runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
+import { decodeVarint } from '../../packages/lib/merkle-crdt/src/set/varint.ts'
+import { startChild } from '../../packages/lib/runtime/test/helpers/child.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
 import { testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 let location: string

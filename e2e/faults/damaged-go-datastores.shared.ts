@@ -12,9 +12,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { readGoDatastore, UnreadableDatastoreError } from '../../packages/go-datastores/src/index.ts'
-import type { GoEngine } from '../../packages/go-datastores/src/index.ts'
-import { unpackFixtures } from '../../packages/go-datastores/test-suites/fixtures.ts'
+import { readGoDatastore, UnreadableDatastoreError } from '../../packages/lib/go-datastores/src/index.ts'
+import type { GoEngine } from '../../packages/lib/go-datastores/src/index.ts'
+import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fixtures.ts'
 
 /** Files that may end in a partial write. */
 const LOGS = /\.(log|mem)$|^000000\.vlog$/

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
-import { until } from '../../packages/runtime/test/helpers/until.ts'
+import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { SEED } from '../../packages/core/test/hostile/attack.ts'
 import { UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
 import { header, METHODS } from '../../packages/core/test/hostile/attacks/rpc.ts'

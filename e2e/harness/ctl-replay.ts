@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { join } from 'node:path'
-import { differences } from '../../packages/cli-kit/test-suites/replay/differences.ts'
-import { fillIn, readTranscripts } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders, Transcript } from '../../packages/cli-kit/test-suites/replay/transcript.ts'
+import { differences } from '../../packages/lib/cli-kit/test-suites/replay/differences.ts'
+import { fillIn, readTranscripts } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders, Transcript } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
 import { OUR_BINS } from './peer.ts'
 import { runProgram } from './process.ts'
 

@@ -30,7 +30,7 @@ export function recordImports(log: string): Record<string, string> {
  * and `createRequire` never count as run, because the bundler does not follow them.
  *
  * @param log - file of {@link recordImports}
- * @returns whether each has run, by a name such as `packages/denylist/src/header.ts: import('yaml')`
+ * @returns whether each has run, by a name such as `packages/lib/denylist/src/header.ts: import('yaml')`
  */
 export function lazyImports(log: string): Map<string, boolean> {
   const runs = readFileSync(log, 'utf8')

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { spawn } from 'node:child_process'
 import type { Readable } from 'node:stream'
-import { SHARED_ENV } from '../../packages/cli-kit/test-suites/environment.ts'
+import { SHARED_ENV } from '../../packages/lib/cli-kit/test-suites/environment.ts'
 
 /** Maximum length of a recorded output. A peer under load may print gigabytes, of which the end is kept. */
 const MAX_OUTPUT = 64 << 20

@@ -1,6 +1,6 @@
-import { asVersion2, blockOf, carOf } from '../../packages/core/test/adder/car/cars.ts'
+import { asVersion2, blockOf, carOf } from '../../packages/core/test/content/import/car/cars.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
-import { hasherOf } from '../../packages/dag/src/hashers.ts'
+import { hasherOf } from '../../packages/lib/dag/src/hashers.ts'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import type { Block } from '../../packages/core/src/ipfs/interface.ts'

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
-import { noise } from '../../packages/core/test/adder/support.ts'
-import { testSameCids } from '../../packages/core/test/adder/other-nodes.shared.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
+import { noise } from '../../packages/core/test/content/import/support.ts'
+import { testSameCids } from '../../packages/core/test/content/import/other-nodes.shared.ts'
 
 needs('kubo').describe('Kubo', () => {
   let directory = ''

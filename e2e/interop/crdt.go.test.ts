@@ -8,8 +8,8 @@ import type { Startable } from '@ipfs-cluster/runtime'
 import { needs } from '../../scripts/jest/needs.ts'
 import { startGoPeer } from './go-peer.ts'
 import { SECRET, TestNetworks } from '../../packages/core/test/network/networks.ts'
-import { someCid } from '../../packages/merkle-crdt/test/support.ts'
-import { until } from '../../packages/runtime/test/helpers/until.ts'
+import { someCid } from '../../packages/lib/merkle-crdt/test/support.ts'
+import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { pinOf } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 needs('go-release').describe('a peer of the Go release', () => {

@@ -5,8 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from '../harness/ports.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../packages/runtime/test/helpers/until.ts'
+import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
 
 /** A running peer of the Go release. Its IPFS node is not there. */
 export interface GoPeer {

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, readFileSync, symlinkSync, utimesSync, writeFileS
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { encodeEntries } from '../../packages/client/src/add/multipart.ts'
-import { noise } from '../../packages/core/test/adder/support.ts'
+import { noise } from '../../packages/core/test/content/import/support.ts'
 import { localEntries } from '../../packages/ctl/src/add/local.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { temporaryDirectory } from '../harness/directory.ts'

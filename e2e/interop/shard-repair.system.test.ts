@@ -7,8 +7,8 @@ import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { startKubo } from '../../packages/core/test/helpers/kubo.ts'
-import { LocalShards, ShardFinder } from '../../packages/core/src/shards/index.ts'
-import { CodedCluster } from '../../packages/core/test/shards/support.ts'
+import { LocalShards, ShardFinder } from '../../packages/core/src/content/shards/index.ts'
+import { CodedCluster } from '../../packages/core/test/content/shards/support.ts'
 
 /** Paths of the block files of a Kubo, by their content in hex. */
 async function blockFiles(repo: string): Promise<Map<string, string>> {

@@ -15,7 +15,7 @@ interface PlantedFault extends Mutation {
 export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'the rebalancer trusts the destinations in the plan of a client',
-    file: 'core/src/repair/policy-moves.ts',
+    file: 'core/src/controllers/placement/policy-moves.ts',
     from: "to !== '' && exclusionOf(",
     to: 'false && exclusionOf(',
     invariant: 'placement',
@@ -23,7 +23,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'the removal of a request releases the concurrent pin of an operator',
-    file: 'core/src/requests/reconciler.ts',
+    file: 'core/src/controllers/retention/reconciler.ts',
     from: 'hidden === undefined ||',
     to: 'true ||',
     invariant: 'acknowledged',
@@ -32,7 +32,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'a late request does not restore a pin that has expired',
-    file: 'core/src/requests/reconciler.ts',
+    file: 'core/src/controllers/retention/reconciler.ts',
     from: 'pin === undefined ? isReleased :',
     to: 'pin === undefined ? false :',
     invariant: 'acknowledged',
@@ -41,7 +41,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'merge ignores a tombstone that arrives before its element',
-    file: 'merkle-crdt/src/set/merge.ts',
+    file: 'lib/merkle-crdt/src/set/merge.ts',
     from: 'revoked[i] === true || ',
     to: '',
     invariant: 'convergence',
@@ -49,7 +49,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'the join of a history base keeps the pins that the base has removed',
-    file: 'merkle-crdt/src/history/join.ts',
+    file: 'lib/merkle-crdt/src/history/join.ts',
     from: 'yield await base.filterRevoked(additions)',
     to: 'yield []',
     invariant: 'convergence',
@@ -57,7 +57,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'sync does not resume after a merge has failed on a full disk',
-    file: 'merkle-crdt/src/sync/dag-syncer.ts',
+    file: 'lib/merkle-crdt/src/sync/dag-syncer.ts',
     from: 'if (!this.#isStopped) this.#running',
     to: 'if (!this.#isStopped && !this.#hasFailed) this.#running',
     invariant: 'convergence',
@@ -65,7 +65,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'a peer acknowledges its changes without fsync',
-    file: 'merkle-crdt/src/set/writer.ts',
+    file: 'lib/merkle-crdt/src/set/writer.ts',
     from: '{ sync = true, ...options }',
     to: '{ sync = false, ...options }',
     invariant: 'acknowledged',
@@ -73,28 +73,28 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'repair ignores a peer that failed before this peer restarted',
-    file: 'core/src/repair/peer-states.ts',
+    file: 'core/src/controllers/placement/peer-states.ts',
     from: 'entry.wasOnline || this.#hasSeenOthers',
     to: 'entry.wasOnline',
     invariant: 'replication'
   },
   {
     name: 'safe release counts a download in progress as a replica',
-    file: 'core/src/pinning/confirmations.ts',
+    file: 'core/src/operations/pin/confirmations.ts',
     from: "info.status === 'pinned'",
     to: "info.status.startsWith('pin')",
     invariant: 'durability'
   },
   {
     name: 'health counts the replicas of a peer whose IPFS node is down',
-    file: 'core/src/replicas/holders.ts',
+    file: 'core/src/content/replicas/holders.ts',
     from: "state?.node === 'unknown' ? 'unknown' : 'missing'",
     to: "state === undefined ? 'missing' : 'presumed'",
     invariant: 'health'
   },
   {
     name: 'a Raft member votes for a candidate with a shorter log of the same term',
-    file: 'raft/src/core/core.ts',
+    file: 'lib/raft/src/core/core.ts',
     from: '(last.index === own.index && last.term === own.term)',
     to: 'last.term === own.term',
     invariant: 'acknowledged',

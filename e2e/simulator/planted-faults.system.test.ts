@@ -12,7 +12,7 @@ it.each(PLANTED_FAULTS)('matches the source: $name', (fault) => {
 it('fails a run in which a peer uses real I/O', async () => {
   const from = 'const removed = groupTombstones(delta'
   const to = `await process.getBuiltinModule('fs/promises').access('.'); ${from}`
-  const imports = [hookOf({ file: 'merkle-crdt/src/set/merge.ts', from, to })]
+  const imports = [hookOf({ file: 'lib/merkle-crdt/src/set/merge.ts', from, to })]
   const [outcome] = await runBatch(await loadPlan(undefined, { peers: 2, pins: 1, duration: '1s' }), { imports })
   expect(outcome!.violation).toMatchObject({
     invariant: 'determinism',
@@ -21,7 +21,9 @@ it('fails a run in which a peer uses real I/O', async () => {
 })
 
 it('fails a run in which half of the Raft members elect a leader', async () => {
-  const imports = [hookOf({ file: 'raft/src/core/quorum.ts', from: '> voters.length / 2', to: '>= voters.length / 2' })]
+  const imports = [
+    hookOf({ file: 'lib/raft/src/core/quorum.ts', from: '> voters.length / 2', to: '>= voters.length / 2' })
+  ]
   const steps = [{ at: '1s', do: 'partition', peer: 0, with: [1] }]
   const plan = await loadPlan(undefined, { consensus: 'raft', peers: 4, pins: 0, duration: '20s', steps })
   const [outcome] = await runBatch(plan, { imports })

@@ -5,7 +5,7 @@ module.exports = class {
     context.getTree('flat').visit(
       {
         onDetail(node) {
-          const name = /.*\/packages\/([^/]+)\/src\//.exec(node.getFileCoverage().path)?.[1] ?? 'other'
+          const name = /.*\/packages\/(?:lib\/)?([^/]+)\/src\//.exec(node.getFileCoverage().path)?.[1] ?? 'other'
           const { covered, total } = node.getCoverageSummary().lines
           for (const key of [name, 'total']) {
             const sum = packages.get(key) ?? { covered: 0, total: 0 }

@@ -23,7 +23,7 @@ interface AlertRules {
 
 const HEADING = `# Metrics
 
-<!-- Generated from packages/metrics/src/families.ts and the alert rules by npm run docs. Do not edit. -->
+<!-- Generated from packages/lib/metrics/src/families.ts and the alert rules by npm run docs. Do not edit. -->
 
 This reference lists the Prometheus metrics of a peer and the alerts that use them.
 

@@ -38,7 +38,7 @@ const INTERNAL_NOTICE = 'Internal code of IPFS Cluster. Do not import it: any re
 
 const programs = new Map(PROGRAMS.map((program) => [programFiles(program).directory, program]))
 const workspace = new Map(
-  globSync('*/package.json', { cwd: join(root, 'packages') })
+  globSync('{*,lib/*}/package.json', { cwd: join(root, 'packages') })
     .map((path) => dirname(path))
     .sort()
     .map((directory) => [directory, readManifest(join(root, 'packages', directory))])
@@ -58,7 +58,7 @@ export function manifests(): Map<string, Manifest> {
     const program = programs.get(directory)
     if (program === undefined) {
       const needed = Object.keys({ ...source.dependencies, ...source.peerDependencies })
-      for (const name of needed) if (name.startsWith(SCOPE)) add(name.slice(SCOPE.length))
+      for (const name of needed) if (name.startsWith(SCOPE)) add(directoryOf(name.slice(SCOPE.length)))
     }
     published.set(directory, program === undefined ? libraryManifest(source) : programManifest(program, source))
   }
@@ -161,7 +161,14 @@ function without(manifest: Manifest, fields: readonly string[]): Manifest {
 
 /** Replaces the names of private libraries with their published names. */
 function renamePrivate(text: string): string {
-  return text.replaceAll(/(?<=@ipfs-cluster\/)[\w-]+/g, (name) => (isPrivate(name) ? `internal-${name}` : name))
+  return text.replaceAll(/(?<=@ipfs-cluster\/)[\w-]+/g, (name) =>
+    isPrivate(directoryOf(name)) ? `internal-${name}` : name
+  )
+}
+
+/** The directory in `packages` of a package name without its scope. */
+function directoryOf(name: string): string {
+  return workspace.has(name) ? name : `lib/${name}`
 }
 
 function isPrivate(directory: string): boolean {

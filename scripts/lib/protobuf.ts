@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { generate } from 'protons'
@@ -30,11 +30,7 @@ export async function generateProtobuf(): Promise<Map<string, string>> {
 }
 
 function schemas(): string[] {
-  return readdirSync(join(root, 'packages'))
-    .map((name) => join('packages', name, 'proto'))
-    .filter((directory) => existsSync(join(root, directory)))
-    .flatMap((directory) => readdirSync(join(root, directory)).map((name) => join(directory, name)))
-    .filter((path) => path.endsWith('.proto'))
+  return globSync('packages/{*,lib/*}/proto/*.proto', { cwd: root }).sort()
 }
 
 async function runProtons(schema: string): Promise<string> {

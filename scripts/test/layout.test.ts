@@ -13,7 +13,7 @@ interface Manifest {
 const MAX_FILES = 25
 
 it(`no source directory has more than ${MAX_FILES} files`, () => {
-  const files = globSync('packages/*/src/**/*.{ts,tsx}', { cwd: root })
+  const files = globSync('packages/{*,lib/*}/src/**/*.{ts,tsx}', { cwd: root })
   expect(files.length).toBeGreaterThan(MAX_FILES)
   const directories = [...Map.groupBy(files, (file) => dirname(file))]
   expect(directories.filter(([, { length }]) => length > MAX_FILES).map(([directory]) => directory)).toEqual([])
@@ -22,7 +22,7 @@ it(`no source directory has more than ${MAX_FILES} files`, () => {
 // `lerna version` fails if they do.
 it('no packages depend on each other in a cycle, not even for their tests', () => {
   const needs = new Map(
-    globSync('packages/*/package.json', { cwd: root }).map((file) => {
+    globSync('packages/{*,lib/*}/package.json', { cwd: root }).map((file) => {
       const { name, dependencies, devDependencies } = JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest
       return [name, Object.keys({ ...dependencies, ...devDependencies })]
     })

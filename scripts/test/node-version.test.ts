@@ -13,11 +13,11 @@ const [MAJOR = 0, MINOR = 0] = PINNED.split('.').map(Number)
 const MINIMUM = `${MAJOR}.${MINOR}`
 /** The oldest major version that can install the pinned one in a clone. */
 const INSTALLER: string = JSON.parse(read('package.json')).engines.node.replace('>=', '')
-const PAGES = ['*.md', 'docs/{get-started,how-to,reference}/*.md', 'packages/*/README.md']
+const PAGES = ['*.md', 'docs/{get-started,how-to,reference}/*.md', 'packages/{*,lib/*}/README.md']
 
 it.each<[string, string[], RegExp, string[]]>([
   ['a clone', ['package.json'], /"node-linux-\w+": "(.*)"/g, [PINNED]],
-  ['the packages', ['packages/*/package.json'], /"node": "(.*)"/g, [`>=${MINIMUM}`]],
+  ['the packages', ['packages/{*,lib/*}/package.json'], /"node": "(.*)"/g, [`>=${MINIMUM}`]],
   ['the bundles', ['scripts/lib/*.ts'], /target: 'node(.*)'/g, [MINIMUM]],
   ['the image', ['Dockerfile', ...PAGES], /\bnode:([\d.]+)-/g, [PINNED]],
   ['the documentation', PAGES, /Node(?:\.js)?\s([\d.]+)\sor\s(?:newer|later)/g, [MINIMUM, INSTALLER]],

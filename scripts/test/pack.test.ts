@@ -18,7 +18,7 @@ it('has the same public libraries as the embedding guide and the API reference',
   const libraries = [...published].filter(([, { name }]) => /^@ipfs-cluster\/(?!internal-)/.test(name))
   const directories = libraries.map(([directory]) => directory).sort()
   const listed = read('docs/how-to/embedding.md').match(/(?<=^\| \[?`@ipfs-cluster\/)[\w-]+/gm)
-  expect(listed?.toSorted()).toEqual(directories)
+  expect(listed?.toSorted()).toEqual(directories.map((each) => each.replace('lib/', '')).sort())
   expect(JSON.parse(read('typedoc.json')).entryPoints).toEqual(directories.map((each) => `packages/${each}`))
 })
 

@@ -26,7 +26,7 @@ describe('the test files', () => {
 
   it('include some of each package in npm test', () => {
     const quick = pathsWhere(({ suite }) => suite === 'default')
-    const packages = globSync('packages/*/package.json', { cwd: root }).map((path) => `${dirname(path)}/`)
+    const packages = globSync('packages/{*,lib/*}/package.json', { cwd: root }).map((path) => `${dirname(path)}/`)
     expect(packages.filter((directory) => !quick.some((path) => path.startsWith(directory)))).toEqual([])
   })
 

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { lockDirectory, peerDirectory } from '@ipfs-cluster/config'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { lockingProcess } from '../src/lock.ts'
-import { startChild } from '../../runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
+import { startChild } from '../../lib/runtime/test/helpers/child.ts'
+import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 
 let path: string
 

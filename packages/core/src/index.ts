@@ -29,10 +29,10 @@
  *   }
  * }
  */
-export type { Adder, AdderComponents, BlockSink } from './adder/index.ts'
-export { adder } from './adder/index.ts'
-export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './allocator/index.ts'
-export { metricsAllocator } from './allocator/index.ts'
+export type { Adder, AdderComponents, BlockSink } from './content/import/index.ts'
+export { adder } from './content/import/index.ts'
+export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './allocation/allocator/index.ts'
+export { metricsAllocator } from './allocation/allocator/index.ts'
 export * from './peer/index.ts'
 export type { CrdtComponents, CrdtInit } from './consensus/crdt/index.ts'
 export { crdt } from './consensus/crdt/index.ts'
@@ -49,7 +49,7 @@ export type {
   PinTrackerEvents,
   PinTrackerInit,
   StatusChange
-} from './pintracker/index.ts'
-export { pinTracker } from './pintracker/index.ts'
+} from './tracker/index.ts'
+export { pinTracker } from './tracker/index.ts'
 export type { ListOptions, PinState, PinView, StoredPin } from './state/index.ts'
 export { exportState, importState } from './state/index.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 import { run } from './run.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'help')

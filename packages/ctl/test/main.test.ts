@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { SHARED_ENV } from '../../cli-kit/test-suites/environment.ts'
+import { SHARED_ENV } from '../../lib/cli-kit/test-suites/environment.ts'
 import { cannedPeer } from './canned-peer.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'

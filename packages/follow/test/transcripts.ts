@@ -1,5 +1,5 @@
-import { readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
-import type { Transcript } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Transcript } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 /** Placeholder for stack traces of the Go release, which we do not print. */
 const STACK_TRACE = '$GO_STACK_TRACE\n'

@@ -7,7 +7,7 @@ import { send, targetOf } from './raw-client.ts'
 import type { RawResponse, RawRequest, Target } from './raw-client.ts'
 import { LONG_DEADLINES } from './deadlines.ts'
 
-export { until } from '../../runtime/test/helpers/until.ts'
+export { until } from '../../lib/runtime/test/helpers/until.ts'
 
 /** A REST API over a fake cluster. */
 export interface Served extends AsyncDisposable {

@@ -8,7 +8,7 @@ import type { KuboRPCClient } from 'kubo-rpc-client'
 import { ipfsNode } from '../src/index.ts'
 import type { IpfsNode, IpfsNodeInit } from '../src/index.ts'
 
-export { until } from '../../runtime/test/helpers/until.ts'
+export { until } from '../../lib/runtime/test/helpers/until.ts'
 
 const cleanups: (() => Promise<unknown>)[] = []
 

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { createIdentity, formatIdentity, loadIdentity } from '@ipfs-cluster/config'
-import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
+import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { runHere } from './helpers/run-here.ts'
-import { fillIn, readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { fillIn, readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-daemon-failures')
 

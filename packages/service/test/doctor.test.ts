@@ -14,7 +14,7 @@ import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { MockIpfs } from './helpers/mock-ipfs.ts'
 import { Service } from './helpers/service.ts'
 import { runHere } from './helpers/run-here.ts'
-import type { Outcome } from '../../cli-kit/test-suites/replay/differences.ts'
+import type { Outcome } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'
 const ANY_PORT = '/ip4/127.0.0.1/tcp/0'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
-import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
+import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { runHere } from './helpers/run-here.ts'
-import { readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-help')
 

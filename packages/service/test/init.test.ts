@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { createIdentity, parseServiceConfig, saveIdentity } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
+import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { runHere } from './helpers/run-here.ts'
-import { fillIn, readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders, Transcript } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { fillIn, readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders, Transcript } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-init')
 const SECRET = '2588b80d5cb05374fa142aed6cbb047d1f4ef8ef15e37eba68c65b9d30df67ed'

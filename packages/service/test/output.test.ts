@@ -3,9 +3,9 @@ import { lstat, open, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../../scripts/jest/needs.ts'
-import { SlowSink } from '../../cli-kit/test-suites/slow-sink.ts'
+import { SlowSink } from '../../lib/cli-kit/test-suites/slow-sink.ts'
 import { openOutput } from '../src/output.ts'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
+import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 
 it('standard output waits for a slow reader before it requests the next piece', async () => {
   let made = 0

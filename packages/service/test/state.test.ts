@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { emptyPin, parseCid } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { differences } from '../../cli-kit/test-suites/replay/differences.ts'
-import type { Outcome } from '../../cli-kit/test-suites/replay/differences.ts'
+import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
+import type { Outcome } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { addRawEntries } from '../../core/test/helpers/raw-entries.ts'
-import { unpackFixtures } from '../../go-datastores/test-suites/fixtures.ts'
+import { unpackFixtures } from '../../lib/go-datastores/test-suites/fixtures.ts'
 import { runHere } from './helpers/run-here.ts'
-import { fillIn, readTranscripts } from '../../cli-kit/test-suites/replay/transcript.ts'
-import type { Placeholders, Transcript } from '../../cli-kit/test-suites/replay/transcript.ts'
+import { fillIn, readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
+import type { Placeholders, Transcript } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-state')
 

@@ -2,8 +2,8 @@ import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { ExportedRecord, ImportedRecords } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { KINDS, RELEASES } from '../records/index.ts'
-import type { Records } from '../records/index.ts'
+import { KINDS, RELEASES } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
 
 const KEY = /^[a-z-]+:[\w.@+:-]{1,4096}$/
 

@@ -3,8 +3,8 @@ import { ClusterError, quote, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cl
 import type { CreatedToken, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../records/index.ts'
-import type { Records } from '../records/index.ts'
+import { REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
 import type { Users } from './users.ts'
 
 const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import { RateLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { AdmissionCheck, Change } from '../admission/index.ts'
+import type { AdmissionCheck, Change } from './admission/index.ts'
 
 /** `maxDelay` is in milliseconds. For requests, it covers the concurrency of a batch, which slows down instead of failing. */
 const RATES = {

@@ -3,9 +3,9 @@ import type { User, UserInfo, UserSettings } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { ASSIGNED_ROLES, POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../records/index.ts'
-import type { Records } from '../records/index.ts'
-import { unknownPolicy } from '../policies/index.ts'
+import { ASSIGNED_ROLES, POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import { unknownPolicy } from '../allocation/policies/index.ts'
 
 /** Without a limit on requests in progress, the unavailable CIDs of one user would fill the pin queue of every peer. */
 const DEFAULTS = { role: 'user', maxBytes: 0, maxPins: 100_000, maxInProgress: 100 } as const

@@ -1,7 +1,7 @@
 import type { Alias, Overview, PeerId, Time } from '@ipfs-cluster/api'
 import type { IpfsNetworkProblems } from '../ipfs/index.ts'
-import type { RepairProgress } from '../repair/index.ts'
-import type { PolicyReport } from '../policies/index.ts'
+import type { RepairProgress } from '../controllers/placement/index.ts'
+import type { PolicyReport } from '../allocation/policies/index.ts'
 
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {

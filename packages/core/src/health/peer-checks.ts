@@ -1,5 +1,5 @@
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
-import { LOSS_ADVICE } from '../records/index.ts'
+import { LOSS_ADVICE } from '../consensus/records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
 import type { Check, PeerState, Problem } from './interface.ts'

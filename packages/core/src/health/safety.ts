@@ -1,9 +1,9 @@
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
-import { countReplicas } from '../replicas/index.ts'
-import type { ClusterHoldings } from '../replicas/index.ts'
-import type { ClusterErasure } from '../shards/index.ts'
+import { countReplicas } from '../content/replicas/index.ts'
+import type { ClusterHoldings } from '../content/replicas/index.ts'
+import type { ClusterErasure } from '../content/shards/index.ts'
 import type { PinState } from '../state/index.ts'
 
 export interface SafetyComponents {

@@ -1,6 +1,6 @@
 import { Time } from '@ipfs-cluster/api'
 import type { PeerId, TrendRange, TrendSample } from '@ipfs-cluster/api'
-import type { PeerLoad } from '../replicas/index.ts'
+import type { PeerLoad } from '../content/replicas/index.ts'
 import type { ClusterState } from './interface.ts'
 
 type Figures = Omit<TrendSample, 'time'>

@@ -3,12 +3,12 @@ import type { PeerApi, PeerId } from '@ipfs-cluster/api'
 import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
-import type { SchedulingStates } from '../repair/index.ts'
 import { ADVERTISED_APIS_TTL, OVERVIEW_TIMEOUT } from './defaults.ts'
 import type { KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
 import { livePeers } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
 
 export interface AdvertisedApisComponents {
   peerId: PeerId

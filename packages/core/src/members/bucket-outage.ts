@@ -4,8 +4,8 @@
  */
 import { matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
-import { detailedEntry, infoOf, settledDetail } from '../pintracker/index.ts'
-import type { MemberEntry, StatusCounts } from '../pintracker/index.ts'
+import { detailedEntry, infoOf, settledDetail } from '../tracker/index.ts'
+import type { MemberEntry, StatusCounts } from '../tracker/index.ts'
 
 const ERROR = 'the S3 bucket of the IPFS node is failing. Run "ipfs-cluster-ctl health checks"'
 

@@ -4,9 +4,9 @@ import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
-import type { SchedulingStates } from '../repair/index.ts'
-import type { ClusterMetrics } from './metrics.ts'
 import { parsePing } from './metrics.ts'
+import type { ClusterMetrics } from './metrics.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
 
 /** A former member of the cluster, or one that is offline. */
 export interface DownMember {

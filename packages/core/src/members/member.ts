@@ -13,10 +13,10 @@ import type {
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
-import type { ListPinsOptions, MemberEntry } from '../pintracker/index.ts'
-import type { HoldingsSource } from '../replicas/index.ts'
-import type { ShardHolder } from '../shards/index.ts'
-import type { ReplicaHolder } from '../verify/index.ts'
+import type { ListPinsOptions, MemberEntry } from '../tracker/index.ts'
+import type { HoldingsSource } from '../content/replicas/index.ts'
+import type { ShardHolder } from '../content/shards/index.ts'
+import type { ReplicaHolder } from '../content/verify/index.ts'
 import type { PeerReport } from './peer-report.ts'
 
 export interface MemberListOptions extends ListPinsOptions {

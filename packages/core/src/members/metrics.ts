@@ -1,9 +1,9 @@
 import { isPeerId } from '@ipfs-cluster/api'
 import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { plainLine } from '@ipfs-cluster/runtime'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
-import type { SchedulingStates } from '../repair/index.ts'
+import { plainLine } from '@ipfs-cluster/runtime'
 import { clip } from './member-claims.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
 
 /** Metrics of all members, this peer included. */
 export interface ClusterMetrics {

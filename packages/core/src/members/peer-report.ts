@@ -1,6 +1,6 @@
 import type { IpfsRepoStat, PeerId, Time } from '@ipfs-cluster/api'
-import { msgpack } from '../codec/index.ts'
-import type { OperationTotals } from '../pintracker/index.ts'
+import { msgpack } from '../state/codec/index.ts'
+import type { OperationTotals } from '../tracker/index.ts'
 
 /** Data of a member for an overview that is not part of its ID. Go peers report only the repository size. */
 export interface PeerReport extends Partial<OperationTotals> {

@@ -2,7 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { EventBus, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
-import type { ClusterEvents } from '../events/index.ts'
+import type { ClusterEvents } from './events.ts'
 
 export interface RemovalWatchComponents {
   log: Logger

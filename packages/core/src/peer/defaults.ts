@@ -1,7 +1,7 @@
 import type { OpenApi } from '../health/index.ts'
 import type { PinOptions } from '@ipfs-cluster/api'
-import type { DenialsInit } from '../denials/index.ts'
-import type { RepairInit } from '../repair/index.ts'
+import type { DenialsInit } from '../access/denylist/index.ts'
+import type { RepairInit } from '../controllers/placement/index.ts'
 
 /** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
 export interface ClusterInit extends RepairInit {
@@ -82,15 +82,7 @@ export interface ClusterInit extends RepairInit {
 }
 
 export const DEFAULT_REPLICATION_FACTOR = -1
-export const DEFAULT_STATE_SYNC_INTERVAL = 5 * 60 * 1000
-export const DEFAULT_PIN_RECOVER_INTERVAL = 12 * 60 * 1000
 export const DEFAULT_PEER_WATCH_INTERVAL = 5000
-
-/** See `repair.releaseAfter`. */
-export const DEFAULT_RELEASE_AFTER = 10 * 60_000
-
-/** Orphaned parts of items that are collected in one scan of the pinset. */
-export const MAX_ORPHANED_PINS = 1000
 
 /** Part of the pubsub topic of the CRDT, which separates clusters with the same secret. */
 export const DEFAULT_CLUSTER_NAME = 'ipfs-cluster'

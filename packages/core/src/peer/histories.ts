@@ -2,7 +2,7 @@ import { formatGoDuration } from '@ipfs-cluster/api'
 import type { Histories, HistoryInfo } from '@ipfs-cluster/api'
 import type { HistoryStatus } from '@ipfs-cluster/merkle-crdt'
 import type { Consensus } from '../consensus/interface.ts'
-import type { Records } from '../records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
 
 interface ReplicatedSets {
   consensus: Pick<Consensus, 'historyStatus'>

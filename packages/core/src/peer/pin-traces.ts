@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PubsubMessage, Topic } from '../network/index.ts'
-import type { PinTrackerEvents, StatusChange } from '../pintracker/index.ts'
+import type { PinTrackerEvents, StatusChange } from '../tracker/index.ts'
 
 /** Changes whose work is traced at the same time. The oldest ones are dropped first. */
 const MAX_TRACED = 10_000

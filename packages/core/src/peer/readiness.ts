@@ -4,8 +4,8 @@ import { abortable, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import type { ClusterEvents } from '../events/index.ts'
-import type { Records } from '../records/index.ts'
+import type { ClusterEvents } from '../members/events.ts'
+import type { Records } from '../consensus/records/index.ts'
 
 export interface ReadinessComponents {
   log: Logger

@@ -15,6 +15,8 @@ import type { DatastorePinStateComponents, DatastorePinStateInit } from './pin-s
 export { INDEX_VERSION, IndexGrowth, PinIndex } from './pin-index.ts'
 export type { PinChange } from './pin-index.ts'
 export { setOfPin, shortIdOfPeer } from './allocation-sets.ts'
+export * from './child-pin-metadata.ts'
+export * from './cid-key.ts'
 export * from './coded-pins.ts'
 export { creationTime } from './creation-time.ts'
 export { isBefore, isExpired, neverExpires } from './expiry.ts'

@@ -1,6 +1,6 @@
 import { PinTypeBits } from '@ipfs-cluster/api'
 import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
-import { PIN_TYPES, PinField } from '../codec/pin-fields.ts'
+import { PIN_TYPES, PinField } from './codec/pin-fields.ts'
 
 /**
  * Type bit of a stored pin; that of `bad-type` if there is none. Lists by type read it from every pin: it is one of the

@@ -4,7 +4,7 @@ import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import { exportRecords, importRecords, Tokens, Users } from '../../src/access/index.ts'
-import { Records } from '../../src/records/index.ts'
+import { Records } from '../../src/consensus/records/index.ts'
 
 const services: Startable[] = []
 

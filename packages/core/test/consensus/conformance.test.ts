@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { crdt } from '../../src/consensus/crdt/index.ts'
 import { raft } from '../../src/consensus/raft/index.ts'
-import { PEER } from '../pintracker/fakes.ts'
+import { PEER } from '../tracker/fakes.ts'
 import { consensusSuite } from '@ipfs-cluster/core/test-suites/consensus'
 
 const QUICK = { heartbeatTimeout: 20, electionTimeout: 20 }

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { Time } from '@ipfs-cluster/api'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 

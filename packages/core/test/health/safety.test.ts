@@ -3,7 +3,7 @@ import type { CodedOverview } from '@ipfs-cluster/api'
 import { assessSafety } from '../../src/health/safety.ts'
 import type { SafetyComponents } from '../../src/health/safety.ts'
 import { PEER_A as B, PEER_B as C } from '../consensus/crdt/helpers.ts'
-import { FakeState, PEER as SELF, testCid, testPin } from '../pintracker/fakes.ts'
+import { FakeState, PEER as SELF, testCid, testPin } from '../tracker/fakes.ts'
 import { healthyHolders } from '../peer/holders.ts'
 
 const items: CodedOverview = { total: 9, reduced: 4, critical: 0, lost: 0, unknown: 0 }

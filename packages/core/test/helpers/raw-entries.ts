@@ -1,8 +1,8 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { Element } from '@ipfs-cluster/merkle-crdt'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { applyChanges } from '../../../merkle-crdt/src/set/changes.ts'
-import { Replica } from '../../../merkle-crdt/src/set/replica.ts'
+import { applyChanges } from '../../../lib/merkle-crdt/src/set/changes.ts'
+import { Replica } from '../../../lib/merkle-crdt/src/set/replica.ts'
 
 /** Adds entries to the set in a store that no peer uses, whatever they are: a member that is trusted may send any. */
 export async function addRawEntries(datastore: Datastore, entries: readonly Element[]): Promise<void> {

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { MapBlocks } from '../../../merkle-crdt/test/support.ts'
+import { MapBlocks } from '../../../lib/merkle-crdt/test/support.ts'
 import { HostilePeer } from './hostile-peer.ts'
 import type { Target } from './port.ts'
 

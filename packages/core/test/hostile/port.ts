@@ -10,7 +10,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { xsalsa20 } from '@noble/ciphers/salsa.js'
 import { createLibp2p } from 'libp2p'
 import { SecretCheck } from '../../src/network/secret-check.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 /** The attacked peer. */
 export interface Target {

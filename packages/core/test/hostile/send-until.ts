@@ -1,4 +1,4 @@
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 /** Milliseconds between attempts. */
 const REPEAT_INTERVAL = 1000

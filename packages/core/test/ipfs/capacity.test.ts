@@ -3,13 +3,13 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoStat } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { sizeOf } from '@ipfs-cluster/dag'
 import { Capacity } from '../../src/ipfs/capacity.ts'
 import type { CapacityInit } from '../../src/ipfs/capacity.ts'
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
 import { KuboError } from '../../src/ipfs/kubo-error.ts'
-import { FakeIpfs, IPFS_ID, testCid, testPin } from '../pintracker/fakes.ts'
+import { FakeIpfs, IPFS_ID, testCid, testPin } from '../tracker/fakes.ts'
 
 const MIB = 1 << 20
 const NO_SPACE = new KuboError('block/put', 500, 'write /ipfs/blocks/x: no space left on device')

@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { ipfsConnectorSuite } from '../../test-suites/ipfs-connector.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { FakeKubo } from './fake-kubo.ts'
 import { setupOf } from './conformance.shared.ts'
 

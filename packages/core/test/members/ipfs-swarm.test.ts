@@ -3,7 +3,7 @@ import { ClusterError, peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Id, Metric, PeerId } from '@ipfs-cluster/api'
 import { IpfsSwarm, nodeAddresses } from '../../src/members/ipfs-swarm.ts'
 import { formatPing } from '../../src/members/metrics.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 const SELF = 'self'
 const MINUTE = 60_000

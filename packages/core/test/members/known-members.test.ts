@@ -6,8 +6,8 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatPing } from '../../src/members/metrics.ts'
 import { KnownMembers } from '../../src/members/known-members.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { OTHER_PEER, PEER } from '../pintracker/fakes.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 const DAY = 24 * 60 * 60 * 1000
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { stopAll } from '@ipfs-cluster/runtime'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import type { TestNetwork } from './networks.ts'
 import { TestNetworks } from './networks.ts'
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, jest } from '@jest/globals'
 import type { RPC } from '@libp2p/gossipsub/message'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import type { Topic } from '../../src/network/index.ts'
 import type { ValidatingGossipSub } from '../../src/network/pubsub/gossip-options.ts'
 import type { TestNetwork } from './networks.ts'

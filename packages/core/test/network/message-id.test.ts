@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import { messageId } from '../../src/network/index.ts'
-import { readVectors, toHex } from '../codec/vectors.ts'
+import { readVectors, toHex } from '../state/codec/vectors.ts'
 
 const FROM = 1
 const SEQNO = 3

@@ -9,7 +9,7 @@ import { withoutUnusableRelays } from '../../src/network/nat/addresses.ts'
 import { AutoNatServer, requestDialBack } from '../../src/network/nat/autonat.ts'
 import type { Reachability } from '../../src/network/nat/autonat.ts'
 import { ExternalAddress } from '../../src/network/nat/external-address.ts'
-import { OTHER_PEER, PEER } from '../../../runtime/test/helpers/peers.ts'
+import { OTHER_PEER, PEER } from '../../../lib/runtime/test/helpers/peers.ts'
 
 const id = peerIdFromString(PEER)
 const OWN = ['/ip4/192.168.1.2/tcp/9096']

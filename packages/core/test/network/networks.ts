@@ -3,7 +3,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 import type { NetworkComponents, NetworkInit } from '../../src/network/index.ts'
 import { Libp2pNetwork } from '../../src/network/network.ts'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 
 export const SECRET = new Uint8Array(32).fill(7)
 

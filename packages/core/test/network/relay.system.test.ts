@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { TestNetworks } from './networks.ts'
 import type { TestNetwork } from './networks.ts'
 

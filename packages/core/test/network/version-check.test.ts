@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { VERSION_CHECK_DELAY } from '../../src/network/defaults.ts'
 import { VersionCheck } from '../../src/network/version-check.ts'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 
 const RPC = '/ipfscluster/1.0/rpc'
 

@@ -1,15 +1,16 @@
-import { describe, expect, it } from '@jest/globals'
 import { defaultServiceConfig } from '@ipfs-cluster/config'
 import * as merkleCrdt from '@ipfs-cluster/merkle-crdt'
-import { DEFAULT_ALLOCATE_BY } from '../../src/allocator/defaults.ts'
-import * as cluster from '../../src/peer/defaults.ts'
+import { describe, expect, it } from '@jest/globals'
+import { DEFAULT_ALLOCATE_BY } from '../../src/allocation/allocator/defaults.ts'
+import * as informer from '../../src/allocation/informer/defaults.ts'
+import * as monitor from '../../src/allocation/monitor/defaults.ts'
 import * as crdt from '../../src/consensus/crdt/defaults.ts'
-import * as informer from '../../src/informer/defaults.ts'
+import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL } from '../../src/controllers/defaults.ts'
+import * as repair from '../../src/controllers/placement/defaults.ts'
 import { IPFS_HTTP_DEFAULTS } from '../../src/ipfs/defaults.ts'
-import * as monitor from '../../src/monitor/defaults.ts'
 import * as network from '../../src/network/defaults.ts'
-import * as pintracker from '../../src/pintracker/defaults.ts'
-import * as repair from '../../src/repair/defaults.ts'
+import * as cluster from '../../src/peer/defaults.ts'
+import * as pintracker from '../../src/tracker/defaults.ts'
 
 const made = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
 
@@ -18,8 +19,8 @@ describe('defaults of components match those of their configuration sections', (
   it.each([
     [made.cluster.replicationFactorMin, cluster.DEFAULT_REPLICATION_FACTOR],
     [made.cluster.replicationFactorMax, cluster.DEFAULT_REPLICATION_FACTOR],
-    [made.cluster.stateSyncInterval, cluster.DEFAULT_STATE_SYNC_INTERVAL],
-    [made.cluster.pinRecoverInterval, cluster.DEFAULT_PIN_RECOVER_INTERVAL],
+    [made.cluster.stateSyncInterval, DEFAULT_STATE_SYNC_INTERVAL],
+    [made.cluster.pinRecoverInterval, DEFAULT_PIN_RECOVER_INTERVAL],
     [made.cluster.pinRecoverInterval, pintracker.DEFAULT_RECOVER_INTERVAL],
     [made.cluster.peerWatchInterval, cluster.DEFAULT_PEER_WATCH_INTERVAL],
     [made.cluster.monitorPingInterval, monitor.DEFAULT_PING_INTERVAL],

@@ -7,9 +7,9 @@ import type { FileDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { crdtSetup } from '../../src/peer/consensus-setup.ts'
 import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { PEER, testCid, testPin } from '../pintracker/fakes.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { PEER, testCid, testPin } from '../tracker/fakes.ts'
 import { FakeIpfsNode } from './fakes.ts'
 
 /** A closed datastore with a table that was damaged after its last verification. */

@@ -6,9 +6,9 @@ import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Peer } from '../../src/peer/index.ts'
 import { createPeer } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { collect, PEER } from '../pintracker/fakes.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { collect, PEER } from '../tracker/fakes.ts'
 
 const ABSENT = parseCid('QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq')
 

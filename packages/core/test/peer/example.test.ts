@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { testCid } from '../pintracker/fakes.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { testCid } from '../tracker/fakes.ts'
 import { pinOnce } from './example.ts'
 
 describe('the example in the package documentation', () => {

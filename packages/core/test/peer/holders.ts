@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { Holders } from '../../src/replicas/holders.ts'
+import { Holders } from '../../src/content/replicas/holders.ts'
 
 /** A snapshot in which these peers are up and hold all of their pins. */
 export function healthyHolders(peers: readonly PeerId[]): Holders {

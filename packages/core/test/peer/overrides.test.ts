@@ -3,9 +3,9 @@ import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity } from '@ipfs-cluster/config'
 import { createPeer, memoryDatastore, network, pinTracker } from '../../src/index.ts'
 import type { Network, Peer, PeerInit } from '../../src/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { collect, testCid, testPin } from '../pintracker/fakes.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { collect, testCid, testPin } from '../tracker/fakes.ts'
 import { FakeConsensus, FakeIpfsNode } from './fakes.ts'
 
 const CID = testCid(1)

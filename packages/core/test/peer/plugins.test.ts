@@ -6,9 +6,9 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPeer, loadPlugins, peerInitFromConfig } from '../../src/peer/index.ts'
 import type { Peer } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { testCid } from '../pintracker/fakes.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { testCid } from '../tracker/fakes.ts'
 
 const docs = await readFile(new URL('../../../../docs/how-to/plugins.md', import.meta.url), 'utf8')
 

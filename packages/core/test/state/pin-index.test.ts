@@ -8,9 +8,9 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
-import { someCid } from '../../../merkle-crdt/test/support.ts'
-import { countReplicas, Holders, listByReplicas } from '../../src/replicas/index.ts'
-import type { HolderState } from '../../src/replicas/index.ts'
+import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
+import { countReplicas, Holders, listByReplicas } from '../../src/content/replicas/index.ts'
+import type { HolderState } from '../../src/content/replicas/index.ts'
 import { PEER_A, PEER_B, pinOf } from '../consensus/crdt/helpers.ts'
 
 /** Fields by kind of pin. */

@@ -6,7 +6,7 @@ import { alertPrinter, metricPrinter, repoGcPrinter } from '../../src/output/hea
 import { idPrinter } from '../../src/output/id.ts'
 import { pinPrinter } from '../../src/output/pin.ts'
 import { statusPrinter } from '../../src/output/status.ts'
-import { abstractFrom, readTranscripts } from '../../../cli-kit/test-suites/replay/transcript.ts'
+import { abstractFrom, readTranscripts } from '../../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const [A, B, C] = [

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Tracer } from '@ipfs-cluster/runtime'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
-import { PEER } from '../../../runtime/test/helpers/peers.ts'
+import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
+import { PEER } from '../../../lib/runtime/test/helpers/peers.ts'
 import { openTracer } from '../../src/tracing/open.ts'
 import type { TracerInit } from '../../src/tracing/open.ts'
 

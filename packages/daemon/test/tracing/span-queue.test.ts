@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { spanQueue } from '../../src/tracing/span-queue.ts'
 
 type Export = Parameters<SpanExporter['export']>

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { UserRates } from '../../../core/src/access/index.ts'
-import { testCid } from '../../../core/test/pintracker/fakes.ts'
+import { testCid } from '../../../core/test/tracker/fakes.ts'
 import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer()

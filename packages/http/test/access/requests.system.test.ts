@@ -6,7 +6,7 @@ import { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { PEER } from '../fake-cluster.ts'
 import { ServedPeer } from './served-peer.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it, jest } from '@jest/globals'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 import type { Result, Session } from './served-peer.ts'
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 
 /** Inline content that is not valid DAG-PB, so that pinning fails at once. */

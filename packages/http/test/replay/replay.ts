@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { until } from '../../../runtime/test/helpers/until.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { send } from '../raw-client.ts'
 import type { RawResponse, RawRequest, Target } from '../raw-client.ts'
 import { compare } from './compare.ts'

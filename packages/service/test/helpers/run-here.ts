@@ -1,5 +1,5 @@
 import { runProgram } from '@ipfs-cluster/cli-kit'
-import { inProcess } from '../../../cli-kit/test-suites/replay/in-process.ts'
+import { inProcess } from '../../../lib/cli-kit/test-suites/replay/in-process.ts'
 import { program } from '../../src/program.ts'
 
 /** Runs the program within this process, with its own streams and environment. */

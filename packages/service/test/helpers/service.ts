@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { SHARED_ENV } from '../../../cli-kit/test-suites/environment.ts'
+import { SHARED_ENV } from '../../../lib/cli-kit/test-suites/environment.ts'
 
 const SOURCE = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
 const BUNDLE = fileURLToPath(new URL('../../dist/bundle/ipfs-cluster-service.mjs', import.meta.url))

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect } from '@jest/globals'
 import { needs, pathOf } from '../../../../../scripts/jest/needs.ts'
-import { SHARED_ENV } from '../../../../cli-kit/test-suites/environment.ts'
+import { SHARED_ENV } from '../../../../lib/cli-kit/test-suites/environment.ts'
 
 const root = join(import.meta.dirname, '../../../../..')
 

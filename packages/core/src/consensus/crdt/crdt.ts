@@ -15,7 +15,15 @@ import type {
 import { limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { decodePin, encodePin, isPinKey, keyToText, peerIdToBytes, pinKey, pinKeyToCid } from '../../codec/index.ts'
+import {
+  decodePin,
+  encodePin,
+  isPinKey,
+  keyToText,
+  peerIdToBytes,
+  pinKey,
+  pinKeyToCid
+} from '../../state/codec/index.ts'
 import { datastorePinState, isExpired, pageCompaction, PinIndex } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
 import type { ChangeOptions, Consensus, PutOptions, SwapOptions, Trust, UnpinOptions } from '../interface.ts'

@@ -1,6 +1,6 @@
 import type { Pin, Time } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
-import { decodePin, encodePin, pinKeyToCid } from '../../codec/index.ts'
+import { decodePin, encodePin, pinKeyToCid } from '../../state/codec/index.ts'
 import { isExpired } from '../../state/index.ts'
 import { haveSameLabels, haveSamePlacement, isRevision, revisionOf, withRevision } from './revision.ts'
 import type { Revision } from './revision.ts'

@@ -1,6 +1,6 @@
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { BulkIndex, Element, SetIndex, ValueChange } from '@ipfs-cluster/merkle-crdt'
-import { isPinKey } from '../../codec/index.ts'
+import { isPinKey } from '../../state/codec/index.ts'
 import { INDEX_VERSION, IndexGrowth, PageLoader } from '../../state/index.ts'
 import type { PinChange, PinIndex } from '../../state/index.ts'
 import type { ContestedKeys } from './contested-keys.ts'

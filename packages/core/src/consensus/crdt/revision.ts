@@ -3,7 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { beats } from '@ipfs-cluster/merkle-crdt'
 import type { Winner } from '@ipfs-cluster/merkle-crdt'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
-import { decodePin, encodePin } from '../../codec/index.ts'
+import { decodePin, encodePin } from '../../state/codec/index.ts'
 import { leavingPeersOf, withLeavingPeers } from '../../state/index.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { pinKey } from '../../codec/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import type { Entry } from '@ipfs-cluster/raft'
 import { EntryType } from '@ipfs-cluster/raft'
 import type { LogOp } from './log-op.ts'

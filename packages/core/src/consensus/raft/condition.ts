@@ -1,6 +1,6 @@
 import type { Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { decodePin, encodePin } from '../../codec/index.ts'
+import { decodePin, encodePin } from '../../state/codec/index.ts'
 import { isExpired } from '../../state/index.ts'
 import type { LogOp } from './log-op.ts'
 

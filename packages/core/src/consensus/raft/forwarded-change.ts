@@ -1,6 +1,6 @@
 import { ClusterError, Time } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
-import { msgpack } from '../../codec/index.ts'
+import { msgpack } from '../../state/codec/index.ts'
 import type { Condition } from './condition.ts'
 import type { LogOp } from './log-op.ts'
 import { decodeLogOp, encodeLogOp } from './log-op.ts'

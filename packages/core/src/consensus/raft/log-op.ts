@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { msgpack } from '../../codec/index.ts'
+import { msgpack } from '../../state/codec/index.ts'
 
 const { absentable, decodeMsgpack, encodeMsgpack, everyKey, field, struct, uint } = msgpack
 

@@ -1,5 +1,5 @@
 import type { StoredPin } from '../../state/index.ts'
-import { msgpack, pinKeyToCid } from '../../codec/index.ts'
+import { msgpack, pinKeyToCid } from '../../state/codec/index.ts'
 
 const { decodeMsgpack, field, MsgpackFramer, MsgpackWriter, struct, text, view } = msgpack
 

@@ -3,14 +3,14 @@ import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/
 import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
-import type { Network, NetworkComponents, NetworkInit, Topic } from '../../network/index.ts'
 import { network } from '../../network/index.ts'
-import { schedulingTopic } from '../../repair/index.ts'
-import { measuredClient } from '../../rpc/measured-calls.ts'
+import type { Network, NetworkComponents, NetworkInit, Topic } from '../../network/index.ts'
+import { measuredClient } from '../../network/rpc/measured-calls.ts'
 import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from '../defaults.ts'
 import type { ClusterNetwork } from '../member.ts'
-import type { Extensions } from './remote-member.ts'
+import { schedulingTopic } from '../scheduling-states.ts'
 import { RemoteMember } from './remote-member.ts'
+import type { Extensions } from './remote-member.ts'
 
 /** Settings for the connections to other peers. */
 export interface ConnectionsInit extends NetworkInit {

@@ -4,7 +4,7 @@ import type { RpcClient } from '@ipfs-cluster/gorpc'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { Network } from '../../network/index.ts'
-import { SERVICES } from '../../rpc/services.ts'
+import { SERVICES } from '../../network/rpc/services.ts'
 
 export interface JoinComponents {
   log: Logger

@@ -1,8 +1,8 @@
 import type { PeerId, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { ClusterError, compareText } from '@ipfs-cluster/api'
-import { isPinKey, msgpack, pinKeyToCid } from '../../codec/index.ts'
-import type { MemberEntry, StatusSource } from '../../pintracker/index.ts'
-import { detailedEntry, infoOf, settledStatuses } from '../../pintracker/index.ts'
+import { isPinKey, msgpack, pinKeyToCid } from '../../state/codec/index.ts'
+import type { MemberEntry, StatusSource } from '../../tracker/index.ts'
+import { detailedEntry, infoOf, settledStatuses } from '../../tracker/index.ts'
 
 // Peers of this implementation list their pins in messages of many: a settled pin is its key, its time and one byte, a
 // fraction of what the call of the Go release sends (docs/decisions/0031-compact-status-messages.md).

@@ -1,7 +1,7 @@
 import type { DamagedBlockInfo } from '@ipfs-cluster/api'
-import { msgpack } from '../../codec/index.ts'
-import type { DamagedShard, ShardReading } from '../../shards/index.ts'
-import type { ReplicaReading } from '../../verify/index.ts'
+import { msgpack } from '../../state/codec/index.ts'
+import type { DamagedShard, ShardReading } from '../../content/shards/index.ts'
+import type { ReplicaReading } from '../../content/verify/index.ts'
 
 const { cid, field, int, list, struct, text } = msgpack
 

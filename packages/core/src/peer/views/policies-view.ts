@@ -1,6 +1,6 @@
 import { quote } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { Gate } from '../../admission/gate.ts'
+import type { Gate } from '../../access/admission/gate.ts'
 import type { ClusterPolicies } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
 

@@ -1,9 +1,9 @@
 import type { AddedOutput, AddParams, TokenInfo } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { AddEntry } from '../../adder/interface.ts'
-import { pinKey } from '../../codec/index.ts'
-import type { PutRequestOptions } from '../../requests/index.ts'
+import type { AddEntry } from '../../content/import/interface.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import type { PutRequestOptions } from '../../operations/requests/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
 interface RequestedUpload extends AbortOptions {

@@ -1,5 +1,5 @@
-import type { Gate } from '../../admission/gate.ts'
-import type { ClusterWebhooks } from '../../webhooks/index.ts'
+import type { Gate } from '../../access/admission/gate.ts'
+import type { ClusterWebhooks } from '../../controllers/webhooks/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
 /** The webhooks as one caller sees them. */

@@ -1,4 +1,4 @@
-import { LineBuffer, putStoredPin } from '../../codec/index.ts'
+import { LineBuffer, putStoredPin } from '../codec/index.ts'
 import { keyOfLine, seekPinLine } from './pin-line.ts'
 import type { UnreadablePin } from '../interface.ts'
 import { storedPinTypeBit } from '../stored-pin.ts'

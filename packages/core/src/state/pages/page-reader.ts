@@ -1,6 +1,6 @@
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { isPinKey } from '../../codec/index.ts'
+import { isPinKey } from '../codec/index.ts'
 import type { LineOptions, NamePredicate, UnreadablePin } from '../interface.ts'
 import { ChangeCursor } from './change-cursor.ts'
 import { LineMerger } from './line-merger.ts'

@@ -1,6 +1,6 @@
 import { ClusterError, parseJSON, Pin, Time } from '@ipfs-cluster/api'
 import type { PeerId, PinType } from '@ipfs-cluster/api'
-import { keyOfCidText } from '../../codec/index.ts'
+import { keyOfCidText } from '../codec/index.ts'
 import type { PinView } from '../interface.ts'
 
 /** {@link PinLine.replication} of a pin on every peer. */

@@ -1,8 +1,8 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import { afterEach, expect, it } from '@jest/globals'
-import { until } from '../../../../runtime/test/helpers/until.ts'
-import { testCid } from '../../pintracker/fakes.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { testCid } from '../../tracker/fakes.ts'
 import { PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

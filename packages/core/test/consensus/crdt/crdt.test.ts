@@ -9,7 +9,7 @@ import type { ConsensusHooks } from '@ipfs-cluster/core/consensus'
 import { exportState } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { until } from '../../../../runtime/test/helpers/until.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { dump, PEER_A, PEER_B, pinOf, testReplica, TestTopic } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
-import { someCid } from '../../../../merkle-crdt/test/support.ts'
-import { until } from '../../../../runtime/test/helpers/until.ts'
+import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
+import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { dump, pinOf, TestBlocks, testReplica } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

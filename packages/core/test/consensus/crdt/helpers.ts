@@ -5,9 +5,16 @@ import type { CrdtComponents, CrdtConsensus, CrdtInit } from '@ipfs-cluster/core
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { PEER_A } from '../../../../merkle-crdt/test/replicas.ts'
+import { PEER_A } from '../../../../lib/merkle-crdt/test/replicas.ts'
 
-export { dump, PEER_A, PEER_B, TestBlocks, TestTopic, withoutRevoked } from '../../../../merkle-crdt/test/replicas.ts'
+export {
+  dump,
+  PEER_A,
+  PEER_B,
+  TestBlocks,
+  TestTopic,
+  withoutRevoked
+} from '../../../../lib/merkle-crdt/test/replicas.ts'
 
 /** A replica and its dependencies. */
 export interface TestReplica {

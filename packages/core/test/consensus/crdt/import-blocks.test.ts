@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { encodePin, pinKey } from '../../../src/codec/index.ts'
+import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { Journal } from '../../../src/consensus/crdt/journal.ts'
-import { someCid } from '../../../../merkle-crdt/test/support.ts'
+import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
 import { dump, pinOf, testReplica } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

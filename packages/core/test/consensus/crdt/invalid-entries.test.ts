@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
+import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import { addRawEntries } from '../../helpers/raw-entries.ts'
-import { testCid } from '../../pintracker/fakes.ts'
+import { testCid } from '../../tracker/fakes.ts'
 import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 
 const [good, unreadable] = [testCid(1), testCid(2)]

@@ -3,13 +3,13 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { deltasFor } from '../../../../merkle-crdt/src/set/changes.ts'
-import { decodePin, encodePin, pinKey } from '../../../src/codec/index.ts'
+import { deltasFor } from '../../../../lib/merkle-crdt/src/set/changes.ts'
+import { decodePin, encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { setChange } from '../../../src/consensus/crdt/local-changes.ts'
 import type { LocalChange } from '../../../src/consensus/crdt/local-changes.ts'
 import { covers, isRevision, mergeValues, revisionOf, withRevision } from '../../../src/consensus/crdt/revision.ts'
 import type { Revision } from '../../../src/consensus/crdt/revision.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
+import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 async function deltasOf(
   changes: readonly LocalChange[],

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { exportState, importState } from '@ipfs-cluster/core/state'
-import { testCid } from '../../pintracker/fakes.ts'
+import { testCid } from '../../tracker/fakes.ts'
 import { PEER_A, PEER_B, pinOf, testReplica, TestBlocks, TestTopic } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
 

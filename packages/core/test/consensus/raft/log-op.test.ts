@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs'
 import { Pin } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
-import { Crc64 } from '../../../../raft/src/storage/crc64.ts'
+import { Crc64 } from '../../../../lib/raft/src/storage/crc64.ts'
 import { decodeLogOp, encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { decodeStatePins, encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
-import { decodePin, pinKeyToCid } from '../../../src/codec/index.ts'
+import { decodePin, pinKeyToCid } from '../../../src/state/codec/index.ts'
 
 interface Vector<T> {
   name: string

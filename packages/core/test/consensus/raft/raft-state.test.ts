@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { someCid } from '../../../../merkle-crdt/test/support.ts'
+import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { RaftState } from '../../../src/consensus/raft/raft-state.ts'
 import { shortIdOfPeer } from '../../../src/state/index.ts'

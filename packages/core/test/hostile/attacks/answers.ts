@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { blockIdOf } from '@ipfs-cluster/merkle-crdt'
-import { encodeResponse, EndStatus } from '../../../../merkle-crdt/src/exchange/messages.ts'
-import { until } from '../../../../runtime/test/helpers/until.ts'
+import { encodeResponse, EndStatus } from '../../../../lib/merkle-crdt/src/exchange/messages.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { sample } from '../attack.ts'
 import type { Attack } from '../attack.ts'
 import {

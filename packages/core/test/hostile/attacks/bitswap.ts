@@ -1,5 +1,5 @@
 import { blockIdOf } from '@ipfs-cluster/merkle-crdt'
-import { encodeMessage } from '../../../../merkle-crdt/src/exchange/bitswap/message.ts'
+import { encodeMessage } from '../../../../lib/merkle-crdt/src/exchange/bitswap/message.ts'
 import type { Attack } from '../attack.ts'
 import { field, framed, HUGE_NUMBERS, invalidCids, missingCid, numberField, randomCid, repeat, text } from '../bytes.ts'
 import { sendUntil } from '../send-until.ts'

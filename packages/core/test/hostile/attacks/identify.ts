@@ -1,4 +1,4 @@
-import { until } from '../../../../runtime/test/helpers/until.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import type { Attack } from '../attack.ts'
 import { field, framed, missingCid, numberField, preview, repeat, text } from '../bytes.ts'
 import { sendUntil } from '../send-until.ts'

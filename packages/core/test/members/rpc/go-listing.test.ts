@@ -4,12 +4,12 @@ import type { PeerId, TrackerStatus } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import fc from 'fast-check'
 import { listRemote } from '../../../src/members/rpc/remote-listing.ts'
-import { msgpack, peerIdToBytes, pinKey } from '../../../src/codec/index.ts'
-import type { DetailedStatus, MemberEntry } from '../../../src/pintracker/index.ts'
-import { pinInfo, settledInfo } from '../../../src/pintracker/status.ts'
-import { multiaddrs, storedPins } from '../../codec/arbitraries.ts'
-import { fromHex, readVectors } from '../../codec/vectors.ts'
-import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../pintracker/fakes.ts'
+import { msgpack, peerIdToBytes, pinKey } from '../../../src/state/codec/index.ts'
+import type { DetailedStatus, MemberEntry } from '../../../src/tracker/index.ts'
+import { pinInfo, settledInfo } from '../../../src/tracker/status.ts'
+import { multiaddrs, storedPins } from '../../state/codec/arbitraries.ts'
+import { fromHex, readVectors } from '../../state/codec/vectors.ts'
+import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 const SOURCE = { peerId: OTHER_PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: [] as string[] }
 const SECOND = Time.parse('2026-11-21T08:55:10Z')

@@ -4,11 +4,11 @@ import type { TrackerStatus } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { EXTENSIONS } from '../../../src/members/rpc/extensions.ts'
 import { decodeListing, encodeListing } from '../../../src/members/rpc/listing-messages.ts'
-import { encodePin, msgpack, pinKey } from '../../../src/codec/index.ts'
-import type { MemberEntry } from '../../../src/pintracker/index.ts'
-import { detailedEntry, infoOf, settledStatuses } from '../../../src/pintracker/index.ts'
-import { pinInfo } from '../../../src/pintracker/status.ts'
-import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '../../pintracker/fakes.ts'
+import { encodePin, msgpack, pinKey } from '../../../src/state/codec/index.ts'
+import type { MemberEntry } from '../../../src/tracker/index.ts'
+import { detailedEntry, infoOf, settledStatuses } from '../../../src/tracker/index.ts'
+import { pinInfo } from '../../../src/tracker/status.ts'
+import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '../../tracker/fakes.ts'
 
 const SOURCE = { peerId: PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: ['/ip4/127.0.0.1/tcp/4001'] }
 const { reply } = EXTENSIONS.PinTracker.Select

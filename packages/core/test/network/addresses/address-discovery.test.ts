@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { AddressDiscovery, resolveHost } from '../../../src/network/addresses/address-discovery.ts'
-import { memoryLogger } from '../../../../runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../runtime/test/helpers/until.ts'
+import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { TestNetworks } from '../networks.ts'
 
 const networks = new TestNetworks()

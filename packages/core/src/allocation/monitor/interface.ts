@@ -1,0 +1,66 @@
+import type { Alert, Metric, PeerId } from '@ipfs-cluster/api'
+import type { AbortOptions, ComponentLogger, EventSource, Startable } from '@ipfs-cluster/runtime'
+import type { Informer } from '../informer/interface.ts'
+import type { Pubsub } from '../../network/index.ts'
+
+/** Events of the monitor. */
+export interface MonitorEvents {
+  /** A metric has expired without a successor. */
+  alert: Alert
+}
+
+/** Publishes the metrics of this peer, collects those of the other members, and detects expired ones. */
+export interface Monitor extends Startable, EventSource<MonitorEvents> {
+  /** The newest valid metric of each peer, sorted by peer ID. */
+  latest(name: string): Metric[]
+  names(): string[]
+  /** The last metrics of one name and peer, newest first, including expired ones. */
+  history(name: string, peer: PeerId): Metric[]
+  /** Expired metrics and other alerts, newest first. */
+  alerts(): Alert[]
+  /** Peers whose clocks are wrong, each with a sentence about it. */
+  clockWarnings(): ReadonlyMap<PeerId, string>
+  /** Adds an alert about a peer that no metric has caused. */
+  raiseAlert(peer: PeerId, name: string, value: string): void
+  /** Counts a peer as a member until its first ping, because we have just reached it. */
+  assumeAlive(peer: PeerId): void
+  /** Measures and publishes at once, after a significant change. */
+  measureNow(): void
+}
+
+/** Settings of the monitor. Times are in milliseconds. */
+export interface MonitorInit {
+  /**
+   * Milliseconds between pings, `cluster.monitor_ping_interval`. A ping is valid for twice that time.
+   *
+   * @default 15_000
+   */
+  pingInterval?: number
+  /**
+   * Milliseconds between checks for expired metrics, `monitor.pubsubmon.check_interval`.
+   *
+   * @default 15_000
+   */
+  checkInterval?: number
+  /**
+   * Disables alerts, about which a follower can do nothing.
+   *
+   * @default false
+   */
+  followerMode?: boolean
+}
+
+/** Components that the monitor uses. */
+export interface MonitorComponents {
+  logger: ComponentLogger
+  peerId: PeerId
+  /** Absent: this peer is the only one. */
+  pubsub?: Pick<Pubsub, 'topic'>
+  /** The value of this peer's ping. */
+  ping(options: AbortOptions): Promise<string>
+  informers: readonly Informer[]
+  /** Trusted peers have higher limits, and reserved capacity. Absent: all peers are trusted. */
+  isTrusted?(peer: PeerId): boolean
+  /** Peers whose metrics count; absent: all. */
+  peerset?(): readonly PeerId[]
+}

@@ -1,0 +1,248 @@
+import { hash } from 'node:crypto'
+import { badPolicy, checkPolicy, ClusterError, compareText, Policy, quote } from '@ipfs-cluster/api'
+import type { AddParams, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { DEFAULT_POLICIES, POLICIES } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { policyNameOf, withPolicyName } from '../../state/index.ts'
+import type { ChangePolicyOptions, PeerProfiles } from './interface.ts'
+import { eligiblePeers, factorsOf, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
+
+/** Includes removed policies, whose records stay. */
+const MAX_POLICIES = 1000
+
+/** ID of the only record of its kind. */
+const CLUSTER = 'cluster'
+
+/** The options of a pin or an add. */
+type PlacementOptions = PinOptions & Partial<Pick<AddParams, 'redundancy'>>
+
+/** The policies of the cluster, kept in memory. Does not check permissions. */
+export class Policies {
+  /** Returns a snapshot of the known peers. */
+  readonly peers: () => PeerProfiles
+  readonly #records: Records
+  readonly #stored = new Map<string, StoredPolicy>()
+  readonly #changes = new KeyedQueue<string>()
+  #defaultName: string | undefined
+  #generation = 0
+
+  constructor(records: Records, peers: () => PeerProfiles) {
+    this.#records = records
+    this.peers = peers
+    records.events.on('change', ({ key, after }) => {
+      if (DEFAULT_POLICIES.idOf(key) === CLUSTER) this.#defaultName = DEFAULT_POLICIES.decode(key, after)?.name ?? ''
+      const name = POLICIES.idOf(key)
+      if (name === undefined) return
+      const stored = POLICIES.decode(key, after)
+      if (stored === undefined) this.#stored.delete(name)
+      else this.#stored.set(name, stored)
+      this.#generation++
+    })
+  }
+
+  /** Loads the records. Changes that arrive meanwhile are newer, and are kept. */
+  async start(): Promise<void> {
+    for await (const batch of this.#records.list(POLICIES))
+      for (const [name, stored] of batch) if (!this.#stored.has(name)) this.#stored.set(name, stored)
+    const stored = await this.#records.get(DEFAULT_POLICIES, CLUSTER)
+    this.#defaultName ??= stored?.name
+  }
+
+  /** True once a policy was created. Until then, `policy` is ordinary metadata, as in the Go release. */
+  get isEnabled(): boolean {
+    return this.#stored.size > 0
+  }
+
+  /** Increases with each change of a policy. */
+  get generation(): number {
+    return this.#generation
+  }
+
+  get defaultName(): string | undefined {
+    return this.#defaultName || undefined
+  }
+
+  /** All policies, including removed ones, sorted by name. */
+  all(): StoredPolicy[] {
+    return [...this.#stored.values()].sort((a, b) => compareText(a.policy.name, b.policy.name))
+  }
+
+  /** Includes removed policies. */
+  find(name: string | undefined): Policy | undefined {
+    return name === undefined ? undefined : this.#stored.get(name)?.policy
+  }
+
+  /** A policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  get(name: string): Policy {
+    const stored = this.#stored.get(name)
+    if (stored === undefined || stored.removed) throw unknownPolicy(name)
+    return stored.policy
+  }
+
+  /** The policy of a pin. @throws ClusterError `ERR_UNKNOWN_POLICY` if this peer lacks it, and so must not allocate */
+  async of(pin: Pick<Pin, 'metadata'>, options?: AbortOptions): Promise<Policy | undefined> {
+    const name = policyNameOf(pin)
+    if (name === undefined) return undefined
+    if (!this.#stored.has(name)) await this.#records.caughtUp(options)
+    const policy = this.find(name)
+    if (policy === undefined && (this.isEnabled || this.#records.isStalled || this.#records.isJoining))
+      throw unknownPolicy(name)
+    return policy
+  }
+
+  /**
+   * Selects the policy for a request: the one that it names, that of the existing pin, or the default. The default does
+   * not apply to a request with its own replication options.
+   *
+   * @returns the request with the name and the replication factors of the policy, if there is one
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`
+   */
+  async select<T extends PlacementOptions>(request: T, existing?: Pin, options?: AbortOptions): Promise<T> {
+    const implied =
+      this.find(policyNameOf(existing))?.name ?? (findConflict(request) === undefined ? this.defaultName : undefined)
+    const named = withPolicyName(request, policyNameOf(request) ?? implied)
+    const policy = await this.of(named, options)
+    if (policy === undefined) return request
+    if (policy.name !== implied) this.get(policy.name)
+    const conflict = findConflict(request, policy)
+    if (conflict !== undefined) throw policyConflict(policy, conflict)
+    return { ...named, ...factorsOf(policy) }
+  }
+
+  /**
+   * Returns the name of the policy for a request of a user: the requested one, or the default of the user.
+   *
+   * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`
+   */
+  selectFor(
+    { policy = '', allowedPolicies = [] }: Pick<User, 'policy' | 'allowedPolicies'>,
+    requested: string | undefined
+  ): string | undefined {
+    const allowed = [...new Set([policy || this.defaultName || [], allowedPolicies].flat())]
+    if (requested !== undefined && !allowed.includes(requested)) {
+      const advice = allowed.length === 0 ? 'Omit the policy' : `Use one of: ${allowed.join(', ')}`
+      throw new ClusterError('ERR_FORBIDDEN', `you are not allowed to use the policy ${quote(requested)}. ${advice}`)
+    }
+    const name = requested ?? policy
+    return name === '' ? undefined : this.get(name).name
+  }
+
+  /** The policy that old pins of a policy get. Undefined if there is none, or if the transition is invalid. */
+  successorOf(policy: Policy): Policy | undefined {
+    return this.#findTransitionError(policy) === undefined ? this.find(policy.after?.policy) : undefined
+  }
+
+  /** The state of a policy, without its usage. */
+  describe({ policy, removed }: StoredPolicy, peers: PeerProfiles = this.peers()): PolicyInfo {
+    return {
+      policy,
+      removed,
+      version: versionOf(policy),
+      isDefault: policy.name === this.defaultName,
+      peers: eligiblePeers(policy, peers).length,
+      problems: [whyUnsatisfiable(policy, peers) ?? [], this.#findTransitionError(policy) ?? []].flat(),
+      warnings: [unknownTags(policy, peers), whyUncoded(policy, peers) ?? []].flat()
+    }
+  }
+
+  /** Throws the errors of {@link set}. */
+  check(policy: Policy, options: ChangePolicyOptions = {}): void {
+    checkPolicy(policy)
+    this.#checkVersion(policy.name, options)
+    if (this.#stored.size >= MAX_POLICIES && !this.#stored.has(policy.name))
+      throw badPolicy(`name: the cluster has used the maximum of ${MAX_POLICIES} names. Reuse a name`)
+    const error = this.#findTransitionError(policy)
+    if (error !== undefined) throw badPolicy(error)
+  }
+
+  /** @throws ClusterError `ERR_BAD_POLICY`, `ERR_POLICY_CHANGED` */
+  set(policy: Policy, options?: ChangePolicyOptions): Promise<void> {
+    return this.#changes.run(CLUSTER, async () => {
+      this.check(policy, options)
+      await this.#records.change([POLICIES.put(policy.name, { policy, removed: false })])
+    })
+  }
+
+  /**
+   * Marks a policy as removed. Its record stays, because a running add or a peer in another partition can still use it.
+   *
+   * @param findUse - describes a use of the policy by pins or users, with the next step
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_IN_USE`, `ERR_POLICY_CHANGED`
+   */
+  remove(name: string, findUse: () => Promise<string | undefined>, options: ChangePolicyOptions = {}): Promise<void> {
+    return this.#changes.run(CLUSTER, async () => {
+      this.get(name)
+      const use = this.#findReference(name) ?? (await findUse())
+      if (use !== undefined)
+        throw new ClusterError('ERR_POLICY_IN_USE', `cannot remove the policy ${quote(name)}: ${use}`)
+      this.#checkVersion(name, options)
+      await this.#records.change([POLICIES.put(name, { policy: this.get(name), removed: true })])
+    })
+  }
+
+  /** @param name - empty for none. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  setDefault(name: string): Promise<void> {
+    return this.#changes.run(CLUSTER, async () => {
+      if (name !== '') this.get(name)
+      await this.#records.change([DEFAULT_POLICIES.put(CLUSTER, { name })])
+    })
+  }
+
+  #findReference(name: string): string | undefined {
+    if (name === this.defaultName) return 'it is the default. Change that with "ipfs-cluster-ctl policy default"'
+    const other = this.all().find(({ policy, removed }) => !removed && policy.after?.policy === name)
+    return other && `the policy ${quote(other.policy.name)} transitions to it. Change that policy first`
+  }
+
+  #checkVersion(name: string, { ifVersion }: ChangePolicyOptions): void {
+    const stored = this.#stored.get(name)
+    if (ifVersion === undefined || ifVersion === (stored?.removed === false ? versionOf(stored.policy) : null)) return
+    throw new ClusterError(
+      'ERR_POLICY_CHANGED',
+      `the policy ${quote(name)} has changed since you read it. Review it, and try again`
+    )
+  }
+
+  /** Concurrent changes on two peers can cause these errors in stored policies too. */
+  #findTransitionError({ name, after }: Policy): string | undefined {
+    const chain = [name]
+    for (let next = after?.policy; next !== undefined; next = this.find(next)?.after?.policy) {
+      if (chain.includes(next)) return `after.policy: the transitions form a cycle: ${[...chain, next].join(' -> ')}`
+      if (this.#stored.get(next)?.removed !== false) return `after.policy: the policy ${quote(next)} does not exist`
+      chain.push(next)
+    }
+    return undefined
+  }
+}
+
+/** Error for an option that contradicts a policy. */
+export function policyConflict({ name }: Policy, option: string): ClusterError {
+  return new ClusterError(
+    'ERR_POLICY_CONFLICT',
+    `the policy ${quote(name)} determines ${option}. Omit the option, or change the policy of the pin`
+  )
+}
+
+/** Names an option that differs from a policy. Without a policy, names any option that is set. */
+function findConflict(request: PlacementOptions, policy?: Policy): string | undefined {
+  const factors = policy && factorsOf(policy)
+  const differs = (factor: 'replicationFactorMin' | 'replicationFactorMax'): boolean =>
+    request[factor] !== 0 && request[factor] !== factors?.[factor]
+  if (differs('replicationFactorMin') || differs('replicationFactorMax')) return 'the replication factors'
+  if ((request.userAllocations ?? []).length > 0) return 'the allocations'
+  const { redundancy = 'none' } = request
+  return redundancy === 'none' || redundancy === policy?.redundancy ? undefined : 'the redundancy'
+}
+
+function versionOf(policy: Policy): string {
+  return hash('sha256', Policy.toText(policy)).slice(0, 16)
+}
+
+export function unknownPolicy(name: string): ClusterError {
+  return new ClusterError(
+    'ERR_UNKNOWN_POLICY',
+    `the policy ${quote(name)} does not exist, or has not reached this peer. List the policies with "ipfs-cluster-ctl policy ls"`
+  )
+}

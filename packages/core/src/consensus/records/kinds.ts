@@ -1,0 +1,170 @@
+import {
+  ALIAS_NAME,
+  DefaultPolicy,
+  Denial,
+  EventRecord,
+  findPolicyError,
+  FollowFailure,
+  IdentityRecord,
+  isDefined,
+  PinRequest,
+  PublicKeys,
+  RoleRecord,
+  SizeRecord,
+  StoredPolicy,
+  StoredToken,
+  User,
+  Webhook
+} from '@ipfs-cluster/api'
+import type { AliasTag, JsonDocument } from '@ipfs-cluster/api'
+import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
+import { isDagSize } from '../../ipfs/dag-size.ts'
+import { findWebhookError } from './check-webhook.ts'
+
+/** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
+export class RecordKind<T> {
+  readonly prefix: string
+  readonly #codec: JsonDocument<T>
+  readonly #isValid: (value: T, id: string) => boolean
+
+  constructor(name: string, codec: JsonDocument<T>, isValid: (value: T, id: string) => boolean = () => true) {
+    this.prefix = `${name}:`
+    this.#codec = codec
+    this.#isValid = isValid
+  }
+
+  /** Returns the ID in a key, or undefined for a key of another kind. */
+  idOf(key: string): string | undefined {
+    return key.startsWith(this.prefix) ? key.slice(this.prefix.length) : undefined
+  }
+
+  put(id: string, value: T): Put {
+    return { type: 'put', key: this.prefix + id, value: Buffer.from(this.#codec.toText(value)) }
+  }
+
+  delete(id: string): Removal {
+    return { type: 'delete', key: this.prefix + id }
+  }
+
+  /** Returns undefined for an absent or malformed value, and for a key of another kind. */
+  decode(key: string, bytes: Uint8Array | undefined): T | undefined {
+    const id = this.idOf(key)
+    if (id === undefined || bytes === undefined) return undefined
+    try {
+      const value = this.#codec.fromJSON(JSON.parse(Buffer.from(bytes).toString()))
+      return this.#isValid(value, id) ? value : undefined
+    } catch {
+      return undefined
+    }
+  }
+}
+
+/** Names cannot contain the separators of keys, nor the colon that ends a name in Basic authentication. */
+export const USER_NAME = /^[a-z0-9][a-z0-9._@+-]{0,63}$/
+
+/** Owner of the aliases that belong to no user. It has no quotas, and is not a valid user name. */
+export const CLUSTER_OWNER = '_cluster'
+
+/** The creation time and a random number, so that the requests of a user are stored in chronological order. */
+export const REQUEST_ID = /^[0-9a-f]{24}$/
+
+/** By name. */
+export const USERS = new RecordKind('user', User, ({ name }, id) => name === id && USER_NAME.test(name))
+
+/** By user name. Overrides the role in the user, so that changing a quota cannot undo a concurrent demotion. */
+export const ASSIGNED_ROLES = new RecordKind('role', RoleRecord)
+
+/** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of a quota. */
+export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
+
+/** By webhook ID. Immutable. */
+export const WEBHOOKS = new RecordKind(
+  'webhook',
+  Webhook,
+  (webhook, id) => webhook.id === id && findWebhookError(webhook) === undefined
+)
+
+/** By token ID. Immutable. */
+export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
+
+/** By the SHA-256 hash of issuer and subject. Outlives its user, so that a removed user cannot get a new account. */
+export const IDENTITIES = new RecordKind('identity', IdentityRecord, ({ user }) => USER_NAME.test(user))
+
+// In the set, an addition wins over a concurrent removal. Withdrawing access must always win, so it adds a record.
+
+/** By user name. */
+export const REMOVED_USERS = new RecordKind('removed', EventRecord)
+
+/** By token ID. */
+export const REVOKED_TOKENS = new RecordKind('revoked', EventRecord)
+
+/** By the ID of the first token of a family. See `TokenInfo.family`. */
+export const REVOKED_FAMILIES = new RecordKind('revoked-family', EventRecord)
+
+/** By {@link requestKey}. */
+export const REQUESTS = new RecordKind(
+  'request',
+  PinRequest,
+  (request, id) =>
+    requestKey(request) === id &&
+    (USER_NAME.test(request.owner) || request.owner === CLUSTER_OWNER) &&
+    REQUEST_ID.test(request.id) &&
+    isDefined(request.cid) &&
+    (request.alias === undefined || isAliasTag(request.alias))
+)
+
+/** By the full name of an alias. */
+export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
+
+/** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
+export const RELEASES = new RecordKind('released', EventRecord)
+
+/** By pin key. */
+export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
+
+/** By name. */
+export const POLICIES = new RecordKind(
+  'policy',
+  StoredPolicy,
+  ({ policy }, id) => policy.name === id && findPolicyError(policy) === undefined
+)
+
+/** A single record. */
+export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
+
+/** By {@link denialId}. A denial wins over its concurrent removal. */
+export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && denialId(cid) === id)
+
+/** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
+export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
+  USERS,
+  ASSIGNED_ROLES,
+  PUBLIC_KEYS,
+  WEBHOOKS,
+  TOKENS,
+  IDENTITIES,
+  REMOVED_USERS,
+  REVOKED_TOKENS,
+  REVOKED_FAMILIES,
+  REQUESTS,
+  FOLLOW_FAILURES,
+  RELEASES,
+  SIZES,
+  DENIALS,
+  POLICIES,
+  DEFAULT_POLICIES
+]
+
+/** ID of the record that denies a CID: its multihash in hexadecimal. */
+export function denialId({ multihash }: Denial['cid']): string {
+  return Buffer.from(multihash.bytes).toString('hex')
+}
+
+/** ID of the record of a request. */
+export function requestKey({ owner, id }: Pick<PinRequest, 'owner' | 'id'>): string {
+  return `${owner}:${id}`
+}
+
+function isAliasTag({ name, keep, follow }: AliasTag): boolean {
+  return ALIAS_NAME.test(name) && keep > 0 && follow?.interval !== 0
+}

@@ -1,0 +1,184 @@
+import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
+import type { AddEntry, UnixfsSessionInit } from '@ipfs-cluster/dag'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
+import type { Block } from '../../ipfs/interface.ts'
+
+export type { AddEntry }
+
+/** Destination of the blocks of an add, or of a shard: one IPFS node or several. */
+export interface BlockSink {
+  /** Peers to which the content is allocated. */
+  readonly allocations: readonly PeerId[]
+  /** Aborts with the cause when no destination accepts blocks any more. */
+  readonly failed: AbortSignal
+  /** Error of a destination that has failed while others still accept blocks. */
+  readonly partialFailure?: Error | undefined
+  /** Stores a block. @returns a promise that must be awaited before the next call, if the sink is busy */
+  put(block: Block): Promise<void> | undefined
+  /** Resolves when all blocks are stored; rejects if one is not. */
+  close(options?: AbortOptions): Promise<void>
+  /** Stops storing. Stored blocks are left to garbage collection. Has no effect after `close` has resolved. */
+  abort(reason: unknown): void
+}
+
+/** Stores the blocks of one add, in replicas or in shards, and pins its roots. */
+export interface AddTarget extends Pick<BlockSink, 'allocations' | 'failed' | 'put'> {
+  /** Marks the last block as a root that will be pinned. */
+  markRoot(cid: CID): void
+  /** Returns the outputs of the target itself, such as those of shards, since the last call. */
+  takeOutputs(): AddedOutput[]
+  /** Information for the user about how the content is stored. Final once {@link complete} has resolved. */
+  readonly details?: string | undefined
+  /** Resolves when all blocks are stored and the roots are pinned. */
+  complete(roots: readonly CID[], options: PinAddedOptions): Promise<void>
+  /** Stops storing, and removes the pins made so far. Has no effect after `complete` has resolved. */
+  abort(reason: unknown): Promise<void>
+}
+
+export interface SessionInit extends Omit<UnixfsSessionInit, 'profile'> {
+  /** Rejects content with several roots. */
+  singleRoot: boolean
+}
+
+/** Converts the entries of one add to blocks. */
+export interface EntrySession {
+  /** Roots that are complete and will be pinned. */
+  readonly roots: readonly CID[]
+  /** True if further entries are ignored. */
+  readonly isFull: boolean
+  add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined>
+  /** Completes the last root. */
+  finish(): AsyncGenerator<AddedOutput, void, undefined>
+}
+
+/** Converts files, directories and CARs to blocks, stores these and pins the roots. */
+export interface Adder {
+  /**
+   * Adds content. Yields an output for each file, symlink and directory in the order in which they are built: a
+   * directory follows its entries, and the root comes last. The last output is yielded when all blocks are stored and,
+   * unless `params.noPin` is set, the root is pinned. If anything fails before, or the caller ends the iteration,
+   * nothing stays pinned.
+   *
+   * Entries without a common directory are separate roots, each of which is pinned, as are all roots of a CAR. With
+   * `params.shard` there are outputs for the shards and, at the end, for the cluster DAG.
+   *
+   * @throws ClusterError `ERR_ADD_OPTION`, `ERR_BAD_CAR`, `ERR_BAD_REQUEST` (no entries, or a path that is both file
+   * and directory), and errors of the entries, the sink and the pin
+   */
+  add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
+}
+
+export interface SinkOptions extends AbortOptions {
+  /** Number of shards of the same add on each peer. Peers with few of them are preferred. */
+  load?: ReadonlyMap<PeerId, number>
+  /** Bytes that each peer is expected to receive. */
+  size?: number | undefined
+  /** Peers that are not allocated. */
+  exclude?: readonly PeerId[]
+}
+
+export interface PinAddedOptions extends AbortOptions {
+  /**
+   * Set if the content is pinned in another form, which the new one replaces: the pin keeps its options.
+   *
+   * @default false
+   */
+  isConversion?: boolean
+  /** Set if the request names its policy, which then replaces that of an existing pin. @default false */
+  isPolicyNamed?: boolean
+  /** Pins the roots of replicated content in place of the peer. @default they are pinned with the options of the add */
+  pinRoots?: ((roots: readonly CID[], allocations: readonly PeerId[]) => Promise<void>) | undefined
+}
+
+export interface AdderComponents {
+  /** Allocates peers to the content, or to a shard of it, and opens a sink to them. */
+  openSink(params: AddParams, options: SinkOptions): Promise<BlockSink>
+  /** Pins roots on the peers that store them: all of the roots, or none if it throws. */
+  pin(
+    roots: readonly CID[],
+    pinOptions: PinOptions,
+    allocations: readonly PeerId[],
+    options: PinAddedOptions
+  ): Promise<void>
+  /** Used by sharded and erasure-coded adds only. */
+  shards: ShardComponents
+}
+
+export interface GroupOptions extends SinkOptions {
+  code: ErasureCode
+  /** Index of the group in its item. */
+  group: number
+}
+
+export interface AddOptions extends PinAddedOptions {
+  /** Erasure code for the content. Small content is stored in replicas that tolerate the same losses. */
+  redundancy?: RedundancyPlan | undefined
+  /** Rejects if a block must not be stored, which fails the add. */
+  checkBlock?: ((cid: CID) => Promise<void> | undefined) | undefined
+  /** Receives the bytes of each block before it is stored, including repeated blocks. An error fails the add. */
+  onBlock?: ((bytes: number) => void) | undefined
+  /** Receives the size of a DAG in bytes before it is pinned. Not called if it has missing or unrelated blocks. */
+  onSize?: ((root: CID, bytes: number) => void) | undefined
+}
+
+export interface RelocateOptions extends AbortOptions {
+  /** Peers that are not allocated. */
+  exclude: readonly PeerId[]
+  /** Peers of the other shards of the group. */
+  held: readonly PeerId[]
+}
+
+export interface PinChildOptions extends AbortOptions {
+  /**
+   * Set for an anchor, a child pin by which other child pins are found. Until the item is pinned an anchor is marked,
+   * so that its child pins can be removed if this peer stops before.
+   *
+   * @default false
+   */
+  isAnchor?: boolean
+}
+
+/** The pin of a child pin, as an add created it. */
+export interface ChildPin {
+  readonly pin: Pin
+  /** See {@link PinChildOptions}. */
+  readonly isAnchor: boolean
+}
+
+export interface ShardComponents {
+  /**
+   * Allocates peers to the shards of an erasure-coded group, and opens a sink for each shard: data, parity, and last
+   * the index shard, which is stored on several peers.
+   */
+  openGroup(params: AddParams, options: GroupOptions): Promise<readonly BlockSink[]>
+  /**
+   * Allocates another peer to a shard whose own peer has failed. The new peer rebuilds the shard when it pins it.
+   *
+   * @returns an empty list if there is no such peer
+   */
+  relocate(params: AddParams, options: RelocateOptions): Promise<PeerId[]>
+  /** Stores nodes of a cluster DAG in the IPFS node of this peer. */
+  putLocal(blocks: Iterable<Block>, options: AbortOptions): Promise<void>
+  /**
+   * Stores the only block of a direct pin of the cluster in the IPFS node of this peer, and pins it there at once.
+   * Absent: the pin tracker pins it later.
+   */
+  pinLocal?(pin: Pin, block: Block, options: AbortOptions): Promise<void>
+  /** Pins a shard or a cluster DAG before its item. @returns true if it was not pinned before */
+  pinChild(pin: Pin, options: PinChildOptions): Promise<boolean>
+  /**
+   * Pins items whose child pins are all pinned, and replaces any other pins of their CIDs.
+   *
+   * @throws ClusterError `ERR_SHARDS_LOST` if an anchor is no longer pinned
+   */
+  pinItems(items: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void>
+  /**
+   * Removes the child pins of a failed add.
+   *
+   * @param pins - child pins that were not pinned before
+   * @param anchors - all anchors of the add, new or not
+   */
+  unpinChildren(pins: readonly Pin[], anchors: readonly CID[]): Promise<void>
+}

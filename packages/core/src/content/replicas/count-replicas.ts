@@ -1,0 +1,233 @@
+import type { ReplicationState, PeerId, PinsOverview } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { decodePin } from '../../state/codec/index.ts'
+import { isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../../state/index.ts'
+import type { AllocationCounts, PinState, Placement } from '../../state/index.ts'
+import type { Holders, Replicas } from './holders.ts'
+import { replicationStateOf, doubtOf } from './holders.ts'
+
+/** Pins that are read at once. */
+const READ_SIZE = 1000
+
+/** Number of pins by their replicas, now or after the loss of peers. */
+export interface ReplicaCounts {
+  readonly pins: PinsOverview
+  /** The unavailable pins that are so without the loss, too. */
+  readonly alreadyUnavailable: number
+  /** Upper bound of further pins without a replica. With a loss, only of those that it may affect. */
+  readonly possiblyUnavailable: number
+}
+
+/** Pins that have the same replicas. */
+interface PinClass {
+  readonly placement: Placement
+  /** Set for a single pin that some peer reports. */
+  readonly key?: string
+  count: number
+}
+
+type CountedState = Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored'>
+
+/**
+ * Counts the replicated pins by the replicas that exist. It reads the index of the pinset, and the pins that peers report
+ * as exceptions, so its cost does not depend on the number of settled pins.
+ *
+ * @param options - `without`: peers to count as lost. `isBehind`: this peer cannot merge some changes, so the further pins
+ *   of other peers count as uncertain
+ */
+export async function countReplicas(
+  state: CountedState,
+  holders: Holders,
+  {
+    without = [],
+    isBehind = false,
+    ...options
+  }: AbortOptions & { without?: readonly PeerId[]; isBehind?: boolean } = {}
+): Promise<ReplicaCounts> {
+  const allocations = await state.allocationCounts(options)
+  const { classes, uncounted } = await classify(state, allocations, holders, options)
+  const after = holders.without(without)
+  const reliable = after.reliable()
+  const untrusted = { replicas: 0, only: 0, counted: holders.untrusted?.areCounted ?? false }
+  const tally = new Tally(reliable.values().reduce((sum, each) => sum + doubtOf(each), 0))
+  // A lost peer with unknown holdings may retain any pin.
+  const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
+  let alreadyUnavailable = 0
+  for (const { placement, key, count } of classes) {
+    const now = holders.replicasOf(placement, key)
+    const left = after === holders ? now : after.replicasOf(placement, key)
+    if (possibleOf(now) === 0) alreadyUnavailable += count
+    untrusted.replicas += count * left.claimed.length
+    const possible = [...left.held, ...left.presumed, ...left.unknown]
+    if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
+    const isAffected = affectsAll || possibleOf(left) < possibleOf(now)
+    tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected })
+  }
+  if (uncounted > 0) tally.addUncounted(uncounted, await uncountedLosses(state, allocations, after, options))
+  const unmerged = Math.max(
+    0,
+    ...holders
+      .reliable()
+      .values()
+      .map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
+  )
+  tally.addUncounted(unmerged, unmerged)
+  const { pins, possiblyUnavailable } = tally.end()
+  const allocatedEverywhere = allocations.sets.values().find(({ peers }) => peers === undefined)?.count ?? 0
+  let retained = 0
+  for (const each of reliable.values()) if (each.node === 'up') retained += each.retained.size + each.unlistedRetained
+  // A lost peer may have the only replica of a pin that it has not listed, or that this peer has not merged yet.
+  let unaccounted = 0
+  for (const peer of new Set(without)) {
+    const lost = holders.reliable().get(peer)
+    if (lost?.node === 'up') unaccounted += lost.unlistedRetained + Math.max(0, -lost.lag)
+    // It may retain pins that seem to be unavailable.
+    else if (lost?.node === 'unknown') unaccounted += alreadyUnavailable
+  }
+  return {
+    pins: { ...pins, retained, allocatedEverywhere, untrusted },
+    alreadyUnavailable,
+    possiblyUnavailable: possiblyUnavailable + unaccounted
+  }
+}
+
+/** Splits the pinset into sets of pins with the same allocations, and the single pins that peers report. */
+async function classify(
+  state: CountedState,
+  { sets, uncounted }: AllocationCounts,
+  holders: Holders,
+  options: AbortOptions
+): Promise<{ classes: PinClass[]; uncounted: number }> {
+  const online = new Map(holders.peers.keys().map((peer) => [shortIdOfPeer(peer), peer]))
+  const bySet = new Map<string, PinClass>()
+  for (const [set, { min, peers, count }] of sets) {
+    // The short ID of a peer that is offline names no holder.
+    const allocations = peers?.map((id) => online.get(id) ?? id) ?? []
+    const placement = { replicationFactorMin: min, replicationFactorMax: peers?.length ?? -1, allocations }
+    bySet.set(set, { placement, count })
+  }
+  const singles: PinClass[] = []
+  let left = uncounted
+  const keys = [...holders.exceptions()]
+  for (let start = 0; start < keys.length; start += READ_SIZE) {
+    for (const { key, value } of await state.getStored(keys.slice(start, start + READ_SIZE), options)) {
+      const placement = replicatedPlacement(value)
+      if (placement === undefined) continue
+      singles.push({ placement, key, count: 1 })
+      const set = bySet.get(setOfPin(placement))
+      if (set !== undefined && set.count > 0) set.count--
+      else if (left > 0) left--
+    }
+  }
+  return { classes: [...bySet.values().filter(({ count }) => count > 0), ...singles], uncounted: left }
+}
+
+/** @returns undefined for a pin that the index does not count */
+function replicatedPlacement(value: Uint8Array): Placement | undefined {
+  try {
+    const pin = decodePin(value)
+    const { replicationFactorMin, replicationFactorMax, allocations } = pin
+    return isReplicated(pin) ? { replicationFactorMin, replicationFactorMax, allocations } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Number of replicas of uncounted pins on peers that are not known to be up. Each may belong to another pin. */
+async function uncountedLosses(
+  state: CountedState,
+  { sets }: AllocationCounts,
+  holders: Holders,
+  options: AbortOptions
+): Promise<number> {
+  const up = new Set([...holders.reliable()].flatMap(([peer, { node }]) => (node === 'up' ? peer : [])))
+  const shortIds = new Set(up.values().map(shortIdOfPeer))
+  let losses = 0
+  for (const [peer, count] of await state.pinsPerPeer(options)) if (!up.has(peer)) losses += count
+  for (const { peers = [], count } of sets.values()) losses -= count * peers.filter((id) => !shortIds.has(id)).length
+  return Math.max(0, losses)
+}
+
+function possibleOf({ held, presumed, unknown }: Replicas): number {
+  return held.length + presumed.length + unknown.length
+}
+
+interface Counted {
+  readonly replicas: Replicas
+  readonly count: number
+  readonly isEverywhere: boolean
+  /** False if the pins keep all of their replicas in the loss that is assessed. */
+  readonly isAffected: boolean
+}
+
+/** Smallest for the pins that are worst off without their presumed replicas. */
+function marginOf({ replicas: { held, min, wanted }, isAffected }: Counted): number {
+  if (held.length === 0) return -Number(isAffected)
+  return 1 + Number(held.length >= min) + Number(held.length >= Math.max(min, wanted))
+}
+
+/**
+ * Sums up pins by state. Peers with presumed replicas lack a bounded number of them: that many pins are counted without
+ * these replicas, first the pins for which that is worst. This applies to each state separately, because all missing
+ * replicas may belong to the pins of any one of them.
+ */
+class Tally {
+  readonly #counts: Record<ReplicationState | 'complete' | 'everywhere', number> = {
+    everywhere: 0,
+    complete: 0,
+    reduced: 0,
+    under_replicated: 0,
+    unavailable: 0,
+    uncertain: 0
+  }
+  readonly #byReplicas: Record<string, number> = {}
+  readonly #presumed: Counted[] = []
+  #possiblyUnavailable = 0
+  readonly #doubt: number
+
+  /** @param doubt - upper bound of the presumed replicas that do not exist */
+  constructor(doubt: number) {
+    this.#doubt = doubt
+  }
+
+  add(pins: Counted): void {
+    if (pins.replicas.presumed.length > 0) this.#presumed.push(pins)
+    else this.#count(pins, false)
+  }
+
+  /** @param losses - see {@link uncountedLosses} */
+  addUncounted(count: number, losses: number): void {
+    const uncertain = Math.min(count, losses + this.#doubt)
+    this.#counts.uncertain += uncertain
+    this.#counts.complete += count - uncertain
+    this.#possiblyUnavailable += uncertain
+  }
+
+  end(): { pins: Omit<PinsOverview, 'retained' | 'allocatedEverywhere' | 'untrusted'>; possiblyUnavailable: number } {
+    const sorted = this.#presumed.toSorted((a, b) => marginOf(a) - marginOf(b))
+    for (const alike of Map.groupBy(sorted, ({ replicas }) => replicationStateOf(replicas, true)).values()) {
+      let doubt = this.#doubt
+      for (const pins of alike) {
+        const doubtful = Math.min(pins.count, doubt)
+        doubt -= doubtful
+        this.#count({ ...pins, count: doubtful }, false)
+        this.#count({ ...pins, count: pins.count - doubtful }, true)
+      }
+    }
+    const { under_replicated: underReplicated, ...counts } = this.#counts
+    const total = Object.values(this.#counts).reduce((sum, count) => sum + count, 0)
+    const pins = { ...counts, underReplicated, total, byReplicas: this.#byReplicas }
+    return { pins, possiblyUnavailable: this.#possiblyUnavailable }
+  }
+
+  #count({ replicas, count, isEverywhere, isAffected }: Counted, isPresuming: boolean): void {
+    if (count === 0) return
+    const state = replicationStateOf(replicas, isPresuming)
+    const known = replicas.held.length + (isPresuming ? replicas.presumed.length : 0)
+    const shown = state === 'complete' && isEverywhere ? 'everywhere' : state
+    this.#counts[shown] += count
+    if (shown !== 'uncertain' && shown !== 'everywhere')
+      this.#byReplicas[known] = (this.#byReplicas[known] ?? 0) + count
+    if (shown === 'uncertain' && known === 0 && isAffected) this.#possiblyUnavailable += count
+  }
+}

@@ -1,0 +1,158 @@
+import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
+import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import { isPinnedEverywhere } from '../../state/index.ts'
+import type { Placement } from '../../state/index.ts'
+
+/** What is known about the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
+export type HolderState =
+  | { readonly node: 'down' | 'unknown' }
+  | {
+      readonly node: 'up'
+      readonly isFull: boolean
+      /** See `PeerHoldings`. */
+      readonly isLimited?: boolean | undefined
+      /** See `Holdings`. */
+      readonly missing: ReadonlySet<string>
+      readonly unverified: ReadonlySet<string>
+      readonly retained: ReadonlySet<string>
+      readonly unlisted: number
+      readonly unlistedRetained: number
+      /** Pins in the pinset of this peer, less those in the pinset of that one, at the time of its report. */
+      readonly lag: number
+    }
+
+/** The peers that hold a pin, or may hold it. */
+export interface Replicas {
+  /** Their IPFS nodes are up, and hold it. */
+  readonly held: readonly PeerId[]
+  /** They hold most of their pins, but cannot list all that they lack. */
+  readonly presumed: readonly PeerId[]
+  /** Their holdings are unknown, or they claim to hold it and are not trusted. */
+  readonly unknown: readonly PeerId[]
+  /** The untrusted peers that claim to hold it. They are also in one of the lists above. */
+  readonly claimed: readonly PeerId[]
+  /** Number of peers that should hold it. */
+  readonly wanted: number
+  /** Minimum number of replicas, at least 1. */
+  readonly min: number
+}
+
+export interface HoldersInit {
+  /** Peers that are online, or may be. All others hold nothing. */
+  readonly peers: ReadonlyMap<PeerId, HolderState>
+  /** Those of them that count for pins on every peer: followers come and go, so only trusted ones do. */
+  readonly everywhere: readonly PeerId[]
+  /**
+   * Peers that count as lost.
+   *
+   * @default none
+   */
+  readonly lost?: ReadonlySet<PeerId>
+  /** Absent: all peers are trusted. */
+  readonly untrusted?: UntrustedHolders | undefined
+}
+
+export interface UntrustedHolders {
+  readonly peers: ReadonlySet<PeerId>
+  /** True if the operator relies on untrusted peers, so that all of their claims count. */
+  readonly areCounted: boolean
+  readonly isTrustedToStore: StorageTrust
+}
+
+/** A snapshot of what the IPFS nodes of the cluster hold. Pure, and immutable. */
+export class Holders {
+  readonly peers: ReadonlyMap<PeerId, HolderState>
+  readonly untrusted: UntrustedHolders | undefined
+  readonly #everywhere: readonly PeerId[]
+  readonly #lost: ReadonlySet<PeerId>
+  /** Peers that hold some pins that are not allocated to them, or may. */
+  readonly #retaining: readonly PeerId[]
+
+  constructor({ peers, everywhere, lost = new Set(), untrusted }: HoldersInit) {
+    this.untrusted = untrusted
+    this.peers = lost.size === 0 ? peers : new Map([...peers].filter(([peer]) => !lost.has(peer)))
+    this.#everywhere = everywhere
+    this.#lost = lost
+    this.#retaining = [...this.peers]
+      .filter(([, state]) => state.node === 'up' && state.retained.size + state.unverified.size > 0)
+      .map(([peer]) => peer)
+  }
+
+  /** The snapshot after the loss of further peers. */
+  without(peers: readonly PeerId[]): Holders {
+    if (peers.length === 0) return this
+    const lost = this.#lost.union(new Set(peers))
+    return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost, untrusted: this.untrusted })
+  }
+
+  /**
+   * The snapshot for a peer whose pinset is outdated. The other peers report against a newer pinset, so they may have
+   * released any of its pins.
+   */
+  forOutdatedPinset(own: PeerId, size: number): Holders {
+    const peers = new Map(this.peers)
+    for (const [peer, state] of peers)
+      if (peer !== own && state.node === 'up') peers.set(peer, { ...state, unlisted: size })
+    return new Holders({ peers, everywhere: this.#everywhere, lost: this.#lost, untrusted: this.untrusted })
+  }
+
+  /** The peers whose reports count as evidence. */
+  reliable(): ReadonlyMap<PeerId, HolderState> {
+    return new Map([...this.peers].filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false))
+  }
+
+  /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
+  exceptions(): Set<string> {
+    const keys = new Set<string>()
+    for (const state of this.peers.values()) {
+      if (state.node !== 'up') continue
+      for (const listed of [state.missing, state.unverified, state.retained]) for (const key of listed) keys.add(key)
+    }
+    return keys
+  }
+
+  /** @param key - undefined for a pin that is none of the {@link exceptions} */
+  replicasOf(pin: Placement & Partial<Pick<Pin, 'metadata'>>, key?: string): Replicas {
+    const allocated = isPinnedEverywhere(pin) ? this.#everywhere : [...new Set(pin.allocations)]
+    const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
+    const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
+    const claimed: PeerId[] = []
+    for (const [i, peer] of [...allocated, ...others].entries()) {
+      const presence = presenceOn(this.peers.get(peer), key ?? '', i < allocated.length)
+      const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
+      if (isClaim) claimed.push(peer)
+      found[isClaim && this.untrusted?.isTrustedToStore(peer, pin) === false ? 'unknown' : presence].push(peer)
+    }
+    const { held, presumed, unknown } = found
+    return { held, presumed, unknown, claimed, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }
+  }
+}
+
+type Presence = 'held' | 'presumed' | 'unknown' | 'missing'
+
+function presenceOn(state: HolderState | undefined, key: string, isAllocated: boolean): Presence {
+  if (state?.node !== 'up') return state?.node === 'unknown' ? 'unknown' : 'missing'
+  if (state.unverified.has(key)) return 'unknown'
+  if (state.retained.has(key)) return 'held'
+  if (!isAllocated || state.missing.has(key)) return 'missing'
+  return doubtOf(state) > 0 ? 'presumed' : 'held'
+}
+
+/** Upper bound of the pins that a peer is presumed to hold, but lacks. */
+export function doubtOf(state: HolderState): number {
+  return state.node === 'up' ? state.unlisted + Math.max(0, state.lag) : 0
+}
+
+/**
+ * State of a pin. Only replicas that are known to exist make it better; the others can make it `uncertain`.
+ *
+ * @param isPresuming - counts the presumed replicas as held
+ */
+export function replicationStateOf(replicas: Replicas, isPresuming: boolean): ReplicationState | 'complete' {
+  const { held, presumed, unknown, wanted, min } = replicas
+  const known = held.length + (isPresuming ? presumed.length : 0)
+  const possible = held.length + presumed.length + unknown.length
+  if (known >= min) return known >= wanted ? 'complete' : 'reduced'
+  if (possible === 0) return 'unavailable'
+  return known > 0 && possible < min ? 'under_replicated' : 'uncertain'
+}

@@ -1,0 +1,28 @@
+import { msgpack } from '../../state/codec/index.ts'
+import type { PeerHoldings, PeerLoad } from './interface.ts'
+
+const { absentable, boolean, int, list, optional, struct, text } = msgpack
+
+export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
+  node: optional('n', text),
+  isFull: optional('f', boolean),
+  isLimited: optional('l', absentable(boolean)),
+  isBehind: optional('b', boolean),
+  mergeFailedAt: optional('mf', absentable(int)),
+  pinsetSize: optional('s', int),
+  missing: optional('m', list(text)),
+  unverified: optional('u', list(text)),
+  retained: optional('r', list(text)),
+  unlisted: optional('um', int),
+  unlistedRetained: optional('ur', int),
+  load: optional(
+    'lo',
+    absentable(struct<PeerLoad>({ bytes: optional('b', int), queued: optional('q', int), failed: optional('f', int) }))
+  )
+})
+
+/** The holdings of a peer whose IPFS node is not up. */
+export function noHoldings(node: 'down' | 'unresponsive' | 'unreadable'): PeerHoldings {
+  const lists = { missing: [], unverified: [], retained: [] }
+  return { node, isFull: false, isBehind: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
+}

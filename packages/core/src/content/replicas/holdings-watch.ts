@@ -1,0 +1,352 @@
+import { isPeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { OWN_PREFIX } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { abortable, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import { isPinKey, pinKey } from '../../state/codec/index.ts'
+import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
+import type { PinState } from '../../state/index.ts'
+import { MAX_CHANGES, MAX_KEYS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
+import type { HolderState } from './holders.ts'
+import { Holders } from './holders.ts'
+import type { ClusterHoldings, HoldingsSource, PeerLoad } from './interface.ts'
+import type { Report, Stamp } from './peer-poll.ts'
+import { PeerPoll } from './peer-poll.ts'
+
+/** Prefix of the keys of the pins that peers lacked when they went down. */
+const LAST_MISSING_PREFIX = `${OWN_PREFIX}/last-missing/`
+
+const NONE: ReadonlySet<string> = new Set()
+const UNKNOWN: HolderState = { node: 'unknown' }
+
+export interface HoldingsWatchComponents {
+  log: Logger
+  peerId: PeerId
+  state: Pick<PinState, 'count' | 'get' | 'pinsPerPeer'>
+  events: EventSource<{ 'pin:put': { pin: Pin } }>
+  /** The CRDT heads of this peer. Absent: none. */
+  heads?(): readonly CID[]
+  /** Peers that are online, this one included. */
+  livePeers(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
+  volunteers?(): readonly PeerId[]
+  isTrusted(peer: PeerId): boolean
+  isTrustedToStore: StorageTrust
+  member(peer: PeerId): HoldingsSource
+  /** Absent: what peers lacked when they went down is forgotten at a restart. */
+  datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
+}
+
+/** Times in milliseconds. */
+export interface HoldingsWatchInit {
+  /** Between two rounds of polls. */
+  interval: number
+  /** From the start until all peers that are online have sent their metrics. Until then, the others are unknown. */
+  settleTime: number
+  isFollower: boolean
+  /**
+   * True if the operator relies on untrusted peers for storage.
+   *
+   * @default false
+   */
+  countsUntrusted?: boolean
+}
+
+/** A peer that is polled. */
+interface Watched {
+  readonly poll: PeerPoll
+  state: HolderState
+  /** Number of changes of the pinset that `state` accounts for, as of its last report with a current pinset. */
+  changes: number
+  /** Time since which it has reported that its IPFS node is not up. */
+  downSince: number | undefined
+  load?: PeerLoad | undefined
+  mergeFailedAt?: number | undefined
+}
+
+/** Polls the holdings of the peers in the background: of all trusted ones, and of others that pins are allocated to. */
+export class HoldingsWatch implements ClusterHoldings, Startable {
+  readonly #components: HoldingsWatchComponents
+  readonly #init: HoldingsWatchInit
+  readonly #task: RepeatingTask
+  readonly #watched = new Map<PeerId, Watched>()
+  readonly #lastMissing = new Map<PeerId, ReadonlySet<string>>()
+  /** Peers whose entry of that map is in the datastore. */
+  readonly #stored = new Set<PeerId>()
+  readonly #shardHolders = new Set<PeerId>()
+  /** Peers that pins are allocated to, as of the last round. */
+  #allocated: readonly PeerId[] = []
+  /** The latest changes of the pinset by their numbers. */
+  #recent: { readonly number: number; readonly key: string }[] = []
+  #changes = 0
+  #full: readonly PeerId[] = []
+  #startedAt = Infinity
+  #isStopped = false
+  #unsubscribe: (() => void) | undefined
+  #writing: Promise<unknown> = Promise.resolve()
+  #snapshot: { readonly holders: Holders; readonly peers: string } | undefined
+
+  constructor(components: HoldingsWatchComponents, init: HoldingsWatchInit) {
+    this.#components = components
+    this.#init = init
+    this.#task = new RepeatingTask({
+      interval: init.interval,
+      run: async (signal) => void (await this.#pollAll({ signal })),
+      onError: (err) => components.log.error(`could not poll the peers for their replicas: ${messageOf(err)}`)
+    })
+  }
+
+  async start(): Promise<void> {
+    this.#startedAt = performance.now()
+    this.#isStopped = false
+    this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => this.#onPut(pin))
+    for await (const entries of this.#components.datastore?.entries({ prefix: LAST_MISSING_PREFIX }) ?? []) {
+      for (const { key, value } of entries) {
+        const keys = new Set(Buffer.from(value).toString().split('\n').filter(isPinKey))
+        const peer = key.slice(LAST_MISSING_PREFIX.length)
+        this.#lastMissing.set(peer, keys)
+        this.#stored.add(peer)
+      }
+    }
+    this.#task.start()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#unsubscribe?.()
+    this.#unsubscribe = undefined
+    await this.#task.stop()
+    await Promise.all([...this.#watched.values().map(({ poll }) => poll.stop()), this.#writing])
+    this.#watched.clear()
+  }
+
+  latest(): Holders {
+    const peers = this.#candidates()
+    const volunteers = new Set(this.#components.volunteers?.())
+    const key = peers.map((peer) => `${peer} ${this.#components.isTrusted(peer)} ${volunteers.has(peer)}`).join()
+    if (this.#snapshot?.peers !== key) this.#snapshot = { holders: this.#holders(peers), peers: key }
+    return this.#snapshot.holders
+  }
+
+  async refresh(options: AbortOptions = {}): Promise<Holders> {
+    const pending = await this.#pollAll(options)
+    await withDeadline(REFRESH_TIMEOUT, options.signal, (signal) =>
+      abortable(Promise.all(pending.values()), { signal })
+    ).catch(() => options.signal?.throwIfAborted())
+    return pending.size === 0 ? this.latest() : this.#holders(this.#candidates(), pending)
+  }
+
+  /** Peers whose writes fail beyond their free space, as of the last poll. */
+  limitedPeers(): PeerId[] {
+    return [...this.#watched].flatMap(([peer, { state }]) =>
+      state.node === 'up' && state.isLimited === true ? peer : []
+    )
+  }
+
+  /** The loads of this peer and of the trusted ones, as of the last poll. */
+  loads(): Map<PeerId, PeerLoad> {
+    const counts = (peer: PeerId): boolean => peer === this.#components.peerId || this.#components.isTrusted(peer)
+    return new Map(
+      [...this.#watched].flatMap(([peer, { load }]) => (load !== undefined && counts(peer) ? [[peer, load]] : []))
+    )
+  }
+
+  fullPeers(): readonly PeerId[] {
+    return this.#full
+  }
+
+  mergeFailedAt(peer: PeerId): number | undefined {
+    return this.#watched.get(peer)?.mergeFailedAt
+  }
+
+  retainersOf(key: string): PeerId[] {
+    return [...this.#watched].flatMap(([peer, { state }]) =>
+      state.node === 'up' && state.retained.has(key) && this.#components.isTrustedToStore(peer) ? peer : []
+    )
+  }
+
+  nodeDownFor(peer: PeerId): number {
+    const since = this.#watched.get(peer)?.downSince
+    return since === undefined ? 0 : Math.max(1, performance.now() - since)
+  }
+
+  lastMissing(peer: PeerId): ReadonlySet<string> {
+    return this.#lastMissing.get(peer) ?? NONE
+  }
+
+  /** @returns the polls by peer; each is deleted when it has ended */
+  async #pollAll(options: AbortOptions): Promise<ReadonlyMap<PeerId, Promise<unknown>>> {
+    const { state, peerId } = this.#components
+    this.#allocated = [...(await state.pinsPerPeer(options)).keys()].filter(isPeerId)
+    const pending = new Map<PeerId, Promise<unknown>>()
+    if (this.#isStopped) return pending
+    const live = new Set(this.#components.livePeers())
+    for (const peer of this.#watched.keys()) if (!live.has(peer)) this.#onOffline(peer)
+    for (const peer of this.#lastMissing.keys()) {
+      if (!live.has(peer) && !this.#allocated.includes(peer)) this.#forgetMissing(peer)
+    }
+    for (const peer of this.#candidates().filter((each) => live.has(each))) {
+      const { poll } = this.#watched.get(peer) ?? this.#watch(peer)
+      if (this.#init.isFollower && peer !== peerId && poll.refusedFor < REFUSAL_PAUSE) continue
+      pending.set(
+        peer,
+        poll.poll().then(() => pending.delete(peer))
+      )
+    }
+    return pending
+  }
+
+  /** Peers whose replicas count, if they hold any. */
+  #candidates(): PeerId[] {
+    const { peerId } = this.#components
+    const allocated = new Set([...this.#allocated, ...this.#shardHolders])
+    const live = this.#components
+      .livePeers()
+      .filter((peer) => peer === peerId || allocated.has(peer) || this.#components.isTrusted(peer))
+    const isSettled = performance.now() - this.#startedAt >= this.#init.settleTime
+    return isSettled ? live : [...new Set([...live, ...allocated])]
+  }
+
+  addShardHolders(peers: Iterable<PeerId>): void {
+    for (const peer of peers) if (this.#shardHolders.size < MAX_CHANGES) this.#shardHolders.add(peer)
+  }
+
+  #watch(peer: PeerId): Watched {
+    const { log, state } = this.#components
+    const poll = new PeerPoll({
+      log,
+      state,
+      source: () => this.#components.member(peer),
+      stamp: () => this.#stamp(),
+      pollers: () => Math.max(1, this.#watched.size - 1),
+      onReport: (report) => this.#onReport(peer, watched, report)
+    })
+    const watched: Watched = { poll, state: UNKNOWN, changes: 0, downSince: undefined }
+    this.#watched.set(peer, watched)
+    return watched
+  }
+
+  async #stamp(): Promise<Stamp> {
+    const changes = this.#changes
+    const heads = this.#components.heads?.() ?? []
+    return { changes, heads, pinsetSize: await this.#components.state.count() }
+  }
+
+  #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {
+    watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
+    const load = report?.holdings.load
+    watched.load =
+      load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
+    // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
+    const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
+    if (isCurrent) watched.changes = report.stamp.changes
+    const mergeFailedAt = report?.holdings.mergeFailedAt ?? 0
+    // A clock that is ahead must not hide the pins that the peer lacks.
+    watched.mergeFailedAt = mergeFailedAt > 0 ? Math.min(mergeFailedAt, watched.mergeFailedAt ?? Date.now()) : undefined
+    if (watched.state.node === 'up') {
+      watched.downSince = undefined
+      this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
+      this.#lastMissing.set(peer, watched.state.missing)
+      if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
+    } else if (report?.holdings.node === 'unreadable') {
+      // An outage can affect many peers at once, and loses no content, so it must not start a repair.
+      watched.downSince = undefined
+    } else if (report !== undefined) watched.downSince ??= performance.now()
+    this.#snapshot = undefined
+    if (this.#recent.length === 0) return
+    const oldest = Math.min(
+      ...this.#watched.values().map(({ state, changes }) => (state.node === 'up' ? changes : Infinity))
+    )
+    // A peer without a report may have a request in flight.
+    const needed = Math.min(oldest, report?.stamp.changes ?? this.#changes)
+    this.#recent = this.#recent.filter(({ number }) => number > needed)
+  }
+
+  #onOffline(peer: PeerId): void {
+    void this.#watched.get(peer)?.poll.stop()
+    this.#watched.delete(peer)
+    this.#setFull(peer, false)
+    const missing = this.lastMissing(peer)
+    if (missing.size === 0) return
+    this.#stored.add(peer)
+    this.#write((store) => store.put(LAST_MISSING_PREFIX + peer, Buffer.from([...missing].join('\n'))))
+  }
+
+  #setFull(peer: PeerId, isFull: boolean): void {
+    this.#full = [...this.#full.filter((each) => each !== peer), ...(isFull ? [peer] : [])]
+  }
+
+  #forgetMissing(peer: PeerId): void {
+    this.#lastMissing.delete(peer)
+    if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
+  }
+
+  #write(write: (store: Pick<Datastore, 'put' | 'delete'>) => Promise<void>): void {
+    const { datastore, log } = this.#components
+    if (datastore === undefined) return
+    this.#writing = this.#writing
+      .then(() => write(datastore))
+      .catch((err: unknown) => log.debug(`could not save the replica report of a peer: ${messageOf(err)}`))
+  }
+
+  #onPut({ cid }: Pin): void {
+    this.#changes++
+    if (this.#recent.length < MAX_CHANGES) this.#recent.push({ number: this.#changes, key: pinKey(cid) })
+    this.#snapshot = undefined
+  }
+
+  /** @param silent - peers that count as unknown, whatever they reported before */
+  #holders(candidates: readonly PeerId[], silent?: ReadonlyMap<PeerId, unknown>): Holders {
+    const { peerId } = this.#components
+    const stateOn = (peer: PeerId): HolderState => {
+      const { state = UNKNOWN, changes = 0 } = this.#watched.get(peer) ?? {}
+      if (silent?.has(peer) === true) return UNKNOWN
+      if (state.node !== 'up' || changes >= this.#changes) return state
+      const since = this.#recent.filter(({ number }) => number > changes).map(({ key }) => key)
+      // A pin that the peer lacked, or retained, is not affected by a change.
+      const changed = since.filter((key) => !state.missing.has(key) && !state.retained.has(key))
+      const unlisted = state.unlisted + (this.#changes - changes - since.length)
+      return { ...state, unverified: state.unverified.union(new Set(changed)), unlisted }
+    }
+    const live = new Set(this.#components.livePeers())
+    const untrusted = new Set(candidates.filter((peer) => peer !== peerId && !this.#components.isTrusted(peer)))
+    const { countsUntrusted: areCounted = false } = this.#init
+    const volunteers = new Set(this.#components.volunteers?.())
+    return new Holders({
+      untrusted: { peers: untrusted, areCounted, isTrustedToStore: this.#components.isTrustedToStore },
+      peers: new Map(candidates.map((peer) => [peer, stateOn(peer)])),
+      everywhere: candidates
+        .filter((peer) => !volunteers.has(peer))
+        .filter((peer) => peer === peerId || (live.has(peer) && this.#components.isTrusted(peer)))
+    })
+  }
+}
+
+/**
+ * Checks and indexes the report of a peer, which may contain anything.
+ *
+ * @param maxKeys - a report with more keys is only counted
+ */
+function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
+  const { node, isFull, missing, unverified, retained } = holdings
+  if (node !== 'up') return node === 'down' ? { node } : UNKNOWN
+  const limit = Math.min(maxKeys, MAX_LISTED_HOLDINGS)
+  const [listedRetained, listedMissing, listedUnverified] = [retained, missing, unverified].map(
+    (keys) => new Set(keys.slice(0, limit).filter(isPinKey))
+  ) as [Set<string>, Set<string>, Set<string>]
+  const dropped = (keys: readonly string[]): number => Math.max(0, keys.length - limit)
+  return {
+    node,
+    isFull,
+    isLimited: holdings.isLimited,
+    missing: listedMissing,
+    unverified: listedUnverified,
+    retained: listedRetained,
+    unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),
+    unlistedRetained: Math.max(0, holdings.unlistedRetained) + dropped(retained),
+    lag: stamp.pinsetSize - holdings.pinsetSize
+  }
+}

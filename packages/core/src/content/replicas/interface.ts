@@ -1,0 +1,73 @@
+import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Holdings, MemberEntry } from '../../tracker/index.ts'
+import type { Holders } from './holders.ts'
+
+/** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
+export interface PeerHoldings extends Holdings {
+  /**
+   * `up`; `down` if the node cannot be reached; `unresponsive` if it fails, or does not respond in time; `unreadable` if
+   * its bucket fails.
+   */
+  node: string
+  /** True if the node cannot store further content. */
+  isFull: boolean
+  /** True if writes fail beyond the free space that the peer reports. */
+  isLimited?: boolean | undefined
+  /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
+  isBehind: boolean
+  /** Unix milliseconds since which the peer cannot store the changes of the pinset, usually because its disk is full. */
+  mergeFailedAt?: number | undefined
+  /** Absent for a Go peer, and unless the node is `up`. */
+  load?: PeerLoad | undefined
+}
+
+/** Figures for the trends of a peer. They travel with its holdings, so they need no requests of their own. */
+export interface PeerLoad {
+  /** Size of the IPFS repository. */
+  bytes: number
+  /** Pins and unpins that are queued or in progress. */
+  queued: number
+  /** Pins and unpins that failed and will be retried. */
+  failed: number
+}
+
+export interface HoldingsOptions extends AbortOptions {
+  /**
+   * The CRDT heads of the caller. A peer that lacks them fetches them, and is behind until it has merged them. Otherwise it
+   * would not notice a lost broadcast until the next one.
+   *
+   * @default none
+   */
+  heads?: readonly CID[]
+}
+
+/** Calls to a peer whose holdings are polled. */
+export interface HoldingsSource {
+  /** @returns undefined for a Go peer, whose holdings follow from the other calls */
+  holdings(options?: HoldingsOptions): Promise<PeerHoldings | undefined>
+  list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly MemberEntry[]>
+  status(cid: CID, options?: AbortOptions): Promise<PinInfo>
+  repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
+}
+
+/** What the IPFS nodes of the cluster hold. */
+export interface ClusterHoldings {
+  /** As of the last poll. Makes no calls. Pins that have changed since are unknown. */
+  latest(): Holders
+  /** Polls the peers now. The holdings of those that do not respond within two seconds are unknown. */
+  refresh(options?: AbortOptions): Promise<Holders>
+  /** Peers that cannot store further content, as of the last poll. */
+  fullPeers(): readonly PeerId[]
+  /** See {@link PeerHoldings.mergeFailedAt}, as of the last poll. Such a peer counts as full. */
+  mergeFailedAt(peer: PeerId): number | undefined
+  /** Trusted peers that hold a pin although it is allocated to others, as of the last poll. */
+  retainersOf(key: string): PeerId[]
+  /** Polls these peers as well, even if they are not trusted: erasure-coded shards are allocated to them. */
+  addShardHolders(peers: Iterable<PeerId>): void
+  /** Milliseconds for which a peer has reported that its IPFS node is not up; 0 if it is, or if that is unknown. */
+  nodeDownFor(peer: PeerId): number
+  /** Keys of the pins that a peer lacked when its IPFS node was last up. Kept while the peer is down, also across restarts. */
+  lastMissing(peer: PeerId): ReadonlySet<string>
+}

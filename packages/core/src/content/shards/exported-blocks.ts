@@ -1,0 +1,74 @@
+import type { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
+import { readCar } from '../import/index.ts'
+import { blockKey } from '@ipfs-cluster/dag'
+import type { Block } from '../../ipfs/interface.ts'
+import { RecentReads } from './recent-reads.ts'
+
+/** Limits for blocks that have arrived before they are requested. */
+const MAX_AHEAD_BYTES = 16 << 20
+const MAX_AHEAD_BLOCKS = 4096
+/** Size of the cache for blocks that occur again in the DAG, since an export has each block only once. */
+const CACHE_BYTES = 4 << 20
+
+/**
+ * Serves a depth-first reader from one CAR export of the DAG, which saves a request to the IPFS node for each block.
+ * Blocks that the export does not provide, for any reason, are fetched one by one.
+ */
+export class ExportedBlocks {
+  readonly #blocks: AsyncIterator<Block, void>
+  readonly #ahead = new Map<string, Uint8Array>()
+  /** Blocks that were fetched, and are of no use if the export has them later. Oldest first. */
+  readonly #fetched = new Set<string>()
+  readonly #recent = new RecentReads(CACHE_BYTES)
+  #aheadBytes = 0
+  #reading: Promise<void> | undefined
+  #hasEnded = false
+
+  /** @param car - read no faster than blocks are requested */
+  constructor(car: AsyncIterable<Uint8Array>) {
+    this.#blocks = verifiedBlocks(car)
+  }
+
+  /** @param fetch - gets and verifies the block in another way */
+  get(cid: CID, fetch: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    const key = blockKey(cid)
+    return this.#recent.get(key, async () => (await this.#take(key)) ?? fetch())
+  }
+
+  get #canRead(): boolean {
+    return !this.#hasEnded && this.#aheadBytes < MAX_AHEAD_BYTES && this.#ahead.size < MAX_AHEAD_BLOCKS
+  }
+
+  async #take(key: string): Promise<Uint8Array | undefined> {
+    while (!this.#ahead.has(key) && this.#canRead) await (this.#reading ??= this.#readNext())
+    const data = this.#ahead.get(key)
+    this.#ahead.delete(key)
+    this.#aheadBytes -= data?.length ?? 0
+    if (data === undefined && this.#fetched.add(key).size > MAX_AHEAD_BLOCKS) {
+      const [oldest = key] = this.#fetched
+      this.#fetched.delete(oldest)
+    }
+    return data
+  }
+
+  async #readNext(): Promise<void> {
+    const { done, value } = await this.#blocks.next()
+    this.#reading = undefined
+    this.#hasEnded = done === true
+    // Readers take an inline block from its CID.
+    if (done === true || value.cid.multihash.code === identity.code) return
+    const key = blockKey(value.cid)
+    if (this.#fetched.delete(key) || this.#ahead.has(key)) return
+    this.#ahead.set(key, value.data)
+    this.#aheadBytes += value.data.length
+  }
+}
+
+async function* verifiedBlocks(car: AsyncIterable<Uint8Array>): AsyncGenerator<Block, void> {
+  try {
+    yield* (await readCar(car)).blocks
+  } catch {
+    // Usually the node lacks a block. Any other cause is reported when the next block is fetched.
+  }
+}

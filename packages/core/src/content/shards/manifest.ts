@@ -1,0 +1,24 @@
+import type { Pin } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { Manifest } from '@ipfs-cluster/erasure'
+import { decodeManifest } from '@ipfs-cluster/erasure'
+import { IpfsContent } from '../../ipfs/index.ts'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+
+/** Milliseconds for reading a manifest, which every peer has pinned. */
+const MANIFEST_TIMEOUT = 4000
+
+/**
+ * Reads the manifest of an item.
+ *
+ * @returns undefined if the pin is not that of an erasure-coded item
+ * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no IPFS node has the manifest, `ERR_BAD_ENCODING` if it is invalid
+ */
+export async function readManifest(
+  ipfs: Pick<IpfsConnector, 'getBlock'>,
+  { type, reference }: Pick<Pin, 'type' | 'reference'>,
+  options: AbortOptions
+): Promise<Manifest | undefined> {
+  if (type !== 'meta-pin' || reference === null) return undefined
+  return decodeManifest(await new IpfsContent(ipfs).getBlock(reference, { ...options, timeout: MANIFEST_TIMEOUT }))
+}

@@ -1,0 +1,75 @@
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { verifyBlock } from '@ipfs-cluster/dag'
+import { withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+import { isRemotePin } from '../../tracker/index.ts'
+import type { ShardFinder, ShardsComponents } from '../shards/index.ts'
+
+/** Maximum number of peers that are asked for a block. */
+const MAX_SOURCES = 16
+
+/** Milliseconds for the IPFS node to fetch a missing block that no peer has sent. */
+const FETCH_TIMEOUT = 10_000
+
+export interface BlockSourcesComponents extends Pick<ShardsComponents, 'peerId' | 'livePeers' | 'retainersOf'> {
+  ipfs: Pick<IpfsConnector, 'getBlock'>
+  finder: Pick<ShardFinder, 'read'>
+  isTrusted: (peer: PeerId) => boolean
+}
+
+/** Finds intact copies of the blocks of a pin. A source that times out is not asked again. */
+export class BlockSources {
+  readonly #components: BlockSourcesComponents
+  readonly #pin: Pin
+  readonly #unreachable = new Set<PeerId>()
+  #usesNetwork = true
+
+  constructor(components: BlockSourcesComponents, pin: Pin) {
+    this.#components = components
+    this.#pin = pin
+  }
+
+  /**
+   * @returns verified bytes
+   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if there is no intact copy
+   */
+  async get(cid: CID, { signal }: AbortOptions): Promise<Uint8Array> {
+    const onUnreachable = (peer: PeerId): void => void this.#unreachable.add(peer)
+    try {
+      return await this.#components.finder.read(this.#peers(), cid, { signal, onUnreachable })
+    } catch (cause) {
+      const data = await this.#fetch(cid, { signal }).catch(() => signal?.throwIfAborted())
+      if (data !== undefined) return data
+      const problem = `no peer sent an intact copy of block ${cidToText(cid)}`
+      const advice = 'Start the peers that are down, or add the content again on another peer'
+      throw new ClusterError('ERR_CONTENT_UNAVAILABLE', `${problem}. ${advice}`, { cause })
+    }
+  }
+
+  /** Holders first. Other trusted peers may have the block for another pin, or as garbage. */
+  #peers(): PeerId[] {
+    const { peerId, livePeers, retainersOf, isTrusted } = this.#components
+    const retainers = retainersOf(this.#pin.cid)
+    const isHolder = (peer: PeerId): boolean => !isRemotePin(this.#pin, peer) || retainers.includes(peer)
+    const rank = (peer: PeerId): number => 2 * Number(isHolder(peer)) + Number(isTrusted(peer))
+    return livePeers()
+      .filter((peer) => peer !== peerId && !this.#unreachable.has(peer) && rank(peer) > 0)
+      .toSorted((a, b) => rank(b) - rank(a))
+      .slice(0, MAX_SOURCES)
+  }
+
+  /** The only source of a follower, whose calls the other peers refuse. */
+  async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array | undefined> {
+    if (!this.#usesNetwork) return undefined
+    const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#components.ipfs.getBlock(cid, { signal })
+    const data = await withDeadline(FETCH_TIMEOUT, options.signal, fetch).catch((err: unknown) => {
+      this.#usesNetwork = false
+      throw err
+    })
+    verifyBlock({ cid, data })
+    return data
+  }
+}

@@ -1,0 +1,143 @@
+import { cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { OWN_PREFIX } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import {
+  detailedEntry,
+  infoOf,
+  isRemotePin,
+  MAX_LISTED_HOLDINGS,
+  mergeSorted,
+  settledDetail
+} from '../../tracker/index.ts'
+import type { Holdings, ListPinsOptions, MemberEntry, PinTracker } from '../../tracker/index.ts'
+import type { PinState } from '../../state/interface.ts'
+
+const KEY_PREFIX = `${OWN_PREFIX}/damaged/`
+
+/** Maximum number of recorded pins. Further ones are found again by the next scrub. */
+const MAX_PINS = 10_000
+
+const DAMAGED = 'the replica has corrupt or missing blocks. Run "ipfs-cluster-ctl verify" with this CID'
+
+export interface DamagedPinsComponents {
+  logger: ComponentLogger
+  peerId: PeerId
+  state: Pick<PinState, 'get'>
+  /** If absent, a restart forgets the damage. */
+  datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
+}
+
+/** The pins of this peer with damage that is not repaired yet. The IPFS node still lists them as pinned. */
+export class DamagedPins {
+  readonly #components: DamagedPinsComponents
+  readonly #log: Logger
+  readonly #keys = new Set<string>()
+  readonly #unsaved = new Set<string>()
+
+  constructor(components: DamagedPinsComponents) {
+    this.#components = components
+    this.#log = components.logger.forComponent('cluster')
+  }
+
+  async start(): Promise<void> {
+    for await (const entries of this.#components.datastore?.entries({ prefix: KEY_PREFIX }) ?? []) {
+      for (const { key } of entries) this.#keys.add(key.slice(KEY_PREFIX.length))
+    }
+  }
+
+  /** Writes the record to disk. A full disk must not prevent the repair, so a failed write is left to the next call. */
+  async add(cid: CID): Promise<void> {
+    const key = pinKey(cid)
+    if (this.#keys.has(key) ? !this.#unsaved.has(key) : this.#keys.size >= MAX_PINS) return
+    this.#keys.add(key)
+    try {
+      await this.#components.datastore?.put(KEY_PREFIX + key, new Uint8Array(), { sync: true })
+      this.#unsaved.delete(key)
+    } catch (err) {
+      if (!this.#unsaved.has(key)) this.#log.warn(`cannot record the damage of ${cidToText(cid)}: ${messageOf(err)}`)
+      this.#unsaved.add(key)
+    }
+  }
+
+  async delete(cid: CID): Promise<void> {
+    const key = pinKey(cid)
+    this.#unsaved.delete(key)
+    if (!this.#keys.delete(key)) return
+    // A leftover record only causes another check after a restart.
+    await this.#components.datastore?.delete(KEY_PREFIX + key).catch((err: unknown) => this.#log.debug(messageOf(err)))
+  }
+
+  /** Lists the pins, and forgets those that were removed or allocated to other peers. */
+  async list(): Promise<CID[]> {
+    const { peerId, state } = this.#components
+    const cids: CID[] = []
+    for (const cid of Array.from(this.#keys, pinKeyToCid)) {
+      const pin = await state.get(cid)
+      if (pin === undefined || pin.type === 'meta-pin' || isRemotePin(pin, peerId)) await this.delete(cid)
+      else cids.push(cid)
+    }
+    return cids
+  }
+
+  /** Other peers take `pinned` as the permission to release their replicas, which may be the only intact ones. */
+  correctStatus(info: PinInfo): PinInfo {
+    if (this.#keys.size === 0 || info.status !== 'pinned' || !this.#keys.has(pinKey(info.cid))) return info
+    const detail = { ...settledDetail('pin_error', DAMAGED), reason: 'the peer retries the repair periodically' }
+    return { ...asDamaged(info), detail }
+  }
+
+  /** Lists the statuses of the tracker, with damaged replicas as failed pins. */
+  async *correctListing(
+    tracker: Pick<PinTracker, 'list'>,
+    filter: StatusFilter,
+    options: ListPinsOptions = {}
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    const listing = tracker.list(filter, options)
+    if (this.#keys.size === 0 || options.withoutIpfs === true) {
+      yield* listing
+      return
+    }
+    const showsDamaged = matchesFilter('pin_error', filter)
+    if (showsDamaged && !matchesFilter('pinned', filter))
+      return yield* mergeSorted(listing, this.#entries(tracker, options))
+    for await (const entries of listing) {
+      const corrected = entries.flatMap((entry) => {
+        if (!this.#keys.has(entry.key) || !isPinned(entry)) return entry
+        return showsDamaged ? damagedEntry(entry) : []
+      })
+      if (corrected.length > 0) yield corrected
+    }
+  }
+
+  /** Reports damaged replicas as missing, so that they do not count toward the safety of their pins. */
+  async correctHoldings(holdings: Holdings): Promise<Holdings> {
+    if (this.#keys.size === 0) return holdings
+    const missing = [...new Set([...holdings.missing, ...(await this.list()).map(pinKey)])]
+    const unlisted = missing.splice(MAX_LISTED_HOLDINGS - holdings.unverified.length - holdings.retained.length)
+    return { ...holdings, missing, unlisted: holdings.unlisted + unlisted.length }
+  }
+
+  /** Looks up only the damaged pins, so that a listing of errors does not scan the pinset. */
+  async *#entries(tracker: Pick<PinTracker, 'list'>, options: ListPinsOptions): AsyncGenerator<MemberEntry> {
+    const keys = options.keys?.filter((key) => this.#keys.has(key)) ?? [...this.#keys].sort()
+    for await (const entries of tracker.list(TrackerStatusBits.pinned, { ...options, keys }))
+      yield* entries.map(damagedEntry)
+  }
+}
+
+function isPinned({ peers: [peer] }: MemberEntry): boolean {
+  return peer.info === undefined && peer.status === 'pinned'
+}
+
+function asDamaged(info: PinInfo): PinInfo {
+  return { ...info, status: 'pin_error', error: DAMAGED }
+}
+
+function damagedEntry(entry: MemberEntry): MemberEntry {
+  return detailedEntry(entry.key, asDamaged(infoOf(entry)))
+}

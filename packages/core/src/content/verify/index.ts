@@ -1,0 +1,15 @@
+/**
+ * @packageDocumentation
+ *
+ * Verifies the blocks that IPFS nodes store for pins, on request and periodically. Damaged blocks are copied from other
+ * replicas, or rebuilt from other shards (docs/decisions/0068-verify.md).
+ *
+ * @example
+ * const replicas = new LocalReplicas({ ...components, finder, shards, damaged: new DamagedPins(components) })
+ * const { found, repaired } = await replicas.verify(cid)
+ */
+export { DamagedPins } from './damaged-pins.ts'
+export type { ReplicaHolder, ReplicaReading } from './interface.ts'
+export { LocalReplicas } from './local-replicas.ts'
+export { verifyPins } from './verify-pins.ts'
+export type { VerifyComponents } from './verify-pins.ts'

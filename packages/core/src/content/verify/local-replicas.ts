@@ -1,0 +1,125 @@
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { abortable, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
+import { isPinnedAs } from '../../ipfs/index.ts'
+import { isRemotePin } from '../../tracker/index.ts'
+import { withPause } from '../shards/index.ts'
+import type { LocalShards, LocalShardsComponents, ReadOptions } from '../shards/index.ts'
+import { isCodedShard } from '../../state/index.ts'
+import { BlockSources } from './block-sources.ts'
+import type { BlockSourcesComponents } from './block-sources.ts'
+import type { DamagedPins } from './damaged-pins.ts'
+import { MAX_LISTED_BLOCKS } from './defaults.ts'
+import type { ReplicaHolder, ReplicaReading } from './interface.ts'
+import { ReplicaWalk } from './replica-walk.ts'
+
+/** Replicas that this peer verifies at the same time, for all callers together. */
+const REPLICAS_AT_ONCE = 4
+
+/** Milliseconds for the IPFS node to report whether it has a pin, as for the read of a block. */
+const STATUS_TIMEOUT = 15_000
+
+export interface LocalReplicasComponents
+  extends Omit<LocalShardsComponents, 'recover'>, Pick<BlockSourcesComponents, 'finder' | 'isTrusted'> {
+  shards: Pick<LocalShards, 'check' | 'repair' | 'damaged' | 'forget'>
+  damaged: Pick<DamagedPins, 'add' | 'delete' | 'list'>
+}
+
+/** Verifies and repairs the pins and shards on the IPFS node of this peer. */
+export class LocalReplicas implements ReplicaHolder {
+  /** Number of blocks since the start, by result. */
+  readonly counts = { intact: 0, repaired: 0, unrepaired: 0 }
+  readonly #components: LocalReplicasComponents
+  readonly #log: Logger
+  readonly #limit = pLimit(REPLICAS_AT_ONCE)
+
+  constructor(components: LocalReplicasComponents) {
+    this.#components = components
+    this.#log = components.logger.forComponent('cluster')
+  }
+
+  /** Pins and shards in which any check has found damage that is not repaired yet. */
+  async damaged(): Promise<CID[]> {
+    const { damaged, shards } = this.#components
+    const cids = [...(await damaged.list()), ...shards.damaged.map(({ shard }) => shard)]
+    return [...new Map(cids.map((cid) => [cidToText(cid), cid])).values()]
+  }
+
+  verify(cid: CID, options: ReadOptions = {}): Promise<ReplicaReading> {
+    return abortable(
+      this.#limit(() => this.#verify(cid, options)),
+      options
+    )
+  }
+
+  async #verify(cid: CID, options: ReadOptions): Promise<ReplicaReading> {
+    const { damaged } = this.#components
+    const { signal } = options
+    const pin = await this.#allocatedPin(cid, { signal })
+    if (!(await this.#isPinned(pin, options))) {
+      // Known damage stays on record, since pinning again does not replace corrupt blocks.
+      throw new ClusterError('ERR_NOT_PINNED', 'the IPFS node has not pinned it. Run "status --why" with this CID')
+    }
+    const reading = await (isCodedShard(pin) ? this.#verifyShard(cid, options) : this.#verifyDag(pin, options))
+    const { blocks, found, repaired, error } = reading
+    this.counts.intact += blocks - found
+    this.counts.repaired += repaired
+    this.counts.unrepaired += found - repaired
+    const outcome = `repaired ${repaired} of ${found} damaged blocks of ${cidToText(cid)}`
+    if (found > 0) this.#log.warn(error === '' ? outcome : `${outcome}: ${error}`)
+    await (error === '' ? damaged.delete(cid) : damaged.add(cid))
+    return reading
+  }
+
+  /** The scrub has no deadline, because it would skip pins while the IPFS node is busy. */
+  async #isPinned(pin: Pin, options: ReadOptions): Promise<boolean> {
+    const read = async (signal: AbortSignal | undefined): Promise<boolean> =>
+      isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+    if ((options.share ?? 1) < 1) return withPause(() => read(options.signal), options)
+    try {
+      return await withDeadline(STATUS_TIMEOUT, options.signal, (signal) => abortable(read(signal), { signal }))
+    } catch (cause) {
+      if (!isTimeout(cause)) throw cause
+      throw new ClusterError('ERR_IPFS', 'the IPFS node does not respond. Check it, then verify again', { cause })
+    }
+  }
+
+  #verifyDag(pin: Pin, options: ReadOptions): Promise<ReplicaReading> {
+    const onDamage = async (): Promise<void> => {
+      // Blocks of a pin that was removed meanwhile are garbage, and must not be fetched again.
+      await this.#allocatedPin(pin.cid, { signal: options.signal })
+      await this.#components.damaged.add(pin.cid)
+    }
+    const sources = new BlockSources(this.#components, pin)
+    return new ReplicaWalk({ ...this.#components, sources, onDamage }, options).run(pin)
+  }
+
+  async #verifyShard(shard: CID, options: ReadOptions): Promise<ReplicaReading> {
+    const { shards } = this.#components
+    const { damaged, ...read } = await shards.check(shard, options)
+    const found = damaged.length
+    const reading = { ...read, found, repaired: found, damaged: damaged.slice(0, MAX_LISTED_BLOCKS), error: '' }
+    if (found === 0) return reading
+    await this.#components.damaged.add(shard)
+    const unpaced = { signal: options.signal }
+    try {
+      // If nothing was rebuilt, the IPFS node has either repaired the shard itself, or unpinned it, which fails a check.
+      if ((await shards.repair(shard, unpaced)) === 0) await shards.check(shard, unpaced)
+      return reading
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      return { ...reading, repaired: 0, error: messageOf(err) }
+    }
+  }
+
+  async #allocatedPin(cid: CID, options: AbortOptions): Promise<Pin> {
+    const { peerId, state, shards } = this.#components
+    const pin = await state.get(cid, options)
+    if (pin !== undefined && pin.type !== 'meta-pin' && !isRemotePin(pin, peerId)) return pin
+    shards.forget(cid)
+    throw new ClusterError('ERR_NOT_PINNED', 'the pin is not allocated to the peer. It may have changed; try again')
+  }
+}

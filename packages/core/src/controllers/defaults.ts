@@ -1,0 +1,11 @@
+// Times are in milliseconds.
+
+export const DEFAULT_STATE_SYNC_INTERVAL = 5 * 60 * 1000
+
+export const DEFAULT_PIN_RECOVER_INTERVAL = 12 * 60 * 1000
+
+/** See `repair.releaseAfter`. */
+export const DEFAULT_RELEASE_AFTER = 10 * 60_000
+
+/** Orphaned parts of items that are collected in one scan of the pinset. */
+export const MAX_ORPHANED_PINS = 1000

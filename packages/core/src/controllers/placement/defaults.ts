@@ -1,0 +1,100 @@
+import { MAX_SCHEDULING_STATES } from '../../members/defaults.ts'
+
+// Times are in milliseconds.
+
+/** Pins that one peer reallocates before the new peers have fetched their content. */
+export const DEFAULT_CONCURRENCY = 1000
+
+/** Time for which a peer may be down before its erasure-coded shards are rebuilt elsewhere. */
+export const DEFAULT_REBUILD_AFTER = 10 * 60 * 1000
+
+/** Pins that the progress of a drain names, of each kind. */
+export const MAX_NAMED_PINS = 50
+
+/** Pins that are processed in parallel. Each queries one peer at a time, and their changes are committed together. */
+export const MAX_PARALLEL_PINS = 24
+
+/**
+ * Restored pins that are reallocated in parallel. No peer is queried for them, so this limits only the size of a
+ * change.
+ */
+export const MAX_PARALLEL_RESTORED = 500
+
+/** Time between two checks of reallocated pins. */
+export const RECHECK_INTERVAL = 2000
+
+/** Maximum backoff of a pin whose content does not arrive, in checks. */
+export const MAX_RECHECK_PAUSE = 16
+
+/** Time until a pin whose content does not arrive gives up its slot. A later scan finds it again. */
+export const STALL_TIMEOUT = 5 * 60 * 1000
+
+/** Bytes per millisecond below which a transfer counts as stalled, whatever its peer reports. */
+export const MIN_TRANSFER_RATE = 250
+
+/** Maximum time between two checks of a transfer that counts toward `repair.max_bytes`. */
+export const MAX_TRANSFER_PAUSE = 30_000
+
+/** Transfers at which `repair.max_bytes` counts as reached, however small they are. */
+export const MAX_TRANSFERS = 10_000
+
+/** Failures that are logged with their reasons after a scan. The others are only counted. */
+export const MAX_LOGGED_FAILURES = 5
+
+/** Time for which surplus allocations of a pin are kept, since a user may be moving the pin. */
+export const SETTLE_TIME = 60 * 60 * 1000
+
+/** Time before a failed merge from which a peer may lack changes. It covers their delivery and clock skew. */
+export const MERGE_FAILURE_MARGIN = 60 * 1000
+
+/** Time after which this peer handles a loss that a Go peer should have handled. */
+export const OVERDUE_AFTER = 60 * 1000
+
+/**
+ * Time until a drained peer that is offline, and that no pin is allocated to, counts as removed. Longer than a restart
+ * of the machine.
+ */
+export const REMOVED_AFTER = 60 * 60 * 1000
+
+/** Maximum number of peers that are collected from an imported pinset. */
+export const MAX_IMPORTED_PEERS = 10_000
+
+/** Maximum number of peers of an imported pinset that are marked as lost. */
+export const MAX_LOST = MAX_SCHEDULING_STATES / 2
+
+/** Time for which peers of an imported pinset are marked as lost. */
+export const LOST_STATE_TTL = 30 * 24 * 60 * 60 * 1000
+
+/**
+ * Time after an import in which pins wait for peers that have not started yet, before they settle for their minimum.
+ */
+export const LATECOMER_TIME = 60 * 60 * 1000
+
+/** Maximum number of moves in a plan. The next plan contains the others. */
+export const MAX_MOVES = 10_000
+
+/** Maximum number of scans of the pinset that select the moves of a plan. */
+export const MAX_PLAN_SCANS = 10
+
+/** Time from a change of a pin to the scan that handles it, since pins usually change in groups. */
+export const SCAN_DELAY = 2000
+
+/** Delays of the further scans while pins are left. The cause may be temporary: an expired metric, or an election. */
+export const SCAN_RETRY_DELAYS: readonly number[] = [2000, 8000, 32_000]
+
+/** Time for which a peer that failed to pin a shard gets no others, unless no other peer can store them. */
+export const FAILURE_TTL = 60 * 60 * 1000
+
+/** Erasure-coded groups whose placement is checked in one scan. They take some megabytes. */
+export const MAX_GROUPS = 5000
+
+/**
+ * Erasure-coded groups with lost shards that are compared if several peers are down. They take some tens of megabytes.
+ */
+export const MAX_DAMAGED_GROUPS = 100_000
+
+/** Shards that one scan moves away from other shards of their group. Not urgent, since none of them is lost. */
+export const MAX_RELOCATIONS = 100
+
+/** Shards that one scan reallocates from a peer that failed to pin them. */
+export const MAX_FAILED_SHARDS = 1000

@@ -1,0 +1,214 @@
+import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal } from '@ipfs-cluster/api'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
+import type { Consensus } from '../../consensus/interface.ts'
+import type { ClusterHoldings } from '../../content/replicas/index.ts'
+import type { ShardNeighbours } from '../../content/shards/index.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { TagSource } from '../../allocation/failure-domains.ts'
+import type { SchedulingState } from '../../members/scheduling-state.ts'
+import type { SchedulingStates } from '../../members/scheduling-states.ts'
+import type { RebalancePlan } from './rebalance-planner.ts'
+
+/** Settings of the repair: `cluster.disable_repinning` and the group `cluster.repair` of service.json. */
+export interface RepairInit {
+  /**
+   * Keep the allocations of peers that go offline.
+   *
+   * @default true
+   */
+  disableRepinning?: boolean
+  repair?: {
+    /**
+     * Milliseconds for which a peer or its IPFS node may be down before its pins are reallocated.
+     *
+     * @default 0, at the alert, as in the Go release
+     */
+    after?: number | undefined
+    /**
+     * Rebuild lost shards of erasure-coded items on other peers, whatever `disableRepinning` is.
+     *
+     * @default true
+     */
+    rebuildShards?: boolean
+    /**
+     * Like `after`, for erasure-coded shards.
+     *
+     * @default `after` if that is set; otherwise 600,000
+     */
+    rebuildShardsAfter?: number | undefined
+    /**
+     * Milliseconds after which the shards of an item that is stored in another form now are removed, and after which a
+     * follower that may not ask for confirmations releases content.
+     *
+     * @default 600,000
+     */
+    releaseAfter?: number
+    /**
+     * Number of pins that this peer reallocates before the new peers have fetched their content.
+     *
+     * @default 1000
+     */
+    concurrency?: number
+    /**
+     * Bytes that this peer moves at once for repairs, drains and rebalancing together. A larger pin moves alone.
+     *
+     * @default 0, no limit
+     */
+    maxBytes?: number
+    /**
+     * Milliseconds between two rounds in which this peer verifies its pins and shards; 0 disables them.
+     *
+     * @default 30 days
+     */
+    scrubInterval?: number
+  }
+  /**
+   * Milliseconds between two pings of a peer.
+   *
+   * @default 15,000
+   */
+  monitorPingInterval?: number
+}
+
+export interface RepairComponents extends TagSource {
+  logger: ComponentLogger
+  peerId: PeerId
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'swapPin' | 'leader' | 'fault' | 'quorum'>
+  allocator: Allocator
+  policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
+  sizes: PinSizes
+  space: Pick<SpaceGuard, 'reserve'>
+  isTrustedToStore: StorageTrust
+  schedulingStates: SchedulingStates
+  holdings: Pick<
+    ClusterHoldings,
+    'fullPeers' | 'lastMissing' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
+  >
+  /** Name and ID of a peer, for log lines. */
+  label: (peer: PeerId) => string
+  /** Members that are online. Absent: all members. */
+  livePeers?(options?: AbortOptions): Promise<readonly PeerId[]>
+  /** True for a member that this peer remembers, even if it is down. Absent: none is remembered. */
+  isKnownMember?(peer: PeerId): boolean
+  /** The IDs of all members. */
+  ids(options?: AbortOptions): AsyncIterable<Id>
+  /** Members that refuse calls of this peer, and so may not receive its changes either. */
+  refusing(): readonly PeerId[]
+  repoStat(peer: PeerId, options?: AbortOptions): Promise<IpfsRepoStat>
+  /**
+   * True if a peer has the content of a CID; false if it cannot be reached.
+   *
+   * @throws ClusterError `ERR_NOT_TRUSTED` if it does not trust this peer
+   */
+  hasContent(peer: PeerId, cid: CID, options?: AbortOptions): Promise<boolean>
+  /** Status of a pin on a peer. */
+  statusOn(peer: PeerId, cid: CID, options: AbortOptions): Promise<PinInfo>
+  /** Pins that a peer failed to pin. */
+  failedPins(peer: PeerId, options: AbortOptions): AsyncIterable<CID>
+  /** The other shards of the group of an erasure-coded shard. Undefined for other pins, and if they cannot be read. */
+  neighbours(pin: Pin, options: AbortOptions): Promise<ShardNeighbours | undefined>
+  /** True if a peer can rebuild lost shards. Go peers cannot. */
+  canRebuild(peer: PeerId): boolean
+  /** Requests a scan of the pinset, see `Repair.scan`. */
+  requestScan(): void
+}
+
+/** Reallocations by this peer since its start. The other peers do their share. */
+export interface RepairProgress {
+  /** Peers that have been offline for too long. */
+  down: PeerId[]
+  /** Number of pins that were allocated to other peers. */
+  placed: number
+  /** Number of pins with surplus replicas that were removed. */
+  trimmed: number
+  /** Number of pins that were reallocated, but whose new peers do not have the content yet. */
+  waiting: number
+  /** Number of pins with too few replicas for which the last scan found no peer. */
+  failed: number
+  /** Reasons of the first failures, and of peers that do not report whether they have the content. */
+  reasons: string[]
+}
+
+/** Progress of a drain, from the whole pinset. */
+export interface DrainProgress {
+  peer: PeerId
+  /** Number of pins on the peer when the drain began; 0 if it is not drained. */
+  total: number
+  /** Number of pins still allocated to the peer, and then of those that it retains. At 0, it can be removed. */
+  left: number
+  /** Size of the pins still allocated to the peer. Absent once the drain is complete. */
+  size?: SizeTotal | undefined
+  /** Number of these pins that were reallocated, but whose new peers do not have the content yet. */
+  moving: number
+  /** Number of pins on every peer, which need no reallocation. */
+  everywhere: number
+  /** Known reasons why pins are left, with instructions. */
+  reasons: string[]
+  /** The first pins that are left, each with the reason. */
+  blocking: BlockingPinInfo[]
+  /** The first pins that were moved without a confirmation, because no peer has their content. */
+  neverHeld: CID[]
+}
+
+/** Progress of a rebalancing that was started on this peer. */
+export interface RebalanceProgress {
+  state: 'idle' | 'running' | 'stopping'
+  /** Number of moves. */
+  total: number
+  done: number
+  /** Number of moves whose new peer does not have the content yet. */
+  moving: number
+  failed: number
+  /** Reasons of the first failures. */
+  reasons: string[]
+}
+
+/**
+ * Operations for peers and their pins. Scheduling states are cluster-wide and survive restarts. Go peers ignore
+ * them.
+ */
+export interface ClusterRepair {
+  /** Peers that are under maintenance, cordoned, drained or lost. */
+  schedulingStates(): SchedulingState[]
+  /**
+   * Lets a peer be offline without a reallocation of its pins.
+   *
+   * @param options.until - Unix milliseconds at which the maintenance ends. Absent: it lasts until {@link uncordon}
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   */
+  setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<SchedulingState>
+  /**
+   * Excludes a peer from new allocations. It keeps its pins.
+   *
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   */
+  cordon(peer: PeerId, options?: AbortOptions): Promise<SchedulingState>
+  /**
+   * Moves all pins of a peer to others, each only once another peer has its content, and excludes it from new
+   * allocations. A drained peer that was stopped counts as removed after an hour.
+   *
+   * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of replicas
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   */
+  drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<SchedulingState>
+  /** Scans the pinset. */
+  drainProgress(peer: PeerId, options?: AbortOptions): Promise<DrainProgress>
+  /** Ends maintenance, cordon or drain. Pins that were moved already stay on their new peers. */
+  uncordon(peer: PeerId, options?: AbortOptions): Promise<void>
+  progress(): RepairProgress
+
+  /** Plans moves that correct policy violations, and make the peers equally full. Changes nothing. */
+  planRebalance(options?: AbortOptions): Promise<RebalancePlan>
+  /**
+   * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old one once the
+   * new one has the content.
+   *
+   * @throws ClusterError `ERR_BUSY` while another plan is executed
+   */
+  startRebalance(plan: RebalancePlan, options?: AbortOptions): Promise<void> | void
+  rebalanceProgress(): RebalanceProgress
+  /** Starts no more moves, completes or reverts those in progress, and resolves then. */
+  stopRebalance(options?: AbortOptions): Promise<void>
+}

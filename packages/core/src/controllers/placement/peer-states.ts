@@ -1,0 +1,156 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import { SETTLE_TIME } from './defaults.ts'
+import type { SchedulingKind } from '../../members/scheduling-state.ts'
+import type { PeerState } from './plan.ts'
+
+/**
+ * Maximum number of offline peers, half of which is reserved for trusted ones. Pins may name any number of others,
+ * which count as `expected`.
+ */
+const MAX_PEERS = 10_000
+
+/** Times until an offline peer counts as down, in milliseconds. */
+export interface PeerStatesInit {
+  /** Since it went offline, which is when the alert is raised. */
+  after: number
+  /** The same for erasure-coded shards. @default `after` */
+  shardsAfter?: number
+  /** Since it was first needed, for a peer that has not been online since this one started. */
+  unseenAfter: number
+  /** Since it was first needed, for a peer that is marked as lost. */
+  lostAfter: number
+}
+
+interface OfflinePeer {
+  since: number
+  /** True if the peer has been online since this one started. */
+  wasOnline: boolean
+}
+
+/** Tracks which peers are online, and how long the others have been offline. The caller provides the time. */
+export class PeerStates {
+  readonly #init: PeerStatesInit
+  readonly #kindOf: (peer: PeerId) => SchedulingKind
+  readonly #isTrusted: (peer: PeerId) => boolean
+  #online = new Set<PeerId>()
+  readonly #offline = new Map<PeerId, OfflinePeer>()
+  /** Times at which peers came back online. */
+  readonly #returned = new Map<PeerId, number>()
+  #hasStarted = false
+  #hasSeenOthers = false
+
+  constructor(
+    init: PeerStatesInit,
+    kindOf: (peer: PeerId) => SchedulingKind,
+    isTrusted: (peer: PeerId) => boolean = () => true
+  ) {
+    this.#isTrusted = isTrusted
+    this.#init = init
+    this.#kindOf = kindOf
+  }
+
+  /**
+   * Updates the peers that are online. This peer is one of them, unless its IPFS node is down.
+   *
+   * @returns peers that have come back online
+   */
+  update(self: PeerId, online: readonly PeerId[], now: number, isSelfOnline = true): PeerId[] {
+    const before = this.#online
+    // This peer has just started, so it may have been offline itself.
+    if (!this.#hasStarted) this.#returned.set(self, now)
+    this.#hasStarted = true
+    this.#online = new Set([...(isSelfOnline ? [self] : []), ...online])
+    this.#hasSeenOthers ||= online.some((peer) => peer !== self)
+    for (const peer of before) if (!this.#online.has(peer)) this.#addOffline(peer, now, true)
+    const returned = [...this.#offline.keys()].filter((peer) => this.#online.has(peer))
+    for (const peer of returned) {
+      this.#offline.delete(peer)
+      this.#returned.set(peer, now)
+    }
+    for (const [peer, at] of this.#returned) if (now - at > SETTLE_TIME) this.#returned.delete(peer)
+    return returned
+  }
+
+  /**
+   * State of a peer. For a peer that was never seen, the first call starts the time until it counts as down.
+   *
+   * @param forShards - applies the grace period of erasure-coded shards
+   */
+  get(peer: PeerId, now: number, forShards = false): PeerState {
+    const kind = this.#kindOf(peer)
+    if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
+    if (kind === 'maintenance') return 'expected'
+    if (!this.#isDown(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
+      return 'expected'
+    return kind === 'drain' || kind === 'lost' ? 'leaving' : 'down'
+  }
+
+  /** Peers that are online, this one included. */
+  online(): PeerId[] {
+    return [...this.#online]
+  }
+
+  isOnline(peer: PeerId): boolean {
+    return this.#online.has(peer)
+  }
+
+  /** True if a peer is online, or has been since this one started. */
+  isKnown(peer: PeerId): boolean {
+    return this.#online.has(peer) || this.#offline.get(peer)?.wasOnline === true
+  }
+
+  /** True if a peer other than these is online. */
+  hasOthers(peers: readonly PeerId[]): boolean {
+    return [...this.#online].some((peer) => !peers.includes(peer))
+  }
+
+  offline(): PeerId[] {
+    return [...this.#offline.keys()]
+  }
+
+  /** Offline peers that are not expected back. */
+  down(now: number, forShards = false): PeerId[] {
+    return [...this.#offline.keys()].filter((peer) => this.get(peer, now, forShards) !== 'expected')
+  }
+
+  /** Milliseconds for which a peer has been offline; 0 if it is online. */
+  offlineFor(peer: PeerId, now: number): number {
+    return now - (this.#offline.get(peer)?.since ?? now)
+  }
+
+  /** Milliseconds for which a peer has been `down`; 0 in any other state. */
+  downFor(peer: PeerId, now: number): number {
+    const entry = this.#offline.get(peer)
+    if (entry === undefined || this.get(peer, now) !== 'down') return 0
+    return now - entry.since - this.#gracePeriod(entry, 'none')
+  }
+
+  /** True if a peer came back online in the last milliseconds, so that the replacement of its replicas can be undone. */
+  hasReturned(peer: PeerId, within: number, now: number): boolean {
+    const at = this.#returned.get(peer)
+    return at !== undefined && now - at < within
+  }
+
+  #addOffline(peer: PeerId, now: number, wasOnline: boolean): OfflinePeer {
+    const entry = { since: now, wasOnline }
+    if (this.#offline.size < MAX_PEERS / (this.#isTrusted(peer) ? 1 : 2)) this.#offline.set(peer, entry)
+    return entry
+  }
+
+  /**
+   * While this peer has not seen any other, it is more likely offline itself, so no peer counts as down, unless an
+   * operator has set its scheduling state.
+   */
+  #isDown(entry: OfflinePeer, kind: SchedulingKind, now: number, forShards: boolean): boolean {
+    const isReliable = entry.wasOnline || this.#hasSeenOthers || kind !== 'none'
+    return isReliable && now - entry.since >= this.#gracePeriod(entry, kind, forShards)
+  }
+
+  #gracePeriod({ wasOnline }: OfflinePeer, kind: SchedulingKind, forShards = false): number {
+    const { shardsAfter = this.#init.after, unseenAfter, lostAfter } = this.#init
+    // An operator who drains a peer does not expect it back.
+    const after = kind === 'drain' ? 0 : forShards ? shardsAfter : this.#init.after
+    if (wasOnline) return after
+    return kind === 'lost' ? lostAfter : Math.max(after, unseenAfter)
+  }
+}

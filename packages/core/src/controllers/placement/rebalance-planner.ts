@@ -1,0 +1,203 @@
+import type { PeerId, Pin, SizedPin, SizeTotal } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import { replicaSize } from '../../allocation/allocator/index.ts'
+import { keyOfCid } from '../../state/cid-key.ts'
+import { MAX_MOVES, MAX_PLAN_SCANS } from './defaults.ts'
+import type { PeerLoad } from './peer-loads.ts'
+
+/** Move of one replica of a pin. */
+export interface Move {
+  readonly cid: CID
+  /** Empty if a policy adds a replica. */
+  readonly from: PeerId
+  /** Empty if a policy removes a replica. If both are empty, the pin gets the replication factors of its policy. */
+  readonly to: PeerId
+  /** Name of the policy whose violation the move corrects. */
+  readonly policy?: string | undefined
+}
+
+/** Moves that make the peers of each group equally full. */
+export interface RebalancePlan {
+  readonly moves: readonly Move[]
+  /** Size of the replicas to move. Not needed to start a plan. */
+  readonly size?: SizeTotal | undefined
+  /** Pinned bytes of each peer before, and estimated after the moves. */
+  readonly before: ReadonlyMap<PeerId, number>
+  readonly after: ReadonlyMap<PeerId, number>
+  /** Capacity of each peer in bytes. */
+  readonly capacity: ReadonlyMap<PeerId, number>
+  /** Number of policy violations without enough available peers. */
+  readonly blocked?: number | undefined
+  /** False if there are more moves than a plan may contain. */
+  readonly isComplete: boolean
+}
+
+/** The pinset, as a plan reads it. Each call starts a scan, in the same order. */
+export interface PlannedPins {
+  all(): AsyncIterable<SizedPin>
+  shards(): AsyncIterable<Pin>
+}
+
+/** A pin that may be moved. */
+interface Candidate {
+  readonly pin: SizedPin
+  /** Its size, or the average if that is unknown. */
+  readonly bytes: number
+  /** Its position in the scan, which orders pins of equal size. */
+  readonly position: number
+}
+
+/**
+ * Plans moves, largest pin first. Each scan of the pinset selects the next `maxMoves` candidates, which bounds the memory.
+ *
+ * @param pinSize - bytes to assume for a pin of unknown size
+ */
+export async function planMoves(
+  peers: ReadonlyMap<PeerId, PeerLoad>,
+  pins: PlannedPins,
+  pinSize: number,
+  maxMoves: number = MAX_MOVES
+): Promise<RebalancePlan> {
+  const planner = new RebalancePlanner(peers, maxMoves)
+  let last: Candidate | undefined
+  for (let scan = 0; scan < MAX_PLAN_SCANS && planner.isComplete; scan++) {
+    let largest: Candidate[] = []
+    let position = 0
+    for await (const pin of pins.all()) {
+      const candidate = { pin, bytes: replicaSize(pin) ?? pinSize, position: position++ }
+      if ((last !== undefined && largestFirst(candidate, last) <= 0) || !planner.canMove(candidate)) continue
+      if (largest.push(candidate) === 2 * maxMoves) largest = largest.sort(largestFirst).slice(0, maxMoves)
+    }
+    largest = largest.sort(largestFirst).slice(0, maxMoves)
+    const groups = new Set(largest.flatMap(({ pin }) => groupOf(pin) ?? []))
+    if (groups.size > 0) {
+      for await (const shard of pins.shards())
+        if (groups.has(groupOf(shard) ?? '')) planner.keepApart(shard, shard.allocations ?? [])
+    }
+    for (const candidate of largest) planner.consider(candidate)
+    if (largest.length < maxMoves) return planner.plan
+    last = largest.at(-1)
+  }
+  return { ...planner.plan, isComplete: false }
+}
+
+function largestFirst(a: Candidate, b: Candidate): number {
+  return b.bytes - a.bytes || a.position - b.position
+}
+
+/**
+ * Moves a replica only if neither peer crosses its share. A pin that cannot move therefore never becomes movable, and the
+ * result of a plan needs no further moves.
+ */
+class RebalancePlanner {
+  /** False once a move has exceeded the limit. */
+  isComplete = true
+  readonly #peers: ReadonlyMap<PeerId, PeerLoad>
+  readonly #maxMoves: number
+  readonly #used: Map<PeerId, number>
+  readonly #targets: ReadonlyMap<PeerId, number>
+  readonly #moves: Move[] = []
+  readonly #size = { bytes: 0, unknown: 0 }
+  /** Current and planned peers of the shards of each group. */
+  readonly #groups = new Map<string, Set<PeerId>>()
+
+  constructor(peers: ReadonlyMap<PeerId, PeerLoad>, maxMoves: number) {
+    this.#peers = peers
+    this.#maxMoves = maxMoves
+    this.#used = new Map([...peers].map(([peer, { used }]) => [peer, used]))
+    this.#targets = targetsOf(peers)
+  }
+
+  get plan(): RebalancePlan {
+    return {
+      moves: [...this.#moves],
+      size: { ...this.#size },
+      before: new Map([...this.#peers].map(([peer, { used }]) => [peer, used])),
+      after: new Map(this.#used),
+      capacity: new Map([...this.#peers].map(([peer, { capacity }]) => [peer, capacity])),
+      isComplete: this.isComplete
+    }
+  }
+
+  canMove(candidate: Candidate): boolean {
+    return this.#nextMove(candidate, candidate.pin.allocations ?? []) !== undefined
+  }
+
+  /** Plans the moves of all replicas of a pin. */
+  consider(candidate: Candidate): void {
+    let allocations = candidate.pin.allocations ?? []
+    for (;;) {
+      const move = this.#nextMove(candidate, allocations)
+      if (move === undefined || !this.#add(move, candidate)) return
+      allocations = allocations.map((peer) => (peer === move.from ? move.to : peer))
+    }
+  }
+
+  /** Keeps the other shards of an erasure-coded group away from these peers. */
+  keepApart(shard: Pin, peers: readonly PeerId[]): void {
+    const group = groupOf(shard)
+    if (group !== undefined) this.#groups.set(group, new Set([...(this.#groups.get(group) ?? []), ...peers]))
+  }
+
+  /** @returns false if the plan is full */
+  #add(move: Move, { pin, bytes }: Candidate): boolean {
+    if (this.#moves.length >= this.#maxMoves) this.isComplete = false
+    if (!this.isComplete) return false
+    this.#moves.push(move)
+    this.keepApart(pin, [move.to])
+    this.#used.set(move.from, (this.#used.get(move.from) ?? 0) - bytes)
+    this.#used.set(move.to, (this.#used.get(move.to) ?? 0) + bytes)
+    if (pin.size === undefined) this.#size.unknown++
+    else this.#size.bytes += bytes
+    return true
+  }
+
+  /** From the fullest peer that can give up the pin to the emptiest one that can take it. */
+  #nextMove(candidate: Candidate, allocations: readonly PeerId[]): Move | undefined {
+    const { pin, bytes } = candidate
+    if (pin.replicationFactorMin < 1 || bytes === 0) return undefined
+    const sources = allocations.filter((peer) => this.#excess(peer) >= bytes)
+    for (const from of sources.sort((a, b) => this.#excess(b) - this.#excess(a))) {
+      const group = this.#peers.get(from)?.group
+      const to = this.#destinations(candidate, allocations).find(
+        (peer) => this.#peers.get(peer)?.group === group && this.#excess(peer) <= -bytes
+      )
+      if (to !== undefined) return { cid: pin.cid, from, to }
+    }
+    return undefined
+  }
+
+  /** Peers that have space for the pin, and neither a replica of it nor a shard of its group. Emptiest first. */
+  #destinations({ pin, bytes }: Candidate, allocations: readonly PeerId[]): PeerId[] {
+    const taken = this.#groups.get(groupOf(pin) ?? '')
+    return [...this.#peers]
+      .filter(([peer, { used, free }]) => (this.#used.get(peer) ?? used) - used + bytes <= free)
+      .map(([peer]) => peer)
+      .filter((peer) => !allocations.includes(peer) && taken?.has(peer) !== true)
+      .sort((a, b) => this.#excess(a) - this.#excess(b))
+  }
+
+  /** Bytes above the share of a peer; 0 for unknown peers. */
+  #excess(peer: PeerId): number {
+    return (this.#used.get(peer) ?? 0) - (this.#targets.get(peer) ?? 0)
+  }
+}
+
+/** Identifies the erasure-coded group of a shard; undefined for other pins. */
+export function groupOf({ type, reference }: Pin): string | undefined {
+  return type === 'shard-pin' && reference !== null ? keyOfCid(reference) : undefined
+}
+
+/** Used bytes of each peer if all peers of its group were equally full. */
+function targetsOf(peers: ReadonlyMap<PeerId, PeerLoad>): ReadonlyMap<PeerId, number> {
+  const groups = new Map<string, { used: number; capacity: number }>()
+  for (const { group, used, capacity } of peers.values()) {
+    const sum = groups.get(group) ?? { used: 0, capacity: 0 }
+    groups.set(group, { used: sum.used + used, capacity: sum.capacity + capacity })
+  }
+  const share = ({ group, capacity }: PeerLoad): number => {
+    const sum = groups.get(group)
+    return sum === undefined || sum.capacity === 0 ? 0 : (sum.used / sum.capacity) * capacity
+  }
+  return new Map([...peers].map(([peer, load]) => [peer, share(load)]))
+}

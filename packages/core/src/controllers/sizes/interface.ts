@@ -1,0 +1,37 @@
+import type { PeerId, Pin, SizedPin } from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../../consensus/interface.ts'
+import type { ClusterEvents } from '../../members/events.ts'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import type { PinRequests } from '../../operations/requests/index.ts'
+import type { Statuses } from '../../members/status/statuses.ts'
+
+/** The sizes of pins. A size is the total of the distinct blocks of a DAG, in bytes. */
+export interface ClusterSizes {
+  /** Returns the pins in the same order, each with its size if that is known. */
+  attach(pins: readonly Pin[], options?: AbortOptions): Promise<SizedPin[]>
+  /**
+   * Measures pins of unknown size, records the sizes and yields these pins.
+   *
+   * @param cid - one pin, which this peer downloads unless it stores the content. Undefined selects the pins that this
+   * peer stores, and all sharded pins
+   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_FOLLOWER_MODE`, `ERR_BAD_REQUEST` for a direct or child pin, and
+   * `ERR_CONTENT_UNAVAILABLE` after the last pin if some could not be measured
+   */
+  measure(cid: CID | undefined, options?: AbortOptions): AsyncIterable<SizedPin>
+}
+
+export interface SizesComponents {
+  log: Logger
+  peerId: PeerId
+  events: EventSource<ClusterEvents>
+  consensus: Pick<Consensus, 'state' | 'progress'>
+  records: Records
+  requests: Pick<PinRequests, 'charge' | 'enforce'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize'>
+  statuses: Pick<Statuses, 'status'>
+  /** The peers that are up and share the records, including this one. Sorted. */
+  writers: () => readonly PeerId[]
+}

@@ -1,0 +1,195 @@
+import { compareText, isPeerId, Time } from '@ipfs-cluster/api'
+import type { Alias, Overview, PeerGroup, PeerId, PeerOverview } from '@ipfs-cluster/api'
+import { withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { PolicySurvey } from '../allocation/policies/index.ts'
+import type { Consensus } from '../consensus/interface.ts'
+import type { ClusterErasure } from '../content/shards/index.ts'
+import type { ClusterRepair } from '../controllers/placement/index.ts'
+import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
+import type { DownMember } from '../members/known-members.ts'
+import type { Member } from '../members/member.ts'
+import { livePeers, pingOf } from '../members/metrics.ts'
+import type { ClusterMetrics } from '../members/metrics.ts'
+import type { SchedulingStates } from '../members/scheduling-states.ts'
+import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
+import { nextSteps } from './index.ts'
+import type { ClusterState } from './index.ts'
+import {
+  emptyReport,
+  flagGoApis,
+  ownReply,
+  presumedReply,
+  queryMember,
+  withDistrust,
+  withStalled,
+  withTrustedHeights
+} from './member-replies.ts'
+import type { MemberReply, ReportedPeer } from './member-replies.ts'
+import { assessSafety } from './safety.ts'
+import type { SafetyComponents } from './safety.ts'
+
+export interface OverviewComponents {
+  peerId: PeerId
+  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
+  metrics: ClusterMetrics
+  schedulingStates: Pick<SchedulingStates, 'get'>
+  member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
+  /** Absent: the cluster has no users. */
+  records?: { readonly hasUsers: boolean } | undefined
+  /** Absent: the cluster has no aliases. */
+  aliases?: { describe(): Promise<Alias[]> } | undefined
+  /** Absent: the cluster has no placement policies. */
+  policySurvey?: Pick<PolicySurvey, 'report'> | undefined
+  /** Former members. */
+  down: readonly DownMember[]
+  erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
+  holdings: SafetyComponents['holdings']
+  repair: Pick<ClusterRepair, 'progress'>
+  /** Peers whose clocks are wrong, each with a sentence about it. Absent: not known. */
+  clocks?: (() => ReadonlyMap<PeerId, string>) | undefined
+  /** False until this peer knows which others are online. */
+  isSettled: () => boolean
+}
+
+export interface OverviewInit {
+  clusterName: string
+  isRepinning: boolean
+  rebuildsShards: boolean
+  isFollower: boolean
+}
+
+export interface StateOptions extends AbortOptions {
+  /**
+   * Use only what this peer knows of the others.
+   *
+   * @default false
+   */
+  isLocal?: boolean
+}
+
+/** Queries all members in parallel, and counts the pins without scanning the pinset. */
+export async function readState(
+  components: OverviewComponents,
+  { clusterName, isRepinning, rebuildsShards, isFollower }: OverviewInit,
+  { isLocal = false, ...options }: StateOptions = {}
+): Promise<ClusterState> {
+  const { peerId, consensus, metrics, schedulingStates, down } = components
+  const members = await consensus.peers(options)
+  const [{ pins, erasure }, replicas, policies, replies] = await Promise.all([
+    assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
+    consensus.state.pinsPerPeer(options),
+    components.policySurvey?.report(options),
+    isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
+  ])
+  const allocated = new Map(replicas)
+  for (const [peer, shards] of components.erasure.shardsPerPeer())
+    allocated.set(peer, (replicas.get(peer) ?? 0) + shards)
+  const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
+  const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
+  const shares = reportedShares(metrics)
+  const peers = [...online, ...downPeers(down, members, allocated)]
+    .map((peer) => (components.records?.hasUsers === true && isTrusted(peer.id) ? flagGoApis(peer) : peer))
+    .map((peer) => ({
+      ...peer,
+      peername: peer.peername || pingOf(metrics, peer.id).peername,
+      allocated: allocated.get(peer.id) ?? 0,
+      share: shares.get(peer.id),
+      schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
+    }))
+    .sort((a, b) => compareText(a.peername, b.peername) || compareText(a.id, b.id))
+  return {
+    peer: peerId,
+    cluster: clusterName,
+    repinning: isRepinning,
+    rebuildsShards,
+    quorum: consensus.quorum,
+    pins,
+    erasure,
+    volunteers: shares.size === 0 ? undefined : coverageOf(shares),
+    peers,
+    policies,
+    aliases: await components.aliases?.describe(),
+    repair: components.repair.progress(),
+    clocks: components.clocks?.() ?? new Map(),
+    isComplete: !isLocal,
+    isSettled: components.isSettled()
+  }
+}
+
+/** The part of a state that users see, with recommendations. */
+export function overviewOf(state: ClusterState): Overview {
+  const {
+    policies: _policies,
+    aliases: _aliases,
+    repair: _repair,
+    rebuildsShards: _rebuilds,
+    clocks: _clocks,
+    isComplete: _isComplete,
+    isSettled: _isSettled,
+    ...overview
+  } = state
+  return { ...overview, next: nextSteps(state) }
+}
+
+/**
+ * Groups peers by the value of a tag. The peers without that tag come last.
+ *
+ * @param tags - the last known tags, so that a peer that is down stays in its group
+ */
+export function groupsOf(
+  peers: readonly PeerOverview[],
+  tag: string,
+  tags: ReadonlyMap<PeerId, Readonly<Record<string, string>>>
+): PeerGroup[] {
+  const valueOf = ({ id }: PeerOverview): string =>
+    Object.entries(tags.get(id) ?? {}).find(([name]) => name === tag)?.[1] ?? ''
+  return Array.from(Map.groupBy(peers, valueOf), ([value, members]) => ({
+    value,
+    peers: members.map(({ id }) => id),
+    up: members.filter(({ state }) => state === 'up').length,
+    allocated: members.reduce((sum, { allocated }) => sum + allocated, 0)
+  })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
+}
+
+async function queryMembers(
+  { member }: OverviewComponents,
+  members: readonly PeerId[],
+  options: AbortOptions
+): Promise<MemberReply[]> {
+  const signal = withTimeout(OVERVIEW_TIMEOUT, options.signal)
+  const replies = await Promise.all(members.map(async (peer) => queryMember(peer, member(peer), { signal })))
+  options.signal?.throwIfAborted()
+  return replies
+}
+
+async function knownReplies(
+  { peerId, metrics, member }: OverviewComponents,
+  members: readonly PeerId[],
+  options: AbortOptions
+): Promise<MemberReply[]> {
+  const online = new Set(livePeers(metrics, peerId))
+  const own = await ownReply(peerId, member(peerId), options)
+  return members.map((peer) => (peer === peerId ? own : presumedReply(peer, online.has(peer))))
+}
+
+/** Former members, and unknown peers that pins are allocated to. */
+function downPeers(
+  known: readonly DownMember[],
+  members: readonly PeerId[],
+  allocated: ReadonlyMap<PeerId, number>
+): ReportedPeer[] {
+  const former = known
+    .filter(({ id }) => !members.includes(id))
+    .map(({ id, peername, lastSeen }): ReportedPeer => ({
+      ...emptyReport({ id, peername, state: 'down' }),
+      lastSeen: Time.fromDate(new Date(lastSeen))
+    }))
+  const knownIds = new Set([...members, ...former.map(({ id }) => id)])
+  const unknown = [...allocated]
+    .filter(([id]) => !knownIds.has(id) && isPeerId(id))
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, MAX_DOWN_PEERS)
+    .map(([id]) => emptyReport({ id, peername: '', state: 'down' }))
+  return [...former, ...unknown]
+}

@@ -1,0 +1,60 @@
+import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { StatusEntry } from '../../tracker/index.ts'
+import { mergeSorted } from '../../tracker/listing/status-entry.ts'
+import type { AssessedItem } from '../../content/shards/index.ts'
+
+/** Statuses that an erasure-coded item can have. */
+const CODED_STATUSES = TrackerStatusBits.pinned | TrackerStatusBits.pin_error | TrackerStatusBits.cluster_error
+
+export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
+
+/**
+ * The status of an erasure-coded item, which is the same on all peers. Between peers it stays `sharded`, as in the Go
+ * release: `pinned` would confirm a replica.
+ */
+export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): CodedStatus {
+  if (state === 'healthy') return { status: 'pinned', error: '' }
+  if (state === 'lost')
+    return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"' }
+  if (margin < 0)
+    return {
+      status: 'cluster_error',
+      error: 'cannot determine whether enough shards are available. Run "ipfs-cluster-ctl ec status CID"'
+    }
+  const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
+  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec status CID"` }
+}
+
+/** True if a listing with this filter has to include or leave out erasure-coded items by their status. */
+export function concernsCodedItems(filter: StatusFilter): boolean {
+  return filter === 0 || (filter & (CODED_STATUSES | TrackerStatusBits.sharded)) !== 0
+}
+
+/**
+ * Replaces the erasure-coded items in a listing by entries with their own status.
+ *
+ * @param items - by their keys in the pinset
+ * @param entryOf - returns undefined if the item is no longer pinned
+ */
+export function withCodedItems(
+  listing: AsyncIterable<readonly StatusEntry[]>,
+  items: ReadonlyMap<string, AssessedItem>,
+  filter: StatusFilter,
+  entryOf: (key: string, status: CodedStatus) => Promise<StatusEntry | undefined>
+): AsyncIterable<readonly StatusEntry[]> {
+  async function* others(): AsyncGenerator<readonly StatusEntry[], void, undefined> {
+    for await (const entries of listing) {
+      const kept = entries.filter(({ key }) => !items.has(key))
+      if (kept.length > 0) yield kept
+    }
+  }
+  async function* coded(): AsyncGenerator<StatusEntry, void, undefined> {
+    const matching = [...items].filter(([, item]) => matchesFilter(codedStatusOf(item).status, filter))
+    for (const [key, item] of matching.sort(([a], [b]) => compareText(a, b))) {
+      const entry = await entryOf(key, codedStatusOf(item))
+      if (entry !== undefined) yield entry
+    }
+  }
+  return mergeSorted(others(), coded())
+}

@@ -1,0 +1,81 @@
+import type { GlobalPinInfo, Id, PeerId, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
+import { trustAdvice } from '../../consensus/trust-advice.ts'
+import { settledDetail } from '../../tracker/explain.ts'
+import type { Consensus } from '../../consensus/interface.ts'
+
+/** Statuses of a pin whose content the peer does not have yet. */
+const UNFINISHED: readonly TrackerStatus[] = ['pinning', 'pin_queued', 'pin_error', 'unexpectedly_unpinned']
+const IN_PINSET: readonly TrackerStatus[] = ['pinned', 'remote', 'sharded', ...UNFINISHED]
+
+type Trust = Pick<Consensus, 'quorum' | 'isTrusted'>
+
+/**
+ * Adds `detail` to the status on each peer that did not report it.
+ *
+ * @param info - replies of all members
+ * @param ids - IDs of all members
+ */
+export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], consensus: Trust): void {
+  const explainer = new StatusExplainer(info, ids, consensus)
+  for (const [peer, entry] of Object.entries(info.peerMap)) {
+    if (entry.detail !== undefined) continue
+    const detail = settledDetail(entry.status, entry.error)
+    entry.detail = { ...detail, reason: explainer.reason(peer, entry) ?? detail.reason }
+  }
+}
+
+class StatusExplainer {
+  readonly #info: GlobalPinInfo
+  readonly #ids: ReadonlyMap<PeerId, Id>
+  readonly #consensus: Trust
+
+  constructor(info: GlobalPinInfo, ids: readonly Id[], consensus: Trust) {
+    this.#info = info
+    this.#consensus = consensus
+    this.#ids = new Map(ids.map((id) => [id.id, id]))
+  }
+
+  /** @returns undefined if the status is sufficient */
+  reason(peer: PeerId, { status }: PinInfoShort): string | undefined {
+    if (status === 'remote') return this.#explainRemote()
+    return status === 'unpinned' ? this.#explainUnpinned(peer) : undefined
+  }
+
+  #explainRemote(): string {
+    const holders = this.#peersWith(['pinned'])
+    if (holders.length > 0) return `pinned on ${this.#names(holders)}`
+    const future = this.#peersWith(UNFINISHED)
+    if (future.length > 0) return `allocated to ${this.#names(future)}, but not pinned there yet`
+    return `allocated to ${this.#names(this.#info.allocations ?? [])}, but no replica is confirmed`
+  }
+
+  #explainUnpinned(peer: PeerId): string | undefined {
+    const others = this.#peersWith(IN_PINSET)
+    if (others.length === 0) return undefined
+    const fact = `the pin is in the pinset on ${this.#names(others)}, but not on this peer`
+    const distrusted = others.filter((other) => this.#ids.get(peer)?.distrusts?.includes(other))
+    // Followers have the pin too, and trusting one would let a stranger change the pinset.
+    const deserving = distrusted.filter((other) => this.#consensus.isTrusted(other))
+    if (deserving.length > 0) {
+      const advice = trustAdvice(this.#name(peer), deserving, this.#consensus.quorum !== undefined)
+      return `${fact}, which does not trust ${this.#names(deserving)}. To fix that, ${advice}`
+    }
+    return distrusted.length === others.length
+      ? `${fact}, which accepts no changes from untrusted peers`
+      : `${fact}: the change may not have arrived yet`
+  }
+
+  #peersWith(statuses: readonly TrackerStatus[]): PeerId[] {
+    return Object.entries(this.#info.peerMap)
+      .filter(([, { status }]) => statuses.includes(status))
+      .map(([peer]) => peer)
+  }
+
+  #names(peers: readonly PeerId[]): string {
+    return peers.map((peer) => this.#name(peer)).join(', ')
+  }
+
+  #name(peer: PeerId): string {
+    return this.#info.peerMap[peer]?.peername || peer
+  }
+}

@@ -1,0 +1,212 @@
+import { ClusterError, defaultAddParams, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Policy, Redundancy } from '@ipfs-cluster/api'
+import { fewestPeers, planRedundancy } from '@ipfs-cluster/erasure'
+import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Denials } from '../../access/denylist/index.ts'
+import type { SpaceGuard } from '../../allocation/allocator/index.ts'
+import { peersWithMetrics } from '../../allocation/failure-domains.ts'
+import { exclusionOf, policyConflict } from '../../allocation/policies/index.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { ChangeOptions } from '../../consensus/interface.ts'
+import type { AddEntry, Adder, AdderComponents, AddOptions } from '../../content/import/interface.ts'
+import type { ShardFinder } from '../../content/shards/index.ts'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+import { livePeers } from '../../members/metrics.ts'
+import { policyNameOf, withPolicyName } from '../../state/index.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { ChildPins } from '../pin/sharded/child-pins.ts'
+import { allocateReplicas, findSites, openGroup, openSink, planAdd, relocate } from './adding.ts'
+import type { AddingComponents } from './adding.ts'
+import { convert, openReader } from './converting.ts'
+import type { ClusterContent } from './interface.ts'
+import { ReservingSink } from './reserving-sink.ts'
+import { checkFits, shardBytes } from './size-hint.ts'
+
+/** First output of an add, which only reports its redundancy. */
+const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocations: [] }
+
+export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'> {
+  adder: (components: AdderComponents) => Adder
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin' | 'pinStatus'>
+  /** Stores blocks in the IPFS node of this peer. */
+  blockWriter: Pick<IpfsConnector, 'putBlocks'>
+  pinning: Pinning
+  policies: Policies
+  denials: Pick<Denials, 'check'>
+  childPins: ChildPins
+  finder: ShardFinder
+  space: SpaceGuard
+  content: Pick<ClusterContent, 'open'>
+  /** Receives the size in bytes of each pinned root, unless the caller of the add takes it. */
+  recordSize: (root: CID, bytes: number) => void
+}
+
+/** Adds content to the peers that it is allocated to, and pins it there. */
+export class ClusterAdder {
+  readonly #components: ClusterAdderComponents
+  readonly #adder: Adder
+
+  constructor(components: ClusterAdderComponents) {
+    const { pinning, childPins, ipfs, blockWriter, space } = components
+    this.#components = components
+    this.#adder = components.adder({
+      openSink: async (params, options) => {
+        const size = params.shard ? undefined : params.sizeHint
+        return new ReservingSink(await openSink(components, params, { ...options, size }), space.free, size)
+      },
+      pin: (roots, pinOptions, allocations, options) =>
+        options.pinRoots?.(roots, allocations) ?? pinning.pinAdded(roots, pinOptions, allocations, options),
+      shards: {
+        openGroup: async (params, options) => {
+          const size = shardBytes(params, options.code, options.group)
+          const sinks = await openGroup(components, params, { ...options, size })
+          return sinks.map((sink) => new ReservingSink(sink, space.free))
+        },
+        relocate: (params, options) => relocate(components, params, options),
+        putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
+        pinLocal: async (pin, block, options) => {
+          await blockWriter.putBlocks([block], options)
+          try {
+            await ipfs.pin(pin, options)
+          } catch (err) {
+            // Kubo refuses a direct pin beside a recursive one, which a Go peer under Raft makes of a cluster DAG.
+            if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
+          }
+        },
+        pinChild: (pin, options) => pinning.pinChild(pin, options),
+        pinItems: (items, itemChildPins, options) => pinning.pinItems(items, itemChildPins, options),
+        unpinChildren: (pins, anchors) => childPins.rollBack(pins, anchors)
+      }
+    })
+  }
+
+  /** Stores the root again with a pin, which the block writer records as provisional. */
+  async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
+    const { pinning, ipfs, blockWriter } = this.#components
+    pinning.checkWritable()
+    await this.#components.denials.check(cid)
+    const data = await ipfs.getBlock(cid, { ...options, isLocal: true })
+    await blockWriter.putBlocks([{ cid, data, pin: true }], options)
+  }
+
+  /** Pins content that is in the IPFS node of this peer, with the allocations of an add. */
+  async pinStored(cid: CID, requested: PinOptions, options: ChangeOptions): Promise<Pin> {
+    await this.#components.denials.check(cid)
+    const pinOptions = await this.#components.policies.select(requested, undefined, options)
+    const allocations = await this.allocateStored(pinOptions, options)
+    return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
+  }
+
+  /** The allocations of {@link pinStored}. */
+  async allocateStored(requested: PinOptions, options: AbortOptions): Promise<readonly PeerId[]> {
+    const pinOptions = await this.#components.policies.select(requested, undefined, options)
+    return allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
+  }
+
+  async *add(
+    entries: AsyncIterable<AddEntry>,
+    requested: AddParams,
+    options: AddOptions = {}
+  ): AsyncIterable<AddedOutput> {
+    this.#components.pinning.checkWritable()
+    const params = await this.#applyPolicy(requested, options)
+    const redundancy = options.redundancy ?? (await this.#planWithHint(params, options))
+    // The code may tolerate fewer losses than requested, if there are too few peers.
+    if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
+    const sizes: [CID, number][] = []
+    // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
+    const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
+    const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
+    const isPolicyNamed = policyNameOf(requested) !== undefined
+    const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
+    yield* this.#adder.add(entries, params, { onSize, ...options, checkBlock, redundancy, isPolicyNamed })
+    for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
+  }
+
+  /** @param options - `policy` replaces the policy of the pin */
+  async *convert(
+    root: CID,
+    redundancy: Redundancy,
+    { policy: next, ...options }: AbortOptions & { policy?: Policy } = {}
+  ): AsyncIterable<AddedOutput> {
+    const { pinning, ipfs, finder, content, metrics, isTrustedToStore } = this.#components
+    pinning.checkWritable()
+    const policy = next ?? (await this.#components.policies.of(await pinning.get(root, options), options))
+    if (policy !== undefined && redundancy !== (policy.redundancy ?? 'none'))
+      throw policyConflict(policy, 'the redundancy')
+    const components = {
+      policy,
+      pinning,
+      ipfs,
+      adder: this.#adder,
+      untrusted: (pin: Pin) => peersWithMetrics(metrics).filter((peer) => !isTrustedToStore(peer, pin)),
+      plan: (params: AddParams, each: AbortOptions) => this.#plan(params, each),
+      reader: (pin: Pin, each: AbortOptions) => openReader(pin, { finder, content: content.open(root, each) }, each)
+    }
+    yield* convert(components, root, redundancy, options)
+  }
+
+  /** Rejects an add whose size hint does not fit. An erasure code is selected without the peers that cannot take a shard. */
+  async #planWithHint(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
+    const { peerId, metrics, space, isTrustedToStore } = this.#components
+    const widest = await this.#plan(params, options)
+    if (params.sizeHint === undefined) return widest
+    if (widest === undefined) {
+      const isUsable = (peer: PeerId): boolean =>
+        isTrustedToStore(peer) || params.userAllocations?.includes(peer) === true
+      checkFits(space, params.local && !params.shard ? [peerId] : livePeers(metrics, peerId).filter(isUsable), params)
+      return undefined
+    }
+    const { code } = widest
+    const atLeast = typeof params.redundancy === 'object' ? fewestPeers(code) : code.parity + 1
+    const sites = await findSites(this.#components, params, { ...options, atLeast, size: shardBytes(params, code) })
+    const plan = planRedundancy(params.redundancy, sites)
+    checkFits(
+      space,
+      sites.map(({ peer }) => peer),
+      params,
+      plan?.code
+    )
+    return plan
+  }
+
+  /** The erasure code that an add with a policy would get now. @throws ClusterError `ERR_NOT_ENOUGH_PEERS` */
+  async codeFor({ name, redundancy }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {
+    if (redundancy === undefined) return undefined
+    return (await this.#plan(withPolicyName({ ...defaultAddParams(), redundancy }, name), options))?.code
+  }
+
+  async #applyPolicy(requested: AddParams, { pinRoots, signal }: AddOptions): Promise<AddParams> {
+    const { policies, pinning, peerId } = this.#components
+    const params = await policies.select(requested, undefined, { signal })
+    const policy = policies.find(policyNameOf(params))
+    if (policy === undefined) return params
+    const exclusion = params.local ? exclusionOf(policy, policies.peers().get(peerId)) : undefined
+    // Scripts with `local` keep working when a default policy is set, and users cannot tell which peers are eligible.
+    if (exclusion !== undefined && policyNameOf(requested) !== undefined && pinRoots === undefined) {
+      throw new ClusterError(
+        'ERR_POLICY_CONFLICT',
+        `the policy ${quote(policy.name)} excludes this peer (${exclusion}). Omit --local, or send the request to an eligible peer`
+      )
+    }
+    // Fails before the upload, and names the setting.
+    await pinning.allocate(params, UNDEFINED_CID, { signal })
+    // Only replicas can be pinned for a pin request. They are converted later.
+    const { redundancy = 'none' } = pinRoots === undefined ? policy : {}
+    const local = params.local && exclusion === undefined && redundancy === 'none'
+    // As a preference, this peer cannot displace a peer that the spread requires.
+    return {
+      ...params,
+      redundancy,
+      local,
+      shard: params.shard && redundancy === 'none',
+      userAllocations: local && !params.shard ? [peerId] : null
+    }
+  }
+
+  #plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
+    return planAdd(this.#components, params, options)
+  }
+}

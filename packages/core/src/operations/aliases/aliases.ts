@@ -1,0 +1,291 @@
+import { cidToText, ClusterError, defaultPinOptions, MAX_KEEP, quote, Time } from '@ipfs-cluster/api'
+import type { Alias, FollowedName, PeerId, PinOptions } from '@ipfs-cluster/api'
+import { KeyedQueue, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pinKey } from '../../state/codec/index.ts'
+import type { Denials } from '../../access/denylist/index.ts'
+import type { Confirmations, Unconfirmed } from '../pin/confirmations.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import { CLUSTER_OWNER, FOLLOW_FAILURES, SIZES, USERS } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { labelsOf } from '../requests/index.ts'
+import type { PinRequests, PutRequestOptions } from '../requests/index.ts'
+import { policyNameOf, withPolicyName } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { AliasTable } from './alias-table.ts'
+import { versionId } from './history.ts'
+import type { History, Version } from './history.ts'
+import { fullName } from './names.ts'
+import type { AliasName } from './names.ts'
+
+/** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
+const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
+
+/** Seconds. Timers cannot wait for more than 24 days. */
+const MAX_INTERVAL = 7 * 86_400
+
+/** Bytes of the name, metadata and origins of a version. */
+const MAX_LABELS_SIZE = 1024
+
+/** Milliseconds for which a request waits for confirmations. */
+const CONFIRM_TIMEOUT = 2000
+
+export interface AliasesComponents {
+  peerId: PeerId
+  records: Records
+  table: AliasTable
+  requests: Pick<PinRequests, 'find' | 'put' | 'update' | 'remove'>
+  state: Pick<PinState, 'get'>
+  pinning: Pick<Pinning, 'checkWritable' | 'checkFactors'>
+  denials: Pick<Denials, 'denies'>
+  policies: Pick<Policies, 'select'>
+  confirmations: Pick<Confirmations, 'confirm'>
+}
+
+/** The settings of a new version. */
+export interface Deployment {
+  readonly options: PinOptions
+  /** @default the existing setting */
+  readonly keep?: number | undefined
+  /** @default none */
+  readonly follow?: FollowedName | undefined
+  /** See `NewAliasVersion.ifCid`. @default no condition */
+  readonly ifCid?: CID | undefined
+  /** The version that must still be the newest. @default no condition */
+  readonly ifNewest?: Version | undefined
+}
+
+/** Changes aliases. Does not check permissions. */
+export class Aliases {
+  readonly #components: AliasesComponents
+  /** By owner, which makes the limit on aliases exact on this peer too. */
+  readonly #changes = new KeyedQueue<string>()
+
+  constructor(components: AliasesComponents) {
+    this.#components = components
+  }
+
+  /** Describes an alias, with the reason why its newest version is pending. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  async get(alias: AliasName, { signal }: AbortOptions = {}): Promise<Alias> {
+    const { table } = this.#components
+    const [pending] = table.history(fullName(alias)).pending
+    const obstacle =
+      pending &&
+      (await withDeadline(CONFIRM_TIMEOUT, signal, (end) => this.#findObstacle(pending, { signal: end })).catch(
+        (err: unknown): Obstacle => ({ reason: `could not count the replicas: ${messageOf(err)}` })
+      ))
+    const [described] = await table.describe([fullName(alias)])
+    if (described === undefined) throw unknownAlias(alias)
+    for (const version of described.versions) {
+      if (!pending || !obstacle || version.version !== versionId(pending) || version.state !== 'pending') continue
+      version.reason = obstacle.reason
+      if (obstacle.hasError === true) version.state = 'retrying'
+    }
+    return described
+  }
+
+  /**
+   * Checks a deployment. Call it before an upload, so that an invalid one fails early.
+   *
+   * @returns the options, with the placement of the previous version unless they have their own
+   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`,
+   *   `ERR_BAD_REPLICATION_FACTOR`
+   */
+  async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
+    const { table, policies, pinning } = this.#components
+    const limits = alias.owner === CLUSTER_OWNER ? LIMITS.cluster : LIMITS.user
+    checkSettings(deployment, limits.interval)
+    const history = await this.#latest(alias, abort)
+    checkConditions(history, deployment)
+    if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
+      throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
+    const options = inheritPlacement(deployment.options, history.baseline)
+    // Pinning ignores the factors if the content is pinned already, but later versions inherit them.
+    if (alias.owner === CLUSTER_OWNER) pinning.checkFactors(await policies.select(options, undefined, abort))
+    else labelsOf(options)
+    return options
+  }
+
+  /** Adds a version. If its content is replicated already, it is current when the call resolves. */
+  async deploy(
+    alias: AliasName,
+    cid: CID,
+    deployment: Deployment,
+    put: Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
+  ): Promise<void> {
+    const { peerId: peer, table, requests } = this.#components
+    await this.#changes.run(alias.owner, async () => {
+      const options = await this.prepare(alias, deployment, put)
+      const { name, metadata, origins, replicationFactorMin, replicationFactorMax } = options
+      const history = table.history(fullName(alias))
+      const { keep = history.keep, follow } = deployment
+      const number = (history.newest?.alias.number ?? 0) + 1
+      const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
+      await requests.put(alias.owner, cid, () => labels, {
+        ...put,
+        isSeparate: true,
+        isReplacement: history.newest !== undefined,
+        alias: {
+          name: alias.name,
+          number,
+          peer,
+          keep,
+          follow,
+          replicationFactorMin,
+          replicationFactorMax,
+          readyAt: Time.ZERO
+        }
+      })
+    })
+    // The version is stored, so the request has succeeded. The controller retries, and logs errors.
+    await withDeadline(CONFIRM_TIMEOUT, put.signal, (signal) => this.reconcile(fullName(alias), { signal })).catch(
+      () => {}
+    )
+  }
+
+  /** The deployment that returns to an earlier version. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT` */
+  async planRollback(
+    alias: AliasName,
+    to: string | undefined,
+    abort: AbortOptions
+  ): Promise<Deployment & { cid: CID }> {
+    const history = await this.#latest(alias, abort)
+    if (history.newest === undefined) throw unknownAlias(alias)
+    const target = history.rollbackTarget(to)
+    if (target === undefined)
+      throw conflict(to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
+    return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest }
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {
+    const { records, requests } = this.#components
+    return this.#changes.run(alias.owner, async () => {
+      const { versions, current } = await this.#latest(alias, abort)
+      if (versions.length === 0) throw unknownAlias(alias)
+      // The current version goes last, so that an interruption cannot publish an older one.
+      await requests.remove(versions.filter((version) => version !== current))
+      await requests.remove(versions)
+      await records.change([FOLLOW_FAILURES.delete(fullName(alias))])
+    })
+  }
+
+  /**
+   * Keeps operators from taking their own sites offline by mistake. They can still remove the content of users.
+   *
+   * @throws ClusterError `ERR_ALIAS_CONFLICT` if the CID is the current version of an alias of the cluster
+   */
+  async checkUnpin(cid: CID): Promise<void> {
+    const { records, requests, table } = this.#components
+    if (!records.tracksRequests) return
+    for (const { id, alias } of await requests.find(CLUSTER_OWNER, pinKey(cid))) {
+      if (alias === undefined || table.history(alias.name).current?.id !== id) continue
+      throw new ClusterError(
+        'ERR_ALIAS_CONFLICT',
+        `cannot unpin the current version of the alias ${quote(alias.name)}. Deploy another version, roll back or remove the alias first`
+      )
+    }
+  }
+
+  /** Marks the replicated versions of an alias as ready, and prunes it. Several peers can do so at the same time. */
+  async reconcile(name: string, options: AbortOptions): Promise<void> {
+    const { table, requests } = this.#components
+    for (const version of table.history(name).pending) {
+      if ((await this.#findObstacle(version, options)) !== undefined) continue
+      await requests.update(version, (stored) =>
+        stored.alias?.readyAt.isZero === true ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } } : stored
+      )
+    }
+    for (const version of table.history(name).obsolete) {
+      const isObsolete = (): boolean => table.history(name).obsolete.some(({ id }) => id === version.id)
+      await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
+    }
+  }
+
+  /** @returns undefined if a version can become current */
+  async #findObstacle({ cid, owner }: Version, options: AbortOptions): Promise<Obstacle | undefined> {
+    const { state, confirmations, records, denials } = this.#components
+    if (await denials.denies(cid)) return { reason: 'the CID is on a denylist', hasError: true }
+    const pin = await state.get(cid, options)
+    if (pin === undefined || (pin.type === 'pin' && pin.maxDepth === 0))
+      return { reason: 'the pinset has no recursive pin for the CID' }
+    const unconfirmed = await confirmations.confirm(pin, options)
+    if (unconfirmed !== undefined) return { ...unconfirmed, reason: `too few replicas: ${unconfirmed.reason}` }
+    // Otherwise, a version above the quota could prune its predecessors before it fails.
+    const hasQuota = ((await records.get(USERS, owner))?.maxBytes ?? 0) > 0
+    return hasQuota && !(await records.has(SIZES, pinKey(cid))) ? { reason: 'the size is being measured' } : undefined
+  }
+
+  /** A version that is numbered from an outdated history would lose against the older versions that are missing. */
+  async #latest(alias: AliasName, options: AbortOptions): Promise<History> {
+    const { pinning, records, table } = this.#components
+    pinning.checkWritable()
+    await records.caughtUp(options)
+    if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return table.history(fullName(alias))
+    throw new ClusterError(
+      'ERR_RECORDS_INCOMPLETE',
+      'cannot change the alias: the records of this peer are incomplete. Use another peer, or run "ipfs-cluster-ctl health checks"'
+    )
+  }
+}
+
+type Obstacle = Pick<Unconfirmed, 'reason' | 'hasError'>
+
+/** The options with which a version was deployed. */
+export function optionsOf({
+  name,
+  metadata,
+  alias: { replicationFactorMin, replicationFactorMax }
+}: Version): PinOptions {
+  return { ...defaultPinOptions(), name, metadata, replicationFactorMin, replicationFactorMax }
+}
+
+function inheritPlacement(options: PinOptions, previous: Version | undefined): PinOptions {
+  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
+  if (previous === undefined || hasFactors || policyNameOf(options) !== undefined) return options
+  const { replicationFactorMin, replicationFactorMax } = previous.alias
+  return withPolicyName({ ...options, replicationFactorMin, replicationFactorMax }, policyNameOf(previous))
+}
+
+function checkSettings({ options, keep = 1, follow }: Deployment, minInterval: number): void {
+  const invalid = (message: string): ClusterError => new ClusterError('ERR_BAD_REQUEST', message)
+  if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEEP)
+    throw invalid(
+      `cannot keep ${keep} versions. Use a number from 1 to ${MAX_KEEP}, which includes the current version`
+    )
+  if (follow?.path.startsWith('/ipns/') === false)
+    throw invalid('cannot follow a CID, because it never changes. Use a target of the form /ipns/NAME')
+  if (
+    follow &&
+    !(Number.isInteger(follow.interval) && follow.interval >= minInterval && follow.interval <= MAX_INTERVAL)
+  )
+    throw invalid(`cannot follow a name every ${follow.interval}s. Use an interval from ${minInterval}s to 7 days`)
+  if (
+    Buffer.byteLength(JSON.stringify([options.name, options.metadata, options.origins, follow?.path])) > MAX_LABELS_SIZE
+  )
+    throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
+}
+
+function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest }: Deployment): void {
+  if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict('was changed by another request')
+  if (ifCid === undefined || ifCid.equals(intended?.cid)) return
+  if (intended === undefined) throw conflict(`has no content, but the request expects ${cidToText(ifCid)}`)
+  const verb = intended === current ? 'points' : 'is switching'
+  throw conflict(`${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
+}
+
+function conflict(problem: string): ClusterError {
+  return new ClusterError(
+    'ERR_ALIAS_CONFLICT',
+    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias log"`
+  )
+}
+
+function unknownAlias(alias: AliasName): ClusterError {
+  return new ClusterError(
+    'ERR_UNKNOWN_ALIAS',
+    `the alias ${quote(fullName(alias))} does not exist. List the aliases with "ipfs-cluster-ctl alias ls"`
+  )
+}

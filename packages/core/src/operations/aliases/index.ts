@@ -1,0 +1,12 @@
+/**
+ * @packageDocumentation
+ *
+ * Aliases: names with a current CID and a history. Each version is a pin request, so aliases and users can share
+ * content (docs/decisions/0070-aliases.md).
+ */
+export { AliasTable } from './alias-table.ts'
+export { Aliases } from './aliases.ts'
+export type { Deployment } from './aliases.ts'
+export type * from './interface.ts'
+export { fullName, parseAliasName } from './names.ts'
+export type { AliasName } from './names.ts'

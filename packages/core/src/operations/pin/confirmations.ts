@@ -1,0 +1,192 @@
+import { cidToText, plainReason } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
+import { removalOf, replacedItemsOf } from '../../state/child-pin-metadata.ts'
+import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import type { ReleaseCheck } from '../../tracker/index.ts'
+import { isPinnedEverywhere } from '../../state/index.ts'
+import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
+import type { Member } from '../../members/member.ts'
+import type { MetaPinSources } from './sharded/meta-pins.ts'
+import { shardsOfClusterDag } from './sharded/meta-pins.ts'
+
+/** Shards whose peers are asked at the same time. */
+const SHARDS_AT_ONCE = 8
+
+/** Why a pin is not known to have its minimum of replicas. */
+export interface Unconfirmed {
+  readonly reason: string
+  /** True if a peer did not answer because it does not trust this one. */
+  readonly isRefused: boolean
+  /** True if a peer has tried to pin the content, and failed. @default false */
+  readonly hasError?: boolean
+  /** True if so many peers have failed that the others cannot provide the minimum. @default false */
+  readonly isFailed?: boolean
+}
+
+export interface ConfirmOptions extends AbortOptions {
+  /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
+  onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
+  /** Replicas of each allocated pin and shard that are sufficient. Absent: its minimum. */
+  replicas?: number | undefined
+}
+
+export interface ConfirmationsComponents extends MetaPinSources {
+  /** Peers that are online, this one first. */
+  livePeers(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
+  volunteers?(): readonly PeerId[]
+  isTrusted(peer: PeerId): boolean
+  isTrustedToStore: StorageTrust
+  member(peer: PeerId): Pick<Member, 'status'>
+  /** Name of a peer for messages. */
+  nameOf(peer: PeerId): string
+}
+
+/**
+ * Asks peers for evidence that content is stored, before anything that could be its last replica is removed
+ * (docs/decisions/0047-safe-release.md).
+ *
+ * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
+ * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. So a peer that waits to
+ * release the content never confirms, and two peers cannot release it by relying on each other.
+ */
+export class Confirmations {
+  readonly #components: ConfirmationsComponents
+
+  constructor(components: ConfirmationsComponents) {
+    this.#components = components
+  }
+
+  /**
+   * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs
+   * only that one, and a sharded item needs every shard.
+   *
+   * @returns undefined if that is confirmed
+   */
+  async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Unconfirmed | undefined> {
+    if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
+    if (isPinnedEverywhere(pin)) return this.#confirmAny(pin.cid, options)
+    return this.#confirmAllocated(
+      { ...pin, replicationFactorMin: options.replicas ?? pin.replicationFactorMin },
+      options
+    )
+  }
+
+  /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */
+  isConfirmedBy(pin: Pin, holders: readonly PeerId[]): boolean {
+    if (isPinnedEverywhere(pin)) {
+      const volunteers = this.#components.volunteers?.() ?? []
+      return holders.some((peer) => this.#components.isTrusted(peer) && !volunteers.includes(peer))
+    }
+    const allocated = [...new Set(pin.allocations)].filter((peer) => holders.includes(peer))
+    return (
+      allocated.length >= pin.replicationFactorMin &&
+      allocated.some((peer) => this.#components.isTrustedToStore(peer, pin))
+    )
+  }
+
+  async #confirmAllocated(pin: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+    const needed = Math.max(1, pin.replicationFactorMin)
+    const peers = [...new Set(pin.allocations)]
+    const live = new Set(this.#components.livePeers())
+    const down = peers.filter((peer) => !live.has(peer)).map((peer) => this.#obstacle(peer, 'down'))
+    const asked = peers.length - down.length < needed ? [] : peers.filter((peer) => live.has(peer))
+    const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options)))
+    const obstacles = answers.filter((answer) => answer !== undefined)
+    const holders = asked.filter((_, i) => answers[i] === undefined)
+    if (this.isConfirmedBy(pin, holders)) return undefined
+    if (holders.length >= needed) return summarize('only untrusted peers report a replica', [...down, ...obstacles])
+    const count =
+      asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${holders.length} of ${needed}`
+    const errors = obstacles.filter(({ hasError }) => hasError).length
+    const isFailed = errors > 0 && asked.length - errors < needed
+    return { ...summarize(count, [...down, ...obstacles]), ...(isFailed && { isFailed }) }
+  }
+
+  async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+    const obstacles: Unconfirmed[] = []
+    const volunteers = new Set(this.#components.volunteers?.())
+    for (const peer of this.#components.livePeers()) {
+      if (!this.#components.isTrusted(peer) || volunteers.has(peer)) continue
+      const obstacle = await this.#ask(peer, cid, options)
+      if (obstacle === undefined) return undefined
+      obstacles.push(obstacle)
+    }
+    const isFailed = obstacles.length > 0 && obstacles.every(({ hasError }) => hasError)
+    return { ...summarize('no trusted peer has a replica', obstacles), ...(isFailed && { isFailed }) }
+  }
+
+  async #confirmShards({ cid, reference }: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+    const { state } = this.#components
+    const clusterDag = reference === null ? undefined : await state.get(reference, options)
+    if (clusterDag === undefined) return summarize('its list of shards is not pinned')
+    if (removalOf(clusterDag) !== undefined || replacedItemsOf(clusterDag).some((item) => item.equals(cid))) {
+      return summarize('its shards are marked for removal')
+    }
+    const confirmShard = async (shard: CID): Promise<Unconfirmed | undefined> => {
+      const pin = await state.get(shard, options)
+      const result = pin?.type === 'shard-pin' ? await this.confirm(pin, options) : summarize('not pinned')
+      return result && { ...result, reason: `shard ${cidToText(shard)}: ${result.reason}` }
+    }
+    try {
+      const shards = shardsOfClusterDag(this.#components, clusterDag.cid, options)
+      for await (const result of pMapIterable(shards, confirmShard, { concurrency: SHARDS_AT_ONCE }))
+        if (result !== undefined) return result
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      return summarize(messageOf(err))
+    }
+    return this.#confirmAny(clusterDag.cid, options)
+  }
+
+  /** @returns undefined if the peer confirms its replica */
+  async #ask(peer: PeerId, cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+    try {
+      const member = this.#components.member(peer)
+      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { signal }))
+      if (info.status === 'pinned' && info.cid.equals(cid)) return undefined
+      // An untrusted peer could report progress forever.
+      if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
+      return { ...this.#obstacle(peer, plainReason(info.error) || info.status), hasError: info.status === 'pin_error' }
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (isRefusal(err)) return { ...this.#obstacle(peer, 'does not trust this peer'), isRefused: true }
+      return this.#obstacle(peer, messageOf(err))
+    }
+  }
+
+  #obstacle(peer: PeerId, reason: string): Unconfirmed {
+    return { reason: `${this.#components.nameOf(peer)}: ${reason}`, isRefused: false }
+  }
+}
+
+function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unconfirmed {
+  const details = obstacles.length === 0 ? '' : ` (${obstacles.map(({ reason }) => reason).join('; ')})`
+  return {
+    reason: summary + details,
+    isRefused: obstacles.some(({ isRefused }) => isRefused),
+    ...(obstacles.some(({ hasError }) => hasError) && { hasError: true })
+  }
+}
+
+/**
+ * Lets a peer release content once its replicas are confirmed. Trusted peers do not answer a follower, which therefore
+ * releases after a grace period.
+ *
+ * @param gracePeriod - milliseconds; undefined for a peer that is no follower
+ */
+export function releaseCheck(confirmations: Confirmations, gracePeriod: number | undefined): ReleaseCheck {
+  return async (pin, { retainedFor, ...options }) => {
+    const unconfirmed = await confirmations.confirm(pin, options)
+    if (unconfirmed?.isRefused !== true || gracePeriod === undefined) return unconfirmed?.reason
+    const left = Math.ceil((gracePeriod - retainedFor) / 1000)
+    return left <= 0
+      ? undefined
+      : `a follower cannot request confirmations, so it releases the content in ${left} s at the earliest`
+  }
+}

@@ -1,0 +1,38 @@
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { ChangeOptions } from '../../consensus/interface.ts'
+
+export interface PinCidOptions extends ChangeOptions {
+  /**
+   * A pin that this one replaces. It is removed once the new one has its minimum of replicas, also after a restart of this
+   * peer. Pinning it again, or unpinning the new one, cancels that.
+   *
+   * @default none
+   */
+  supersedes?: CID | undefined
+  /**
+   * Set if the content was just stored in the IPFS node of this peer, and has no other source. A new pin then gets a
+   * trusted replica, as in an add.
+   *
+   * @default false
+   */
+  isAdded?: boolean
+}
+
+export interface ChangePinOptions extends ChangeOptions {
+  /**
+   * Pin the CID if it is not pinned.
+   *
+   * @default false
+   */
+  create?: boolean
+}
+
+export interface ResolveOptions extends AbortOptions {
+  /**
+   * Also resolves a path that is on a denylist, to find or remove its pin.
+   *
+   * @default false
+   */
+  allowDenied?: boolean
+}

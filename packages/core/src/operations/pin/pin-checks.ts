@@ -1,0 +1,132 @@
+import type { Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
+import { ClusterError } from '@ipfs-cluster/api'
+import { isBefore } from '../../state/index.ts'
+
+/** Replication factors of pins that do not specify them. */
+export interface ReplicationDefaults {
+  replicationFactorMin: number
+  replicationFactorMax: number
+}
+
+/**
+ * Replaces each factor that is 0 by its default.
+ *
+ * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
+ */
+export function withReplicationFactors<T extends PinOptions>(pin: T, defaults: ReplicationDefaults): T {
+  const min = pin.replicationFactorMin === 0 ? defaults.replicationFactorMin : pin.replicationFactorMin
+  const max = pin.replicationFactorMax === 0 ? defaults.replicationFactorMax : pin.replicationFactorMax
+  checkReplicationFactors(min, max)
+  return { ...pin, replicationFactorMin: min, replicationFactorMax: max }
+}
+
+/**
+ * Messages and order of the checks are those of the Go release.
+ *
+ * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
+ */
+export function checkReplicationFactors(min: number, max: number): void {
+  const error = findFactorError(min, max)
+  if (error !== undefined)
+    throw new ClusterError('ERR_BAD_REPLICATION_FACTOR', `cluster.replication_factor_min ${error}`)
+}
+
+function findFactorError(min: number, max: number): string | undefined {
+  if (min === 0 || max === 0) return 'and max must be set'
+  if (min > max) return 'is larger than max'
+  if (min < -1) return 'is wrong'
+  if ((min === -1) !== (max === -1)) return 'and max must be -1 when one of them is'
+  return undefined
+}
+
+/** @throws ClusterError `ERR_EXPIRED` if the pin has already expired */
+export function checkExpiry(pin: PinOptions, now: Time): void {
+  if (!pin.expireAt.isZero && isBefore(pin.expireAt, now)) {
+    throw new ClusterError('ERR_EXPIRED', 'pin.ExpireAt set before current time')
+  }
+}
+
+/**
+ * Checks that the new pin may replace the stored one.
+ *
+ * @throws ClusterError `ERR_PIN_CONFLICT`
+ */
+export function checkRepin(pin: Pin, existing: Pin): void {
+  if (existing.type === 'bad-type') return
+  if (existing.type !== pin.type) {
+    throw new ClusterError(
+      'ERR_PIN_CONFLICT',
+      `cannot repin CID with different tracking method, clear state with pin rm to proceed. New: ${pin.type}. Was: ${existing.type}`
+    )
+  }
+  if (existing.mode === 'recursive' && pin.mode !== 'recursive') {
+    throw new ClusterError(
+      'ERR_PIN_CONFLICT',
+      `cannot repin a CID which is already pinned in recursive mode (new pin is pinned as ${pin.mode}). Unpin it first.`
+    )
+  }
+}
+
+/**
+ * Checks that a pin of an erasure-coded item asks for nothing that the code does not provide.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
+  const hasReplication = replicationFactorMin !== 0 || replicationFactorMax !== 0 || (userAllocations ?? []).length > 0
+  if (!hasReplication && mode === 'recursive') return
+  throw new ClusterError(
+    'ERR_BAD_REQUEST',
+    'this CID is erasure-coded, so replication options and the pin mode do not apply. Omit them, or ' +
+      'convert it to replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
+  )
+}
+
+/**
+ * Checks that these options can be changed without adding the content again.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function checkChange({ type }: Pin, changes: PinChanges): void {
+  if (type === 'shard-pin' || type === 'clusterdag-pin') {
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'this pin belongs to sharded content. Change the pin of the root CID instead'
+    )
+  }
+  if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined) {
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'cannot change the replication of sharded content. Add it again, or convert it to ' +
+        'replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
+    )
+  }
+}
+
+/**
+ * Checks the fields of a pin that depend on its type (docs/spec/wire.md#33-pin-types-and-sharding).
+ *
+ * @throws ClusterError `ERR_BAD_PIN`
+ */
+export function checkPinType(pin: Pin): void {
+  const error = findTypeError(pin)
+  if (error !== undefined) throw new ClusterError('ERR_BAD_PIN', error)
+}
+
+function findTypeError(pin: Pin): string | undefined {
+  switch (pin.type) {
+    case 'pin':
+      return pin.reference === null ? undefined : 'data pins should not reference other pins'
+    case 'shard-pin':
+      return pin.maxDepth === 1 ? undefined : 'must pin shards go depth 1'
+    case 'clusterdag-pin':
+      if (pin.maxDepth !== 0) return 'must pin roots directly'
+      return pin.reference === null ? 'clusterDAG pins should reference a Meta pin' : undefined
+    case 'meta-pin':
+      if ((pin.allocations ?? []).length > 0) return 'meta pin should not specify allocations'
+      return pin.reference === null ? 'metaPins should reference a ClusterDAG' : undefined
+    case 'bad-type':
+    case 'all':
+      return 'unrecognized pin type'
+  }
+}

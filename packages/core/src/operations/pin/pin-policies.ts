@@ -1,0 +1,191 @@
+import { ClusterError, POLICY_KEY, quote, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import {
+  exclusionOf,
+  factorsOf,
+  haveSameFactors,
+  violationOf,
+  whyUnsatisfiable
+} from '../../allocation/policies/index.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import {
+  isPinnedEverywhere,
+  isReplicated,
+  leavingPeersOf,
+  movedTo,
+  policyNameOf,
+  stayingPeersOf,
+  withLeavingPeers,
+  withPolicyName
+} from '../../state/index.ts'
+import type { ChildPins } from './sharded/child-pins.ts'
+
+export interface PinPoliciesComponents {
+  policies: Policies
+  childPins: Pick<ChildPins, 'changeShards'>
+  /** Trusted Go peers that are up. They unpin content without waiting for its new replicas. */
+  goPeers: () => readonly PeerId[]
+}
+
+export interface TransitionOptions extends AbortOptions {
+  /**
+   * Makes the change an automatic transition from this policy: it restarts the age of the pin and moves its shards. The
+   * change fails if the pin has another policy by now.
+   */
+  transitionFrom?: string
+}
+
+/** Allocates a pin. `current` has the allocations to keep if possible. */
+type Allocate = (
+  pin: Pin,
+  current: Pin | undefined,
+  options: AbortOptions & { exclude?: readonly PeerId[] }
+) => Promise<PeerId[]>
+
+/** Applies placement policies to the pins that a peer writes. */
+export class PinPolicies {
+  readonly #components: PinPoliciesComponents
+  readonly #allocate: Allocate
+
+  constructor(components: PinPoliciesComponents, allocate: Allocate) {
+    this.#allocate = allocate
+    this.#components = components
+  }
+
+  /**
+   * Returns a pin with the replication factors and allocations of its policy. Requested allocations are kept if they
+   * comply. A change that does not affect the placement moves nothing.
+   *
+   * @param options - `exclude` lists peers that must not stay even as leaving peers
+   * @returns undefined if no policy constrains the replicas of the pin
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_NOT_ENOUGH_PEERS`
+   */
+  async place(
+    requested: Pin,
+    existing: Pin | undefined,
+    { exclude = [], ...options }: AbortOptions & { exclude?: readonly PeerId[] }
+  ): Promise<Pin | undefined> {
+    const { policies, goPeers } = this.#components
+    if (policyNameOf(requested) === undefined || !isReplicated(requested)) return undefined
+    if (existing !== undefined && isUnmoved(requested, existing))
+      return policies.isEnabled ? withLeavingPeers(requested, leavingPeersOf(existing)) : undefined
+    const policy = await policies.of(requested, options)
+    if (policy === undefined) return undefined
+    const pin = withLeavingPeers({ ...requested, ...factorsOf(policy), allocations: stayingPeersOf(requested) }, [])
+    const wanted = pin.allocations ?? []
+    const complies =
+      wanted.length <= pin.replicationFactorMax && violationOf(policy, policies.peers(), pin) === undefined
+    const current =
+      wanted.length > 0
+        ? { ...(existing ?? pin), allocations: wanted }
+        : existing && { ...existing, allocations: stayingPeersOf(existing) }
+    const peers = complies
+      ? wanted
+      : await this.#allocate({ ...pin, allocations: [] }, current, { ...options, exclude })
+    const holders =
+      existing?.type === pin.type && isPinnedEverywhere(existing) ? goPeers() : (existing?.allocations ?? [])
+    // The peers of an add have its blocks. Those that `pin update` copies from another pin do not.
+    const former = new Set([...holders, ...(pin.pinUpdate === null ? wanted : [])])
+    return movedTo(
+      pin,
+      peers,
+      [...former].filter((peer) => !exclude.includes(peer))
+    )
+  }
+
+  /**
+   * Checks the changes of a pin against its policy, or selects the policy of a new pin.
+   *
+   * @param changed - the pin with the changes
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
+   */
+  async change(changed: Pin, existing: Pin | undefined, changes: PinChanges, options: TransitionOptions): Promise<Pin> {
+    const { policies } = this.#components
+    const { transitionFrom } = options
+    if (existing === undefined) return policies.select(changed, undefined, options)
+    const name = policyNameOf(changed)
+    if (transitionFrom !== undefined && ![transitionFrom, name].includes(policyNameOf(existing)))
+      throw new ClusterError('ERR_PIN_CONFLICT', 'the policy of the pin was changed during the transition')
+    const { replicationFactorMin = 0, replicationFactorMax = 0, userAllocations = null } = changes
+    const isNamed = changes.metadata?.[POLICY_KEY] !== undefined
+    if (name === undefined || (!isNamed && policies.find(name) === undefined)) return changed
+    await policies.select(
+      { ...changed, replicationFactorMin, replicationFactorMax, userAllocations },
+      existing,
+      options
+    )
+    const policy = isNamed ? policies.find(name) : undefined
+    if (policy === undefined) return changed
+    const pin = name === policyNameOf(existing) ? changed : { ...changed, timestamp: Time.now() }
+    // Selecting the same policy again corrects a violation.
+    if (pin.type !== 'meta-pin') return { ...pin, ...factorsOf(policy), allocations: [] }
+    const problem = whyUnsatisfiable(policy, policies.peers())
+    if (problem !== undefined)
+      throw new ClusterError(
+        'ERR_NOT_ENOUGH_PEERS',
+        `cannot satisfy the policy ${quote(name)}: ${problem}. Add eligible peers, or change the policy`
+      )
+    // The factors of an erasure-coded item identify its redundancy, so they change only after its conversion.
+    return transitionFrom === undefined ? pin : { ...pin, ...factorsOf(policy) }
+  }
+
+  /** Copies a new policy of an item to its shards, which repair allocates without reading the item. */
+  async updateShards(
+    item: Pin,
+    existing: Pin | undefined,
+    { transitionFrom, ...options }: TransitionOptions
+  ): Promise<void> {
+    const { policies, childPins } = this.#components
+    const name = policyNameOf(item)
+    if (item.type !== 'meta-pin' || !policies.isEnabled || name === policyNameOf(existing)) return
+    const [policy, peers] = [transitionFrom === undefined ? undefined : policies.find(name), policies.peers()]
+    const mustLeave = (peer: PeerId): boolean =>
+      policy !== undefined && exclusionOf(policy, peers.get(peer)) !== undefined
+    const change = async (shard: Pin): Promise<Pin> => {
+      const renamed = withPolicyName(shard, name)
+      const placed = policy && (await this.place(renamed, shard, options))
+      return placed ?? withLeavingPeers(renamed, (shard.allocations ?? []).filter(mustLeave))
+    }
+    await childPins.changeShards(item, change, options)
+  }
+
+  /** True unless the allocations of a pin violate its policy. */
+  complies(pin: Pin): boolean {
+    const { policies } = this.#components
+    const policy = policies.find(policyNameOf(pin))
+    return policy === undefined || violationOf(policy, policies.peers(), pin) === undefined
+  }
+
+  /**
+   * Gives a pin the policy that its content was converted for: its current policy, or the next one.
+   *
+   * @throws ClusterError `ERR_PIN_CONFLICT` if the pin has received another policy meanwhile
+   */
+  converted(pin: Pin, result: Pin): Pin {
+    const { policies } = this.#components
+    const [current, name] = [policyNameOf(pin), policyNameOf(result)]
+    if (!policies.isEnabled || name === current) return withLeavingPeers(pin, [])
+    if (name === undefined || name !== policies.find(current)?.after?.policy)
+      throw new ClusterError('ERR_PIN_CONFLICT', 'the policy of the pin was changed during the conversion. Try again')
+    return withLeavingPeers(withPolicyName(pin, name), [])
+  }
+
+  /** For an add or an update that names no policy: the default does not replace the policy that the CID has. */
+  inherit(added: Pin, existing: Pin | undefined): Pin {
+    const { policies } = this.#components
+    const kept = policies.find(policyNameOf(existing))
+    const isImplied = [undefined, policies.defaultName].includes(policyNameOf(added))
+    return kept !== undefined && isImplied ? withPolicyName(added, kept.name) : added
+  }
+}
+
+function isUnmoved(pin: Pin, existing: Pin): boolean {
+  const hasSamePeers = (pin.allocations ?? []).join() === (existing.allocations ?? []).join()
+  return (
+    pin.type === existing.type &&
+    policyNameOf(pin) === policyNameOf(existing) &&
+    haveSameFactors(pin, existing) &&
+    hasSamePeers
+  )
+}

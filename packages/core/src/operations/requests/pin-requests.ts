@@ -1,0 +1,315 @@
+import { randomBytes } from 'node:crypto'
+import { ClusterError, Time } from '@ipfs-cluster/api'
+import type { AliasTag, PeerId, PinOptions, PinRequest, User } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Users } from '../../access/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import type { Denials } from '../../access/denylist/index.ts'
+import type { Pinning, RequestedPlacement } from '../pin/pinning.ts'
+import {
+  CLUSTER_OWNER,
+  RECORD_BATCH_SIZE,
+  RELEASES,
+  requestKey,
+  REQUESTS,
+  SIZES,
+  USERS
+} from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { timeDigits } from '../../state/creation-time.ts'
+import type { PinState } from '../../state/index.ts'
+import { notPinned, policyNameOf } from '../../state/index.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
+import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
+import { publicOrigins } from './request-options.ts'
+import { ownedPin } from './request-view.ts'
+
+/** Requests of one user for one CID, which are read together. */
+const MAX_DUPLICATES = 1000
+
+export interface PinRequestsComponents {
+  records: Records
+  users: Pick<Users, 'get'>
+  policies: Pick<Policies, 'selectFor'>
+  state: Pick<PinState, 'get'>
+  pinning: Pick<Pinning, 'pinRequested'>
+  /** Absent: nothing is denied. */
+  denials?: Pick<Denials, 'check'>
+}
+
+export interface PutRequestOptions extends AbortOptions {
+  /** Adds a request even if the user has one for the CID. @default false, which updates the newest request */
+  isSeparate?: boolean
+  /** True if the request replaces another, which is possible at the quota on pins. @default false */
+  isReplacement?: boolean
+  /** Peers that have the content, for a new pin. @default chosen by the allocator */
+  allocations?: readonly PeerId[] | undefined
+  /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
+  bytes?: number | undefined
+  /** Makes the request a version of an alias. Requires `isSeparate`. @default none */
+  alias?: AliasTag
+}
+
+/** Stores the pin requests of all users, and pins their content. The `RequestReconciler` unpins it. */
+export class PinRequests {
+  readonly #components: PinRequestsComponents
+  readonly #records: Records
+  readonly #byCid = new KeyedQueue<string>()
+  /** Makes the quota check and the write atomic on this peer. */
+  readonly #byOwner = new KeyedQueue<string>()
+  #lastCreated = 0
+
+  constructor(components: PinRequestsComponents) {
+    this.#components = components
+    this.#records = components.records
+  }
+
+  /** @throws ClusterError `ERR_NOT_PINNED` */
+  async get(owner: string, id: string): Promise<PinRequest> {
+    const request = await this.#records.get(REQUESTS, requestKey({ owner, id }))
+    if (request === undefined) throw notPinned()
+    return request
+  }
+
+  /** The requests of a user for a pin key, oldest first. */
+  async find(owner: string, key: string): Promise<PinRequest[]> {
+    return this.#read(owner, await this.#records.index.requestIds(owner, key))
+  }
+
+  /** The requests for a pin key of all users who keep it pinned. */
+  async *ofOwners(key: string): AsyncGenerator<PinRequest, undefined> {
+    for (const owner of await this.#records.index.owners(key)) yield* await this.find(owner, key)
+  }
+
+  /** The requests of a user by creation time, in batches. */
+  async *byCreation(
+    owner: string,
+    { before = Infinity, after = -Infinity, order, signal }: RequestRange = {}
+  ): AsyncGenerator<PinRequest[]> {
+    const bound = (id: string): string => requestKey({ owner, id })
+    const range = { prefix: bound(''), gte: bound(timeDigits(Math.floor(after) + 1)), lt: bound(timeDigits(before)) }
+    for await (const batch of this.#records.list(REQUESTS, { ...range, reverse: order !== 'oldest', signal })) {
+      yield batch.map(([, request]) => request)
+    }
+  }
+
+  /** The newest request of a user for each CID, by pin key, in batches. */
+  async *byKey(owner: string, options: AbortOptions & { after?: string | undefined }): AsyncGenerator<PinRequest[]> {
+    for await (const ids of this.#records.index.newestRequestIds(owner, options))
+      while (ids.length > 0) yield this.#read(owner, ids.splice(0, RECORD_BATCH_SIZE))
+  }
+
+  /** The IDs of the newest requests of a user for some pin keys. Skips keys without a request. */
+  async newestIds(owner: string, keys: readonly string[]): Promise<string[]> {
+    const ids = await Promise.all(keys.map((key) => this.#records.index.requestIds(owner, key)))
+    return ids.flatMap((all) => all.slice(-1))
+  }
+
+  /** The requests of {@link newestIds}. */
+  async newest(owner: string, keys: readonly string[]): Promise<PinRequest[]> {
+    return this.#read(owner, await this.newestIds(owner, keys))
+  }
+
+  /**
+   * Name of the placement policy for a new pin of a user. Undefined if the default of the cluster applies.
+   *
+   * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`, `ERR_UNKNOWN_USER`
+   */
+  async policyFor(owner: string, labels: Pick<PinOptions, 'metadata'>): Promise<string | undefined> {
+    if (owner === CLUSTER_OWNER) return policyNameOf(labels)
+    return this.#components.policies.selectFor(await this.#components.users.get(owner), policyNameOf(labels))
+  }
+
+  /** The placement for a pin key whose requests were accepted earlier. */
+  async requestedPlacement(key: string): Promise<RequestedPlacement> {
+    const { value: request } = await this.ofOwners(key).next()
+    const policy = request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
+    return { policy, factors: request?.alias }
+  }
+
+  async join(request: PinRequest): Promise<OwnedPin> {
+    return ownedPin(request, await this.#components.state.get(request.cid))
+  }
+
+  /**
+   * Writes a request, and then its pin. If the pin fails, the request is rolled back.
+   *
+   * @param labelsFor - receives the request to update, if there is one
+   * @throws ClusterError `ERR_QUOTA`, `ERR_UNKNOWN_USER`, and the errors of pinning
+   */
+  put(
+    owner: string,
+    cid: CID,
+    labelsFor: (previous: PinRequest | undefined) => RequestLabels,
+    { isSeparate = false, isReplacement = false, bytes, alias, ...options }: PutRequestOptions = {}
+  ): Promise<OwnedPin> {
+    const key = pinKey(cid)
+    return this.exclusively(key, async () => {
+      // Before the request is written, because other peers act on it.
+      await this.#components.denials?.check(cid)
+      // Earlier requests for the CID were accepted without its size.
+      if (bytes !== undefined) await this.#judge(key, bytes, true)
+      const existing = await this.find(owner, key)
+      if (isSeparate && existing.length >= MAX_DUPLICATES) {
+        throw new ClusterError(
+          'ERR_QUOTA',
+          `this CID has the maximum of ${MAX_DUPLICATES} requests. Remove duplicate requests`
+        )
+      }
+      const previous = isSeparate ? undefined : existing.findLast((each) => each.alias === undefined)
+      const { id, created } = previous ?? this.#newIdentity()
+      const request: PinRequest = {
+        ...labelsFor(previous),
+        id,
+        owner,
+        cid,
+        created,
+        failure: '',
+        replacedBy: undefined,
+        alias
+      }
+      const policy = await this.policyFor(owner, request)
+      await this.#byOwner.run(owner, async () => {
+        options.signal?.throwIfAborted()
+        const recorded = await this.#records.get(SIZES, key)
+        if (owner !== CLUSTER_OWNER)
+          checkQuotas(await this.#components.users.get(owner), {
+            isNewRequest: previous === undefined,
+            isReplacement,
+            isNewContent: existing.every(({ failure }) => failure !== ''),
+            bytes: recorded?.bytes ?? bytes
+          })
+        const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
+        await this.#records.change([...size, REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
+      })
+      try {
+        const origins = publicOrigins(request.origins)
+        return ownedPin(
+          request,
+          await this.#components.pinning.pinRequested(cid, { ...options, origins, policy, factors: alias })
+        )
+      } catch (err) {
+        await this.#write(request, previous)
+        throw err
+      }
+    })
+  }
+
+  /**
+   * Changes a request without touching its pin. Does nothing if the request was removed meanwhile.
+   *
+   * @param change - returns the new request, or undefined to remove it
+   */
+  update(request: PinRequest, change: (current: PinRequest) => PinRequest | undefined): Promise<void> {
+    return this.exclusively(pinKey(request.cid), async () => {
+      const current = await this.#records.get(REQUESTS, requestKey(request))
+      const next = current && change(current)
+      if (next !== current) await this.#write(request, next)
+    })
+  }
+
+  async remove(requests: readonly PinRequest[]): Promise<void> {
+    await Promise.all(requests.map((request) => this.update(request, () => undefined)))
+  }
+
+  /** Schedules the removal of a request for the time when another CID is replicated. Its own predecessors follow. */
+  async replace(old: PinRequest, cid: CID): Promise<void> {
+    const predecessors = cid.equals(old.cid) ? [] : await this.#records.index.predecessorIds(old.owner, pinKey(old.cid))
+    for (const request of [...(await this.#read(old.owner, predecessors)), old]) {
+      await this.update(request, (current) => (cid.equals(current.cid) ? undefined : { ...current, replacedBy: cid }))
+    }
+  }
+
+  /** The requests of a user that await their replacement. */
+  async replaced(owner: string): Promise<PinRequest[]> {
+    return this.#read(owner, await this.#records.index.replacedIds(owner))
+  }
+
+  /** Ends the pending replacements by a CID if the user has no request for it left, because they can never complete. */
+  async endReplacements(owner: string, cid: CID, predecessors: 'restore' | 'remove'): Promise<void> {
+    const ids = await this.#records.index.predecessorIds(owner, pinKey(cid))
+    if (ids.length === 0 || (await this.find(owner, pinKey(cid))).length > 0) return
+    for (const request of await this.#read(owner, ids)) {
+      await this.update(request, (current) => {
+        if (!cid.equals(current.replacedBy)) return current
+        return predecessors === 'remove' ? undefined : { ...current, replacedBy: undefined }
+      })
+    }
+  }
+
+  /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
+  async failAll(cid: CID, failure: string): Promise<void> {
+    if (!this.#records.tracksRequests) return
+    for await (const request of this.ofOwners(pinKey(cid)))
+      await this.update(request, (current) => ({ ...current, failure }))
+  }
+
+  /** Fails the requests for a pin key whose owners have fewer bytes left than a fetch has already received. */
+  enforce(key: string, bytes: number): Promise<void> {
+    return this.exclusively(key, () => this.#judge(key, bytes, false))
+  }
+
+  /** Like {@link enforce} for the final size, which it then records for the remaining owners. */
+  charge(key: string, bytes: number): Promise<void> {
+    return this.exclusively(key, () => this.#judge(key, bytes, true))
+  }
+
+  /** Runs a task while this peer changes no request for a pin key. */
+  exclusively<T>(key: string, task: () => Promise<T>): Promise<T> {
+    return this.#byCid.run(key, task)
+  }
+
+  async #judge(key: string, bytes: number, isFinal: boolean): Promise<void> {
+    const records = this.#records
+    const owners = (await records.index.owners(key)).sort()
+    if (owners.length === 0 || (await records.get(SIZES, key)) !== undefined) return
+    // Includes removed users, whose requests stay.
+    const users = await records.getMany(USERS, owners)
+    const limited = users.filter((user) => user !== undefined).filter(({ maxBytes }) => maxBytes !== 0)
+    await this.#lockOwners(limited, async () => {
+      const changes: Change[] = []
+      let remaining = owners.length
+      for (const settings of limited) {
+        const user = { ...settings, usage: await records.index.usage(settings.name) }
+        if (bytes <= bytesLeft(user)) continue
+        remaining--
+        const failure = bytesError(user, bytes).message
+        for (const request of await this.find(user.name, key))
+          if (request.failure === '') changes.push(REQUESTS.put(requestKey(request), { ...request, failure }))
+      }
+      // The release stops the fetches of all peers.
+      if (remaining === 0) changes.push(RELEASES.put(key, { at: Time.now() }))
+      else if (isFinal) changes.push(SIZES.put(key, { bytes }))
+      // If another peer has recorded the size meanwhile, the usage may have included it.
+      if (changes.length > 0 && (await records.get(SIZES, key)) === undefined) await records.change(changes)
+    })
+  }
+
+  /** The owners must be sorted by name, which prevents deadlocks. */
+  #lockOwners([first, ...others]: readonly User[], task: () => Promise<void>): Promise<void> {
+    return first === undefined ? task() : this.#byOwner.run(first.name, () => this.#lockOwners(others, task))
+  }
+
+  #write(request: PinRequest, value: PinRequest | undefined): Promise<void> {
+    const key = requestKey(request)
+    return this.#records.change([value === undefined ? REQUESTS.delete(key) : REQUESTS.put(key, value)])
+  }
+
+  async #read(owner: string, ids: readonly string[]): Promise<PinRequest[]> {
+    const requests = await this.#records.getMany(
+      REQUESTS,
+      ids.map((id) => requestKey({ owner, id }))
+    )
+    return requests.filter((request) => request !== undefined)
+  }
+
+  /** Clients of the Pinning Service API paginate by the creation time, so each request gets its own millisecond. */
+  #newIdentity(): Pick<PinRequest, 'id' | 'created'> {
+    const time = (this.#lastCreated = Math.max(Date.now(), this.#lastCreated + 1))
+    return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }
+  }
+}

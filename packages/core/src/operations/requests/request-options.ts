@@ -1,0 +1,71 @@
+import { ClusterError, quote, RESERVED_METADATA, Time } from '@ipfs-cluster/api'
+import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
+import { multiaddr } from '@multiformats/multiaddr'
+import { publicIp } from '../../network/nat/addresses.ts'
+import { checkExpiry } from '../pin/pin-checks.ts'
+import type { RequestLabels } from './interface.ts'
+
+/** Bytes of the name, metadata and origins of a request. With the quota on pins, it bounds the records of a user. */
+const MAX_LABELS_SIZE = 16 * 1024
+
+/** Origins that an IPFS node dials. */
+const MAX_ORIGINS = 10
+
+/**
+ * Checks the options that a user has given for a pin.
+ *
+ * @throws ClusterError `ERR_FORBIDDEN`, `ERR_BAD_REQUEST`, `ERR_EXPIRED`
+ */
+export function labelsOf(options: PinOptions): RequestLabels {
+  const { name, metadata, origins, expireAt } = options
+  const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt }
+  refuseAny({
+    'replication factors': options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0,
+    allocations: (options.userAllocations ?? []).length > 0,
+    'the pin mode': options.mode !== 'recursive',
+    ...Object.fromEntries(
+      RESERVED_METADATA.map((key) => [`the reserved metadata ${quote(key)}`, Object.hasOwn(labels.metadata, key)])
+    )
+  })
+  if (Buffer.byteLength(JSON.stringify(labels)) > MAX_LABELS_SIZE) {
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      `the name, metadata and origins exceed ${MAX_LABELS_SIZE} bytes. Shorten them`
+    )
+  }
+  checkExpiry(options, Time.now())
+  return labels
+}
+
+/** Like {@link labelsOf}, for an upload. */
+export function labelsOfAdd(params: AddParams): RequestLabels {
+  refuseAny({
+    sharding: params.shard,
+    redundancy: params.redundancy !== 'none',
+    'no-pin': params.noPin,
+    nocopy: params.noCopy
+  })
+  return labelsOf(params)
+}
+
+/**
+ * The origins that IPFS nodes may dial for a user. A DNS name could resolve to a private address. The others are dropped
+ * without an error, because `ipfs pin remote add` sends all addresses of the client.
+ */
+export function publicOrigins(origins: readonly Multiaddr[]): Multiaddr[] {
+  return origins.filter(isPublic).slice(0, MAX_ORIGINS)
+}
+
+function isPublic(origin: Multiaddr): boolean {
+  try {
+    return publicIp(multiaddr(origin)) !== undefined
+  } catch {
+    return false
+  }
+}
+
+function refuseAny(isSet: Readonly<Record<string, boolean>>): void {
+  const option = Object.keys(isSet).find((name) => isSet[name])
+  if (option !== undefined)
+    throw new ClusterError('ERR_FORBIDDEN', `the role "user" cannot set ${option}. Omit the option`)
+}

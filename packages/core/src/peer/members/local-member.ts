@@ -1,0 +1,342 @@
+import { VERSION } from '@ipfs-cluster/api'
+import type {
+  Bandwidth,
+  Id,
+  IpfsId,
+  IpfsRepoGc,
+  IpfsRepoStat,
+  LogLine,
+  PeerId,
+  PinInfo,
+  RepoGc,
+  StatusFilter,
+  Time
+} from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, PeerLog } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../../consensus/interface.ts'
+import { PeerHealth } from '../../health/index.ts'
+import type { PeerState } from '../../health/index.ts'
+import { isNodeUnreachable } from '../../ipfs/index.ts'
+import type { Capacity } from '../../ipfs/index.ts'
+import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
+import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import { noHoldings } from '../../content/replicas/index.ts'
+import type { PeerHoldings } from '../../content/replicas/index.ts'
+import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
+import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
+import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
+import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
+import type { DiskUsage } from '../../members/disk-usage.ts'
+import type { LocalPeer } from './interface.ts'
+import type { ClusterNetwork, Member, PutBlocksOptions } from '../../members/member.ts'
+import type { PeerReport } from '../../members/peer-report.ts'
+import type { TrustWatch } from '../../members/trust-watch.ts'
+
+export interface LocalMemberComponents {
+  peerId: PeerId
+  peername: string
+  consensus: Consensus
+  ipfs: IpfsConnector
+  /** Stores blocks in the IPFS node. */
+  blockWriter: Pick<Member, 'putBlocks'>
+  tracker: PinTracker
+  hasUnconnectedMembers?: (() => boolean) | undefined
+  datastoreState?: (() => PeerState) | undefined
+  capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
+  shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
+  replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
+  damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings'>
+  network: Omit<ClusterNetwork, 'member'>
+  member: (peer: PeerId) => Pick<Member, 'id'>
+  /** Absent: other peers find the log empty. */
+  peerLog?: Pick<PeerLog, 'lines'> | undefined
+  diskUsage?: () => Promise<DiskUsage>
+  /** Facts for the health checks of the APIs, the records and the history. */
+  accessState?: () => Promise<PeerState>
+  /** See {@link PeerReport.apiUrl}. */
+  apiUrl?: () => string | undefined
+  trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
+}
+
+/** This peer. Other peers call it over RPC, see `rpcServices`. */
+export class LocalMember implements Member, LocalPeer {
+  readonly #components: LocalMemberComponents
+  readonly #health = new PeerHealth()
+  #wasNodeUp = true
+  #mergeFailedAt: number | undefined
+  /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
+  #checking: Promise<unknown> = Promise.resolve()
+  #nextCheck: Promise<PeerHoldings> | undefined
+
+  constructor(components: LocalMemberComponents) {
+    this.#components = components
+  }
+
+  version(): string {
+    return VERSION
+  }
+
+  async id(options: AbortOptions = {}): Promise<Id> {
+    const { peerId, peername, consensus, network, trust } = this.#components
+    const [clusterPeers, ipfs] = await Promise.all([consensus.peers(options), this.#ipfsId(options)])
+    return {
+      id: peerId,
+      addresses: network.addresses(),
+      clusterPeers,
+      clusterPeersAddresses: network.addressesOf(clusterPeers.filter((peer) => peer !== peerId)),
+      version: VERSION,
+      commit: '',
+      rpcProtocolVersion: RPC_PROTOCOL,
+      error: '',
+      ipfs,
+      peername,
+      distrusts: trust.distrusted(clusterPeers),
+      refusedBy: trust.refusing
+    }
+  }
+
+  async *peers(options: AbortOptions = {}): AsyncIterable<Id> {
+    const signal = withTimeout(MEMBER_TIMEOUT, options.signal)
+    const pending = new Map<PeerId, Promise<[PeerId, Id | undefined]>>()
+    for (const peer of await this.#components.consensus.peers(options)) {
+      pending.set(
+        peer,
+        this.#idOf(peer, { signal }).then((id) => [peer, id])
+      )
+    }
+    while (pending.size > 0) {
+      const [peer, id] = await Promise.race(pending.values())
+      pending.delete(peer)
+      options.signal?.throwIfAborted()
+      if (id !== undefined) yield id
+    }
+  }
+
+  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return this.#correct(await this.#components.tracker.status(cid, options), options)
+  }
+
+  statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
+    const list = (wanted: StatusFilter): AsyncIterable<PinInfo> => this.#components.tracker.statusAll(wanted, options)
+    return this.#isUnreadable ? outageStatuses(list, filter) : list(filter)
+  }
+
+  list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
+    const { tracker, damaged } = this.#components
+    const list = (wanted: StatusFilter): AsyncIterable<readonly MemberEntry[]> =>
+      damaged.correctListing(tracker, wanted, options)
+    return this.#isUnreadable ? outageListing(list, filter) : list(filter)
+  }
+
+  async pinCounts(options?: AbortOptions): Promise<StatusCounts> {
+    const counts = await this.#components.tracker.counts(options)
+    return this.#isUnreadable ? outageCounts(counts) : counts
+  }
+
+  async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+    return this.#correct(await this.#components.tracker.recover(cid, options), options)
+  }
+
+  async #correct(tracked: PinInfo, options?: AbortOptions): Promise<PinInfo> {
+    const { ipfs, damaged } = this.#components
+    const info = damaged.correctStatus(tracked)
+    // This status can confirm a release, so the state of the bucket must be current.
+    if (info.status === 'pinned' && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
+    return this.#isUnreadable ? outageStatus(info) : info
+  }
+
+  get #isUnreadable(): boolean {
+    return this.#components.ipfs.bucketStat?.()?.isUnreadable === true
+  }
+
+  recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
+    return this.#components.tracker.recoverAll(options)
+  }
+
+  /** Concurrent callers share one check of the IPFS node, which starts after their calls. */
+  holdings(options: AbortOptions = {}): Promise<PeerHoldings> {
+    this.#nextCheck ??= this.#checking.then(() => {
+      this.#nextCheck = undefined
+      return (this.#checking = this.#checkHoldings())
+    })
+    return abortable(this.#nextCheck, options)
+  }
+
+  async #checkHoldings(): Promise<PeerHoldings> {
+    const { ipfs, tracker, consensus } = this.#components
+    const isBehind = (consensus.progress?.missing ?? 0) > 0 || (consensus.outage ?? consensus.fault) !== undefined
+    this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
+    const isNodeNew = !this.#wasNodeUp
+    try {
+      const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
+        const { repoSize } = await ipfs.repoStat({ signal })
+        const held = await this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
+        const { inProgress, failed } = tracker.operationTotals()
+        return {
+          ...held,
+          load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
+        }
+      })
+      this.#wasNodeUp = true
+      if (this.#isUnreadable) return noHoldings('unreadable')
+      return {
+        ...holdings,
+        node: 'up',
+        isFull: this.isFull(),
+        isLimited: this.#components.capacity?.isLimited,
+        isBehind,
+        mergeFailedAt: this.#mergeFailedAt
+      }
+    } catch (err) {
+      this.#wasNodeUp = false
+      return noHoldings(isNodeUnreachable(err) ? 'down' : 'unresponsive')
+    }
+  }
+
+  isFull(): boolean {
+    return this.#components.capacity?.fullReason !== undefined
+  }
+
+  async release(cid: CID | undefined): Promise<number> {
+    return this.#components.tracker.release(cid)
+  }
+
+  async repoGc(options?: AbortOptions): Promise<RepoGc> {
+    const { peerId, peername, ipfs } = this.#components
+    const keys: IpfsRepoGc[] = []
+    for await (const key of ipfs.repoGc(options)) keys.push(key)
+    return { peer: peerId, peername, keys, error: '' }
+  }
+
+  repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
+    return this.#components.ipfs.repoStat(options)
+  }
+
+  async logs({ signal = new AbortController().signal }: AbortOptions = {}): Promise<LogLine[]> {
+    return Array.fromAsync(this.#components.peerLog?.lines({ follow: false, signal }) ?? [])
+  }
+
+  async report(options: AbortOptions = {}): Promise<PeerReport> {
+    const { ipfs, tracker, consensus, accessState } = this.#components
+    const [ipfsAgent, repoStat, ipfsNetwork, disk, access] = await Promise.all([
+      ipfs.agentVersion?.(options).catch(() => undefined),
+      ipfs.repoStat(options).catch(() => undefined),
+      ipfs.networkProblems?.(options).catch(() => undefined),
+      this.diskUsage().catch(() => undefined),
+      accessState?.()
+    ])
+    options.signal?.throwIfAborted()
+    const totals = tracker.operationTotals()
+    const { progress, stalled } = consensus
+    const stat = repoStat && ipfs.bucketStat?.()
+    const bucket = stat && { bucketBacklog: stat.bucketBacklog, bucketFault: stat.bucketFault }
+    const problems = this.#health.update({
+      ...bucket,
+      ...repoStat,
+      ipfsError: repoStat === undefined ? 'no response' : '',
+      isFull: this.isFull(),
+      ipfsNetwork,
+      hasUnconnectedMembers: this.#components.hasUnconnectedMembers?.(),
+      isIsolated: this.#components.network.isIsolated?.(),
+      diskFree: disk?.free,
+      failed: totals.failed,
+      damaged: (await this.#components.replicas.damaged()).length,
+      queuedSince: tracker.queuedSince(),
+      isStalled: stalled?.includes(this.#components.peerId),
+      lacksChanges: progress !== undefined && progress.missing > 0,
+      ...this.#components.datastoreState?.(),
+      ...access
+    })
+    const historyFaults = [...(access?.historyFaults ?? [])]
+    const openApis = [...(access?.openApis ?? [])]
+    return {
+      ...totals,
+      ...bucket,
+      ipfsAgent,
+      repoStat,
+      height: progress?.highestHeight,
+      problems,
+      apiUrl: this.#components.apiUrl?.(),
+      stalled: stalled?.slice(),
+      ...(historyFaults.length > 0 && { historyFaults }),
+      ...(openApis.length > 0 && { openApis })
+    }
+  }
+
+  queuedSince(): Time | undefined {
+    return this.#components.tracker.queuedSince()
+  }
+
+  async diskUsage(): Promise<DiskUsage | undefined> {
+    return this.#components.diskUsage?.()
+  }
+
+  bandwidthByProtocol(): Record<string, Bandwidth> {
+    return this.#components.network.bandwidthByProtocol()
+  }
+
+  swarmPeers(options?: AbortOptions): Promise<PeerId[]> {
+    return this.#components.ipfs.swarmPeers(options)
+  }
+
+  getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array> {
+    return this.#components.ipfs.getBlock(cid, { ...options, isLocal: true })
+  }
+
+  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
+    return this.#components.blockWriter.putBlocks(blocks, options)
+  }
+
+  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
+    return this.#components.replicas.verify(cid, options)
+  }
+
+  checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {
+    return this.#components.shards.check(shard, options)
+  }
+
+  repairShard(shard: CID, options?: AbortOptions): Promise<number> {
+    return this.#components.shards.repair(shard, options)
+  }
+
+  async damagedShards(): Promise<readonly DamagedShard[]> {
+    return this.#components.shards.damaged
+  }
+
+  /** @returns undefined if the peer does not trust this one */
+  async #idOf(peer: PeerId, options: AbortOptions): Promise<Id | undefined> {
+    const { peerId, member, trust } = this.#components
+    try {
+      return peer === peerId ? await this.id(options) : trust.complete(await member(peer).id(options))
+    } catch (err) {
+      return isRefusal(err) ? undefined : unreachableId(peer, err)
+    }
+  }
+
+  async #ipfsId(options: AbortOptions): Promise<IpfsId> {
+    try {
+      return await this.#components.ipfs.id(options)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      return { id: '', addresses: null, error: messageOf(err) }
+    }
+  }
+}
+
+function unreachableId(peer: PeerId, err: unknown): Id {
+  return {
+    id: peer,
+    addresses: null,
+    clusterPeers: null,
+    clusterPeersAddresses: null,
+    version: '',
+    commit: '',
+    rpcProtocolVersion: '',
+    error: messageOf(err),
+    ipfs: { id: '', addresses: null, error: '' },
+    peername: ''
+  }
+}

@@ -1,0 +1,238 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type {
+  ConnectGraph,
+  GlobalRepoGc,
+  HealthCheck,
+  Id,
+  IpfsRepoStat,
+  LogLine,
+  Overview,
+  PeerApi,
+  PeerId,
+  RepoGc,
+  RetainedPinInfo,
+  Safety,
+  TimelineEntry,
+  TrendRange,
+  TrendSample
+} from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pinKeyToCid } from '../../state/codec/index.ts'
+import { checkFault } from '../../consensus/check-fault.ts'
+import type { Consensus } from '../../consensus/interface.ts'
+import { HealthWatch, Timeline, TrendRecorder } from '../../health/index.ts'
+import type { ClusterState, HealthWatchComponents } from '../../health/index.ts'
+import { AdvertisedApis } from '../../members/advertised-apis.ts'
+import { collectConnectGraph } from '../../members/connect-graph.ts'
+import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
+import type { ClusterMembers, OverviewOptions } from './interface.ts'
+import type { DownMember, KnownMembers, Tags } from '../../members/known-members.ts'
+import type { Member } from '../../members/member.ts'
+import { pingOf } from '../../members/metrics.ts'
+import type { OverviewComponents, OverviewInit, StateOptions } from '../../health/overview.ts'
+import { groupsOf, overviewOf, readState } from '../../health/overview.ts'
+import { assessSafety } from '../../health/safety.ts'
+import type { SafetyOptions } from '../../health/safety.ts'
+import type { PeerLoad } from '../../content/replicas/index.ts'
+import type { ClusterEvents } from '../../members/events.ts'
+
+export interface MembersComponents
+  extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
+  log: Logger
+  consensus: Pick<
+    Consensus,
+    'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
+  >
+  /** Absent: former members are not remembered. */
+  known?: Pick<KnownMembers, 'down' | 'tags'> | undefined
+  member: (peer: PeerId) => Member
+  /** Absent: the timeline has only the changes of peers. */
+  events?: EventSource<ClusterEvents> | undefined
+  /** Absent: the trends have only the numbers of pins. */
+  loads?: (() => ReadonlyMap<PeerId, PeerLoad>) | undefined
+  /** See `Repair.removeDrained`. Absent: only the consensus removes peers. */
+  removeDrained?: ((peer: PeerId, options: AbortOptions) => Promise<boolean>) | undefined
+  /** Reallocates the pins of a peer that is about to be removed. */
+  reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
+}
+
+export interface MembersInit extends OverviewInit {
+  /** Milliseconds for which a ping is valid. */
+  pingTtl: number
+}
+
+export class Members implements ClusterMembers, Startable {
+  readonly #components: MembersComponents
+  readonly #init: OverviewInit
+  readonly #health: HealthWatch
+  readonly #apis: AdvertisedApis
+  readonly #trends = new TrendRecorder()
+  readonly #timeline = new Timeline()
+
+  constructor(components: MembersComponents, { pingTtl, ...init }: MembersInit) {
+    this.#components = components
+    this.#init = init
+    this.#apis = new AdvertisedApis(components)
+    this.#health = new HealthWatch(
+      {
+        ...components,
+        localState: (options) => this.#readState({ ...options, isLocal: true }),
+        onState: (state) => this.#record(state)
+      },
+      { interval: pingTtl, settleTime: pingTtl }
+    )
+    components.events?.on('check:changed', (check) => this.#timeline.onCheck(check))
+    components.events?.on('alias:changed', (alias) => this.#timeline.onAlias(alias))
+    for (const name of ['erasure:critical', 'erasure:healthy'] as const) {
+      components.events?.on(name, (item) => this.#timeline.onCodedItem(item))
+    }
+  }
+
+  afterStart(): void {
+    this.#health.afterStart()
+  }
+
+  async stop(): Promise<void> {
+    await this.#health.stop()
+  }
+
+  down(): readonly DownMember[] {
+    return this.#components.known?.down() ?? []
+  }
+
+  apis(options?: AbortOptions): Promise<PeerApi[]> {
+    return this.#apis.list(options)
+  }
+
+  async add(peer: PeerId, options?: AbortOptions): Promise<Id> {
+    const { log, peerId, consensus, member } = this.#components
+    await consensus.addPeer(peer, options)
+    log.info(`Peer added ${peer}`)
+    const id = await member(peer).id(options)
+    const clusterPeers = id.clusterPeers ?? []
+    return clusterPeers.includes(peerId) ? id : { ...id, clusterPeers: [...clusterPeers, peerId] }
+  }
+
+  async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { log, consensus } = this.#components
+    // CRDT has no membership, so there is only a drained peer to forget.
+    const isForgotten = consensus.quorum === undefined && (await this.#components.removeDrained?.(peer, options))
+    if (isForgotten !== true) {
+      await this.#components.reallocateFrom(peer, options)
+      await consensus.removePeer(peer, options)
+    }
+    log.info(`Peer removed ${peer}`)
+  }
+
+  async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
+    const overview = overviewOf(await this.#readState(options))
+    const tags = this.#components.known?.tags() ?? new Map<PeerId, Tags>()
+    const peers = overview.peers.map((peer) => {
+      const own = tags.get(peer.id) ?? {}
+      return Object.keys(own).length === 0 ? peer : { ...peer, tags: own }
+    })
+    return { ...overview, peers, ...(by !== undefined && { groups: groupsOf(peers, by, tags) }) }
+  }
+
+  trends(range: TrendRange, peer?: PeerId): TrendSample[] {
+    return this.#trends.read(range, peer, Date.now())
+  }
+
+  timeline(): TimelineEntry[] {
+    return this.#timeline.list()
+  }
+
+  logs(peer: PeerId, options?: AbortOptions): Promise<LogLine[]> {
+    return this.#components.member(peer).logs(options)
+  }
+
+  async healthChecks(options?: AbortOptions): Promise<HealthCheck[]> {
+    return this.#health.check(await this.#readState(options))
+  }
+
+  async safety(options?: SafetyOptions): Promise<Safety> {
+    if (options?.isCached !== true) checkFault(this.#components.consensus)
+    return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+  }
+
+  async retained({ peer: only, ...options }: AbortOptions & { peer?: PeerId | undefined } = {}): Promise<
+    RetainedPinInfo[]
+  > {
+    const { peers } = await this.#components.erasure.refresh(options)
+    if (only !== undefined && peers.get(only)?.node !== 'up') {
+      throw new ClusterError(
+        'ERR_PEER_UNREACHABLE',
+        `cannot list the retained pins of ${only}: the peer or its IPFS node has not reported them`
+      )
+    }
+    return [...peers]
+      .filter(([peer]) => only === undefined || peer === only)
+      .flatMap(([peer, state]) =>
+        state.node === 'up' ? Array.from(state.retained, (key) => ({ cid: pinKeyToCid(key), peer })) : []
+      )
+  }
+
+  async release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number> {
+    return this.#components.member(peer).release(cid, options)
+  }
+
+  async connectGraph(options: AbortOptions = {}): Promise<ConnectGraph> {
+    const { peerId, consensus, member } = this.#components
+    const members = await consensus.peers(options)
+    return collectConnectGraph({ peerId, members, member, isTrusted: (peer) => consensus.isTrusted(peer) }, options)
+  }
+
+  async repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {
+    const members = await this.#components.consensus.peers(options)
+    const stats = await Promise.all(members.map((peer) => this.#repoStatOf(peer, options)))
+    return {
+      repoSize: stats.reduce((sum, stat) => sum + (stat?.repoSize ?? 0n), 0n),
+      storageMax: stats.reduce((sum, stat) => sum + (stat?.storageMax ?? 0n), 0n)
+    }
+  }
+
+  async repoGc(options: AbortOptions = {}): Promise<GlobalRepoGc> {
+    const members = await this.#components.consensus.peers(options)
+    const results = await Promise.all(members.map((peer) => this.#repoGcOf(peer, options)))
+    return {
+      peerMap: Object.fromEntries(results.filter((each) => each !== undefined).map((each) => [each.peer, each]))
+    }
+  }
+
+  #record(state: ClusterState): void {
+    const { peerId, consensus, loads } = this.#components
+    // Followers come and go.
+    const peers = state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id))
+    this.#trends.record({ ...state, peers }, loads?.() ?? new Map(), Date.now())
+    this.#timeline.onMembers(peers)
+  }
+
+  #readState(options?: StateOptions): Promise<ClusterState> {
+    const health = { down: this.down(), isSettled: () => this.#health.isSettled }
+    return readState({ ...this.#components, ...health }, this.#init, options)
+  }
+
+  async #repoGcOf(peer: PeerId, options: AbortOptions): Promise<RepoGc | undefined> {
+    try {
+      return await this.#components.member(peer).repoGc(options)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (isRefusal(err)) return undefined
+      const { peername } = pingOf(this.#components.metrics, peer)
+      return { peer, peername, keys: [], error: messageOf(err) }
+    }
+  }
+
+  async #repoStatOf(peer: PeerId, options: AbortOptions): Promise<IpfsRepoStat | undefined> {
+    try {
+      return await this.#components.member(peer).repoStat({ signal: withTimeout(MEMBER_TIMEOUT, options.signal) })
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#components.log.error(`could not get the repository size of ${peer}: ${messageOf(err)}`)
+      return undefined
+    }
+  }
+}

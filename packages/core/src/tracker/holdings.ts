@@ -1,0 +1,105 @@
+import { cidBytesToText, encodeBase32Upper } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import type { PinState } from '../state/interface.ts'
+import { bytesOfKey, cidOfKey } from '../state/cid-key.ts'
+import { AUDIT_SIZE, MAX_LISTED_HOLDINGS } from './defaults.ts'
+import type { Operation } from './queue/operation.ts'
+import type { Operations } from './queue/operations.ts'
+
+/**
+ * Differences between what the pinset allocates to a peer and what its IPFS node holds. The node holds every allocated pin
+ * that is not accounted for here. Pins are given by their keys in the pinset.
+ */
+export interface Holdings {
+  /** Number of pins in the pinset of the peer. */
+  pinsetSize: number
+  /** Allocated pins that are queued, pinning or failed. */
+  missing: string[]
+  /** Pins that the node may hold or not: they have changed, and are too many to ask it for. */
+  unverified: string[]
+  /** Pins that the node holds although they are allocated to other peers. */
+  retained: string[]
+  /** Upper bound of the allocated pins that are missing or unverified, but not listed. */
+  unlisted: number
+  /** Number of retained pins that are not listed. */
+  unlistedRetained: number
+}
+
+interface HoldingsSources {
+  ipfs: Pick<IpfsConnector, 'findPins'>
+  state: Pick<PinState, 'get'>
+}
+
+/**
+ * Lists the operations that affect what the IPFS node holds, at most {@link MAX_LISTED_HOLDINGS}. Of more than that, only
+ * failed pins and retained ones are listed: a long queue changes too fast for a list.
+ */
+export async function listHoldings(
+  operations: Pick<Operations, 'values' | 'counts' | 'retained'>,
+  sources: HoldingsSources,
+  options: AbortOptions
+): Promise<Omit<Holdings, 'pinsetSize'>> {
+  const { missing, unverified, retained: listed, ...unlisted } = selectOperations(operations)
+  const notHeld = new Set(listed.length <= AUDIT_SIZE ? await findLacking(listed, sources, options) : [])
+  const retained = listed.filter((operation) => !notHeld.has(operation))
+  if (unverified.length <= AUDIT_SIZE) {
+    const lacking = new Set(await findLacking(unverified, sources, options))
+    for (const operation of unverified.splice(0)) {
+      if (operation.kind === 'pin' && lacking.has(operation)) missing.push(operation)
+      else if (operation.kind === 'remote' && !lacking.has(operation)) retained.push(operation)
+    }
+  }
+  return { ...unlisted, missing: missing.map(keyOf), unverified: unverified.map(keyOf), retained: retained.map(keyOf) }
+}
+
+/** Returns the operations whose CIDs the IPFS node has not pinned, or only directly where the whole DAG is wanted. */
+export async function findLacking(
+  operations: readonly Operation[],
+  sources: HoldingsSources,
+  options: AbortOptions
+): Promise<Operation[]> {
+  const lacking = new Map(operations.map((operation) => [cidBytesToText(bytesOfKey(operation.key)), operation]))
+  const find = async (type: 'recursive' | 'direct'): Promise<Iterable<string>> =>
+    lacking.size === 0 ? [] : sources.ipfs.findPins(type, [...lacking.keys()], options)
+  for (const cid of await find('recursive')) lacking.delete(cid)
+  for (const cid of await find('direct')) {
+    const key = lacking.get(cid)?.key
+    const pin = key === undefined ? undefined : await sources.state.get(cidOfKey(key), options)
+    if (pin?.maxDepth === 0 && pin.type !== 'meta-pin') lacking.delete(cid)
+  }
+  return [...lacking.values()]
+}
+
+function selectOperations(
+  operations: Pick<Operations, 'values' | 'counts' | 'retained'>
+): Record<'missing' | 'unverified' | 'retained', Operation[]> & Pick<Holdings, 'unlisted' | 'unlistedRetained'> {
+  const { queued, running, error } = operations.counts.pin
+  const listsAll = queued + running + error + operations.retained.size <= MAX_LISTED_HOLDINGS
+  const listed = [...operations.retained.values().take(listsAll ? Infinity : MAX_LISTED_HOLDINGS / 2)]
+  // A recheck is requested when the IPFS node has lost retained content.
+  const isRechecked = ({ phase, attempts }: Operation): boolean => phase !== 'error' && attempts <= 1
+  const retained = listed.filter((operation) => !isRechecked(operation))
+  const unverified = listed.filter(isRechecked)
+  const missing: Operation[] = []
+  let unlisted = queued + running + error
+  let unlistedRetained = operations.retained.size - listed.length
+  const hasPlace = (): boolean => retained.length + missing.length + unverified.length < MAX_LISTED_HOLDINGS
+  for (const operation of operations.values()) {
+    if (operation.kind === 'pin') {
+      const hasFailed = operation.error !== '' && operation.attempts > 0
+      if (!(listsAll || hasFailed) || !hasPlace()) continue
+      const list = operation.mayBeHeld && !hasFailed && operation.blocks === 0 ? unverified : missing
+      list.push(operation)
+      unlisted--
+    } else if (operation.kind === 'remote' && operation.mayBeHeld && operation.retainedAt === undefined) {
+      if (hasPlace()) unverified.push(operation)
+      else unlistedRetained++
+    }
+  }
+  return { missing, unverified, retained, unlisted, unlistedRetained }
+}
+
+function keyOf({ key }: Operation): string {
+  return encodeBase32Upper(bytesOfKey(key))
+}

@@ -1,0 +1,152 @@
+import { cidBytesToText, ClusterError } from '@ipfs-cluster/api'
+import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { isPinnedAs } from '../ipfs/pin-status.ts'
+import type { CidKey } from '../state/cid-key.ts'
+import { bytesOfKey } from '../state/cid-key.ts'
+import { ObservedPins } from './observed-pins.ts'
+import { ResponsivePins } from './responsive-pins.ts'
+import type { PinLister } from './responsive-pins.ts'
+
+/** Shared by all snapshots: an error of its own, with its stack, takes a twentieth of a short listing. */
+const DISPOSED = new Error('the snapshot has been disposed')
+
+/** A pin that the IPFS node should have. */
+export interface PinDemand {
+  /** Text of the CID. */
+  readonly cid: string
+  readonly maxDepth: number
+}
+
+type PinType = 'recursive' | 'direct'
+
+/** Options of a snapshot. */
+export interface SnapshotOptions {
+  /** Set if no user waits for it: then an IPFS node that hangs has time to recover. @default false */
+  isAutomatic?: boolean | undefined
+}
+
+/**
+ * Snapshots of the IPFS node's pinset, for comparison with that of the cluster. The two are not read at the same moment,
+ * so a pin that is made or removed while a snapshot is open is not reported as missing.
+ */
+export class IpfsPinset {
+  readonly #ipfs: PinLister
+  readonly #responsive: ResponsivePins
+  readonly #open = new Set<ObservedPins>()
+  #shared: ObservedPins | undefined
+
+  constructor(ipfs: PinLister) {
+    this.#ipfs = ipfs
+    this.#responsive = new ResponsivePins(ipfs)
+  }
+
+  /** A pin was made, or does not belong to this peer any more. */
+  onChange(key: CidKey): void {
+    if (this.#open.size === 0) return
+    const cid = cidBytesToText(bytesOfKey(key))
+    for (const held of this.#open) held.record(cid, 'changed')
+  }
+
+  /**
+   * Creates an empty snapshot. Dispose of it after the comparison.
+   *
+   * @param options - set `size` to the expected number of pins if the snapshot will load all of them. Such snapshots share
+   * one table.
+   */
+  openSnapshot({ isAutomatic = false, size }: SnapshotOptions & { size?: number } = {}): IpfsPinsetSnapshot {
+    if (this.#shared?.isExhausted === true) this.#shared = undefined
+    const held = size === undefined ? new ObservedPins() : (this.#shared ??= new ObservedPins(size))
+    this.#open.add(held)
+    return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => {
+      this.#open.delete(held)
+      if (this.#shared === held) this.#shared = undefined
+    })
+  }
+
+  /** @throws ClusterError if the IPFS node cannot list its pins */
+  async probe(options: AbortOptions): Promise<void> {
+    try {
+      for await (const _ of this.#responsive.pins(['recursive'], options)) return
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      throw ipfsPinsetError(err)
+    }
+  }
+}
+
+/** A snapshot of the IPFS node's pinset. */
+export class IpfsPinsetSnapshot implements Disposable {
+  readonly #ipfs: Pick<PinLister, 'pins' | 'findPins'>
+  readonly #held: ObservedPins
+  readonly #generation: number
+  readonly #dropTable: () => void
+  readonly #closed = new AbortController()
+  #failure: unknown
+
+  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: ObservedPins, dropTable: () => void) {
+    this.#ipfs = ipfs
+    this.#held = held
+    this.#generation = held.join()
+    this.#dropTable = dropTable
+  }
+
+  /**
+   * Loads the pins from the IPFS node.
+   *
+   * @throws ClusterError `ERR_IPFS_UNAVAILABLE`
+   */
+  async load(options: AbortOptions, types: readonly PinType[] = ['recursive', 'direct']): Promise<void> {
+    // The user has waited for a node that hangs, and need not do so twice.
+    if (isTimeout(this.#failure)) throw ipfsPinsetError(this.#failure)
+    const signal = AbortSignal.any([this.#closed.signal, ...(options.signal ? [options.signal] : [])])
+    try {
+      for await (const pins of this.#ipfs.pins(types, { signal })) {
+        for (const { cid, status } of pins) {
+          if (status === 'recursive' || status === 'direct') this.#held.record(cid, status, this.#generation)
+        }
+      }
+      this.#failure = undefined
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      throw ipfsPinsetError(err)
+    }
+  }
+
+  /** Why {@link find} failed. */
+  get error(): string | undefined {
+    return this.#failure === undefined ? undefined : messageOf(this.#failure)
+  }
+
+  /** Looks up some pins only. If the IPFS node fails, the others can still be listed. */
+  async find(pins: readonly PinDemand[], options: AbortOptions): Promise<void> {
+    const { recursive = [], direct = [] } = Object.groupBy(pins, ({ maxDepth }) =>
+      isPinnedAs('direct', maxDepth) ? 'direct' : 'recursive'
+    )
+    try {
+      for (const [type, demanded] of [['recursive', recursive] as const, ['direct', direct] as const]) {
+        const cids = demanded.map(({ cid }) => cid)
+        for (const cid of await this.#ipfs.findPins(type, cids, options)) this.#held.record(cid, type, this.#generation)
+      }
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#failure = err
+    }
+  }
+
+  /** True if the CID is pinned with the given depth. */
+  has({ cid, maxDepth }: PinDemand): boolean {
+    const status = this.#held.get(cid, this.#generation)
+    return status === 'changed' || isPinnedAs(status, maxDepth)
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#closed.signal.aborted) return
+    this.#closed.abort(DISPOSED)
+    if (this.#held.leave()) this.#dropTable()
+  }
+}
+
+function ipfsPinsetError(cause: unknown): ClusterError {
+  return new ClusterError('ERR_IPFS_UNAVAILABLE', `could not get pinset from IPFS: ${messageOf(cause)}`, { cause })
+}

@@ -1,0 +1,67 @@
+import type { CidKey } from '../../state/cid-key.ts'
+
+/** Number of keys that are sorted at once. */
+const SORT_SIZE = 1000
+
+/** Keys that are looked at before others get a turn on the event loop: some 2 ms. */
+const TURN_SIZE = 20_000
+
+/**
+ * Compares CIDs in the order of the pinset, which is that of their texts in base32. In ASCII its digits 2 to 7, for the
+ * values 26 to 31, come before the letters.
+ */
+export function compareKeys(a: CidKey, b: CidKey): number {
+  const bit = firstDifference(a, b)
+  // No CID is the beginning of another one.
+  return bit === Infinity ? a.length - b.length : rankAt(a, bit) - rankAt(b, bit)
+}
+
+/** The first bit in which two keys differ; Infinity if there is none. */
+function firstDifference(a: CidKey, b: CidKey): number {
+  const length = Math.min(a.length, b.length)
+  let at = 0
+  while (at < length && a.charCodeAt(at) === b.charCodeAt(at)) at++
+  return at === length ? Infinity : at * 8 + Math.clz32(a.charCodeAt(at) ^ b.charCodeAt(at)) - 24
+}
+
+/** Rank of the base32 character that contains a bit. */
+function rankAt(key: CidKey, bit: number): number {
+  const start = bit - (bit % 5)
+  const at = start >>> 3
+  // NaN behind the end counts as 0, like the padding bits of the text.
+  const bits = (key.charCodeAt(at) << 8) | key.charCodeAt(at + 1)
+  const value = (bits >>> (11 - (start & 7))) & 31
+  return (value + 6) & 31
+}
+
+/**
+ * Sorts distinct CIDs in the order of the pinset, lazily: the first ones are there after a few passes, however many
+ * follow. A million keys are 8 MB here, since their texts are shared with the operations.
+ */
+export async function* sortKeys(keys: CidKey[]): AsyncGenerator<readonly CidKey[], void, undefined> {
+  if (keys.length <= SORT_SIZE) {
+    yield keys.sort(compareKeys)
+    return
+  }
+  for (const part of await splitKeys(keys)) yield* sortKeys(part)
+}
+
+/**
+ * Splits keys by the first base32 character that is not the same in all of them. Sorting 800,000 keys takes little more
+ * than half of the CPU time that it takes by comparisons alone.
+ */
+async function splitKeys(keys: readonly CidKey[]): Promise<CidKey[][]> {
+  const [first = ''] = keys
+  let bit = Infinity
+  await forEachKey(keys, (key) => (bit = Math.min(bit, firstDifference(first, key))))
+  const parts = Array.from({ length: 32 }, (): CidKey[] => [])
+  await forEachKey(keys, (key) => parts[rankAt(key, bit)]?.push(key))
+  return parts.filter(({ length }) => length > 0)
+}
+
+async function forEachKey(keys: readonly CidKey[], visit: (key: CidKey) => void): Promise<void> {
+  for (let start = 0; start < keys.length; start += TURN_SIZE) {
+    for (const key of keys.slice(start, start + TURN_SIZE)) visit(key)
+    await new Promise(setImmediate)
+  }
+}

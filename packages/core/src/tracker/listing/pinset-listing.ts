@@ -1,0 +1,182 @@
+import { decodeBase32, matchesFilter } from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { byPlacement, isPinnedEverywhere, listViews } from '../../state/index.ts'
+import type { PinState, PinView } from '../../state/index.ts'
+import { keyOfBytes } from '../../state/cid-key.ts'
+import { LOOKUP_SIZE, MAX_BUFFERED_PINSET, MIN_LOOKUP_PINSET } from '../defaults.ts'
+import type { PinShare } from '../interface.ts'
+import type { IpfsPinset, IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from '../ipfs-pinset.ts'
+import type { MemberEntry } from './status-entry.ts'
+import { detailedEntry, settledStatuses } from './status-entry.ts'
+import type { Operation } from '../queue/operation.ts'
+import type { Operations } from '../queue/operations.ts'
+import type { StatusSource } from '../status.ts'
+import type { SettledCounts, Tally } from './settled-counts.ts'
+import { IPFS_STATUSES, pinInfo } from '../status.ts'
+
+/** Components that a listing uses. */
+export interface PinsetListingComponents {
+  peerId: PeerId
+  share?: PinShare | undefined
+  state: Pick<PinState, 'count' | 'listLines' | 'pinsPerPeer' | 'allocationCounts'>
+  ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
+  operations: Pick<Operations, 'size' | 'get'>
+  settledCounts: Pick<SettledCounts, 'newTally'>
+  /** Current identity of this peer. */
+  source(): StatusSource
+  /** Status of a pin with an operation. */
+  infoOf(operation: Operation, pin: Pin): PinInfo
+}
+
+/** What the pins of a listing are compared with. */
+interface Comparison {
+  readonly filter: StatusFilter
+  readonly held: IpfsPinsetSnapshot
+  /** Shared by all pins of the listing, so that readers can cache what they make of a status. */
+  readonly settled: ReturnType<typeof settledStatuses>
+  readonly tally?: Tally
+}
+
+/** Lists the pinset with the status of each pin on this peer, by comparing it with that of the IPFS node. */
+export class PinsetListing {
+  readonly #components: PinsetListingComponents
+  readonly #isEverywhere = byPlacement(isPinnedEverywhere)
+
+  constructor(components: PinsetListingComponents) {
+    this.#components = components
+  }
+
+  /** Matching pins, sorted by key. */
+  async *list(
+    filter: StatusFilter,
+    { isAutomatic, ...options }: AbortOptions & SnapshotOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    const { state, ipfsPinset, settledCounts } = this.#components
+    const count = await state.count()
+    const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
+    using held = ipfsPinset.openSnapshot({ isAutomatic, ...(asksIpfs && { size: await this.expectedPins(options) }) })
+    const tally = settledCounts.newTally()
+    try {
+      // An IPFS node takes seconds to list a large pinset. It looks up the first pins before, so that these need not wait.
+      const looksUp = asksIpfs && count > MIN_LOOKUP_PINSET
+      const load = (): Promise<void> => {
+        const recursive = held.load(options, ['recursive'])
+        // It may fail before it is awaited.
+        recursive.catch(() => {})
+        return recursive
+      }
+      let loading = asksIpfs && !looksUp ? load() : undefined
+      let hasDirectPins = false
+      const settled = settledStatuses(this.#components.source())
+      const pages = listViews(state, options)
+      // A small pinset is read as a whole, while other peers list theirs.
+      for await (const batch of count <= MAX_BUFFERED_PINSET ? await Array.fromAsync(pages) : pages) {
+        if (looksUp && loading === undefined) {
+          await held.find(this.#demandsOf(batch), options)
+          loading = load()
+          if (held.error !== undefined) await loading
+        } else {
+          await loading
+        }
+        // Few pinsets have direct pins, and a small list takes as long as the calls for it.
+        if (asksIpfs && !hasDirectPins && batch.some(({ maxDepth }) => maxDepth === 0)) {
+          await held.load(options, ['direct'])
+          hasDirectPins = true
+        }
+        const entries = this.#statusesOf(batch, { filter, held, settled, tally })
+        if (entries.length > 0) yield entries
+      }
+      await loading
+      if (asksIpfs) tally.done()
+    } finally {
+      tally.end()
+    }
+  }
+
+  /** Estimates the number of pins on the IPFS node. A low estimate only makes the table of a snapshot grow. */
+  async expectedPins(options: AbortOptions): Promise<number> {
+    const { state, peerId, share } = this.#components
+    const count = await state.count()
+    if (count <= MIN_LOOKUP_PINSET) return count
+    const allocated = (await state.pinsPerPeer(options)).get(peerId) ?? 0
+    if (share !== undefined) return allocated
+    const { sets } = await state.allocationCounts(options)
+    return sets.values().reduce((sum, set) => sum + (set.peers === undefined ? set.count : 0), allocated)
+  }
+
+  /** Like {@link list}, for some pins only. */
+  async *listSome(
+    filter: StatusFilter,
+    keys: readonly string[],
+    options: AbortOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    const { state, ipfsPinset } = this.#components
+    const asksIpfs = filter === 0 || (filter & IPFS_STATUSES) !== 0
+    for (let start = 0; start < keys.length; start += LOOKUP_SIZE) {
+      const some = keys.slice(start, start + LOOKUP_SIZE)
+      const batches = await Array.fromAsync(listViews(state, { ...options, keys: some }))
+      using held = ipfsPinset.openSnapshot()
+      const demands = batches.flatMap((batch) => this.#demandsOf(batch))
+      if (asksIpfs) await held.find(demands, options)
+      const settled = settledStatuses(this.#components.source())
+      for (const batch of batches) yield this.#statusesOf(batch, { filter, held, settled })
+    }
+  }
+
+  /**
+   * Status of an item of the pinset: a word if it has no operation. `cluster_error` means that the pin cannot be decoded.
+   */
+  statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
+    if (pin.isDamaged) return 'cluster_error'
+    const operation = this.#operationOf(pin)
+    if (operation !== undefined) return this.#components.infoOf(operation, pin.decode())
+    if (!this.#isWanted(pin)) return pin.type === 'meta-pin' ? 'sharded' : 'remote'
+    if (held.has(pin)) return 'pinned'
+    if (held.error === undefined) return 'unexpectedly_unpinned'
+    return { ...pinInfo(pin.decode(), this.#components.source(), 'cluster_error'), error: held.error }
+  }
+
+  #statusesOf(pins: readonly PinView[], { filter, held, settled, tally }: Comparison): MemberEntry[] {
+    const entries: MemberEntry[] = []
+    for (const pin of pins) {
+      const status = this.statusOf(pin, held)
+      const word = typeof status === 'string' ? status : status.status
+      if (word === status || word === 'remote') tally?.add(word)
+      if (!matchesFilter(word, filter)) continue
+      entries.push(typeof status === 'string' ? new LazyKeyEntry(pin, settled(status)) : detailedEntry(pin.key, status))
+    }
+    return entries
+  }
+
+  #isWanted(pin: PinView): boolean {
+    const { peerId, share } = this.#components
+    if (!pin.isAllocatedTo(peerId)) return false
+    return share === undefined || !this.#isEverywhere(pin) || share.exclusion(pin.cid) === undefined
+  }
+
+  #operationOf(pin: PinView): Operation | undefined {
+    const { operations } = this.#components
+    return operations.size === 0 ? undefined : operations.get(keyOfBytes(decodeBase32(pin.key)))
+  }
+
+  /** Pins whose status depends on the IPFS node. */
+  #demandsOf(pins: readonly PinView[]): PinDemand[] {
+    return pins.filter((pin) => !pin.isDamaged && this.#isWanted(pin) && this.#operationOf(pin) === undefined)
+  }
+}
+
+/** Computes its key on demand: the listing of a single peer needs no keys, and that of a CIDv0 is expensive. */
+class LazyKeyEntry implements MemberEntry {
+  readonly pin: PinView
+  readonly peers: MemberEntry['peers']
+
+  constructor(pin: PinView, peers: MemberEntry['peers']) {
+    this.pin = pin
+    this.peers = peers
+  }
+
+  get key(): string {
+    return this.pin.key
+  }
+}

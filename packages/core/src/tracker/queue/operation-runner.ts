@@ -1,0 +1,368 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cidToText, ClusterError, plainReason, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin, TrackerStatus } from '@ipfs-cluster/api'
+import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { isNodeUnreachable } from '../../ipfs/index.ts'
+import { isPinnedAs } from '../../ipfs/pin-status.ts'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+import type { PinState } from '../../state/interface.ts'
+import type { CidKey } from '../../state/cid-key.ts'
+import { cidOfKey, keyOfCid } from '../../state/cid-key.ts'
+import type { PinShare } from '../interface.ts'
+import type {
+  Operation,
+  OperationEffect,
+  OperationEvent,
+  OperationKind,
+  OperationLimits,
+  StepContext
+} from './operation.ts'
+import { FULL_QUEUE } from './operation.ts'
+import { Operations } from './operations.ts'
+import { operationFor } from '../placement.ts'
+import type { RetryStore, StoredOperation } from './retry-store.ts'
+
+/** Maximum delay of a Node.js timer: about 24 days. */
+const LONGEST_DELAY = 2 ** 31 - 1
+
+/** A status change of an operation. */
+export interface StatusChange {
+  cid: CID
+  status: TrackerStatus
+  /** Failure; empty if there is none. */
+  error: string
+  /** Number of starts. */
+  attemptCount: number
+}
+
+/** Events of the tracker. */
+export interface PinTrackerEvents {
+  'pin:status': StatusChange
+}
+
+/** Options of a pin call. */
+export interface PinCallOptions extends AbortOptions {
+  /** Called with the number of blocks fetched so far. */
+  onProgress(blocks: number): void
+}
+
+/**
+ * Decides whether this peer may unpin content that the pinset allocates to others.
+ *
+ * @param options - `retainedFor`: milliseconds since the first refusal; 0 at the first request
+ * @returns the reason to keep the content; undefined if it may be released
+ */
+export type ReleaseCheck = (pin: Pin, options: AbortOptions & { retainedFor: number }) => Promise<string | undefined>
+
+/** Components that the runner uses. */
+export interface OperationRunnerComponents {
+  log: Logger
+  peerId: PeerId
+  state: Pick<PinState, 'get' | 'has'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'ready'>
+  checkRelease: ReleaseCheck
+  share?: PinShare | undefined
+  events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'> | undefined
+  /** Absent: operations do not survive the process. */
+  retryStore?: RetryStore | undefined
+  /** See {@link PinTrackerComponents}. */
+  rebuildLost?: ((pin: Pin, options: PinCallOptions) => Promise<void>) | undefined
+  /** Called after each successful pin. */
+  onPinned(key: CidKey): void
+  /** Called for each failed pin that is dropped from memory. */
+  onForgotten(operation: Operation): void
+  /** Called after each step of the state machine. */
+  onStep(): void
+}
+
+/** Executes the effects of {@link Operations}: calls the IPFS node, runs the timer, stores failures. */
+export class OperationRunner {
+  readonly operations: Operations
+  readonly #components: OperationRunnerComponents
+  readonly #pinLog: BurstLog
+  readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void>; stall: string | undefined }>()
+  #stopped = new AbortController()
+  #probe: Promise<void> | undefined
+  #timer: NodeJS.Timeout | undefined
+  /** Time of the timer on the clock of {@link StepContext.ms}; Infinity without a timer. */
+  #wakesAt = Infinity
+  /** True if the store contains unpins that did not fit in memory. */
+  #hasStoredUnpins = false
+
+  constructor(components: OperationRunnerComponents, limits: OperationLimits) {
+    this.#components = components
+    this.operations = new Operations(limits)
+    this.#pinLog = new BurstLog({ log: components.log, rest: () => `, ${this.#remaining()}` })
+  }
+
+  /** Resolves when the operations of earlier runs are loaded. */
+  async start(options: AbortOptions = {}): Promise<void> {
+    this.#stopped = new AbortController()
+    this.step({ type: 'opened' })
+    // The node was unavailable when the runner was stopped.
+    if (this.operations.outage !== undefined && this.#probe === undefined) this.#startProbe(0)
+    await this.#resumeStored(options)
+    this.#recheckFailures(this.#stopped).catch((err: unknown) => this.#components.log.debug(messageOf(err)))
+  }
+
+  async stop(): Promise<void> {
+    this.step({ type: 'closed' })
+    this.#clearTimer()
+    this.#stopped.abort()
+    const calls = [...this.#calls.values()]
+    for (const call of calls) call.abort.abort()
+    await Promise.all([...calls.map((call) => call.done), this.#probe])
+    this.#pinLog.flush()
+    await this.#components.retryStore?.close()
+  }
+
+  /** Requeues unpins that did not fit in memory. */
+  async requeue(options: AbortOptions = {}): Promise<void> {
+    if (this.#hasStoredUnpins) await this.#resumeStored(options)
+  }
+
+  /** @returns false if the queue is full */
+  request(kind: OperationKind, cid: CID, pinnedAt: number, mayBeHeld = false): boolean {
+    const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt, mayBeHeld })
+    const refused = effects.some((effect) => effect.type === 'refused')
+    if (refused) this.#pinLog.warn('refused', `${kind} of ${cidToText(cid)}: ${FULL_QUEUE}`)
+    return !refused
+  }
+
+  step(event: OperationEvent): OperationEffect[] {
+    const effects = this.operations.step(event, currentContext())
+    for (const effect of effects) {
+      if (effect.type === 'start') this.#start(effect.operation)
+      else if (effect.type === 'abort') this.#calls.get(effect.operation)?.abort.abort()
+      else if (effect.type === 'probe') this.#onOutage(effect)
+      else if (effect.type === 'changed') this.#onChange(effect)
+      else if (effect.type === 'forgotten') this.#onForgotten(effect.operation)
+    }
+    this.#scheduleTimer()
+    this.#components.onStep()
+    return effects
+  }
+
+  /** Keeps a timer that fires too early: that is harmless, and cheaper than a new timer at each step. */
+  #scheduleTimer(): void {
+    const at = this.operations.nextWake
+    if (at === undefined || at < this.#wakesAt) this.#clearTimer()
+    if (at === undefined || this.#timer !== undefined) return
+    const delay = Math.min(Math.max(1, Math.ceil(at - performance.now())), LONGEST_DELAY)
+    this.#wakesAt = at
+    this.#timer = setTimeout(() => {
+      this.#clearTimer()
+      this.step({ type: 'woken' })
+    }, delay).unref()
+  }
+
+  #clearTimer(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    this.#wakesAt = Infinity
+  }
+
+  #onChange({ operation, status, attempts }: Extract<OperationEffect, { type: 'changed' }>): void {
+    const { events, retryStore } = this.#components
+    const { key, kind, phase, retryAt } = operation
+    const isDone = this.operations.get(key) === undefined
+    if (!isDone && operation.retainedAt !== undefined) retryStore?.recordUnpin(key)
+    else if (phase === 'error' && attempts > 0 && kind !== 'remote')
+      retryStore?.recordFailure(operation, retryAt - performance.now())
+    // The record of an unpin is written with the change of the pinset, and kept until the unpin is done.
+    else if (isDone || (kind === 'pin' && attempts === 0)) retryStore?.delete(key)
+    this.#logEnd(operation, status)
+    if (events?.hasListeners('pin:status') !== true) return
+    const { error } = this.operations.view(operation)
+    events.emit('pin:status', { cid: cidOfKey(key), status, error, attemptCount: attempts })
+  }
+
+  /** Logs each finished or failed operation, or a summary if there are many. */
+  #logEnd({ key, kind, phase, attempts, error, retainedAt }: Operation, status: TrackerStatus): void {
+    const text = (): string => cidToText(cidOfKey(key))
+    if (status === 'pinned' || status === 'unpinned') this.#pinLog.info(status, `${status} ${text()}`)
+    else if (retainedAt !== undefined) {
+      if (phase === 'error' && attempts === 1) this.#pinLog.info('retained', `retaining ${text()}: ${error}`)
+    } else if (phase === 'error' && attempts > 0) {
+      this.#pinLog.warn('failed', `could not ${kind === 'pin' ? 'pin' : 'unpin'} ${text()}: ${plainReason(error)}`)
+    }
+  }
+
+  #remaining(): string {
+    const { pin, unpin } = this.operations.counts
+    const left = pin.queued + pin.running + unpin.queued + unpin.running
+    return left === 0 ? 'none remaining' : `${left.toLocaleString('en')} remaining`
+  }
+
+  #onForgotten(operation: Operation): void {
+    if (operation.kind === 'pin') this.#components.onForgotten(operation)
+    else this.#hasStoredUnpins = true
+  }
+
+  #onOutage({ delay, error }: Extract<OperationEffect, { type: 'probe' }>): void {
+    this.#components.log.warn(`pins and unpins are paused until the IPFS node is available: ${plainReason(error)}`)
+    this.#startProbe(delay)
+  }
+
+  #startProbe(delay: number): void {
+    const { signal } = this.#stopped
+    const probe = this.#probeNode(delay, signal).then(
+      () => {
+        this.#components.log.info('the IPFS node is available again')
+        this.#probe = undefined
+        this.step({ type: 'answering' })
+      },
+      () => {
+        this.#probe = undefined
+        // The probe failed without being aborted: retry after a pause.
+        if (!signal.aborted) this.#startProbe(Math.max(1000, delay))
+      }
+    )
+    this.#probe = probe
+  }
+
+  async #probeNode(delay: number, signal: AbortSignal): Promise<void> {
+    if (delay > 0) await sleep(delay, undefined, { signal, ref: false })
+    await this.#components.ipfs.ready({ signal })
+  }
+
+  /** Why no block arrives for a running pin, if the IPFS node reports it. */
+  stallOf(operation: Operation): string | undefined {
+    return this.#calls.get(operation)?.stall
+  }
+
+  #start(operation: Operation): void {
+    const abort = new AbortController()
+    const done = this.#call(operation, abort.signal).then(
+      (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
+      (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeUnreachable(err) })
+    )
+    this.#calls.set(operation, { abort, done, stall: undefined })
+  }
+
+  #settled(operation: Operation, failure?: { error: string; isOutage?: boolean; isRetained?: boolean }): void {
+    this.#calls.delete(operation)
+    const { kind, key } = operation
+    if (failure === undefined && kind === 'pin') this.#components.onPinned(key)
+    if (failure !== undefined) this.#components.log.debug(`${kind} of ${cidToText(cidOfKey(key))}: ${failure.error}`)
+    this.step({ type: 'settled', operation, ...failure })
+  }
+
+  /**
+   * Reads the pin at the start of the call: its options may have changed, and queued operations need no memory for it.
+   *
+   * @returns the reason to retain the content, for an operation of the kind `remote`
+   */
+  async #call(operation: Operation, signal: AbortSignal): Promise<string | undefined> {
+    const cid = cidOfKey(operation.key)
+    if (operation.kind === 'remote') return this.#release(operation, cid, signal)
+    await (operation.kind === 'pin' ? this.#pin(operation, cid, signal) : this.#unpin(cid, signal))
+    return undefined
+  }
+
+  async #release(operation: Operation, cid: CID, signal: AbortSignal): Promise<string | undefined> {
+    const { state, ipfs, checkRelease, share } = this.#components
+    if (share !== undefined && (await share.release(cid, { signal: this.#stopped.signal }))) return undefined
+    const pin = await state.get(cid, { signal })
+    if (pin === undefined) return (await state.has(cid, { signal })) ? 'its pin cannot be decoded' : undefined
+    const isHeld = async (maxDepth: number): Promise<boolean> =>
+      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal }), maxDepth)
+    // The content of a sharded item was pinned recursively. An earlier pin may have had another depth than this one.
+    const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
+    if (!(await isHeld(depth)) && !(operation.mayBeHeld && (await isHeld(depth === 0 ? -1 : 0)))) return undefined
+    const now = performance.now()
+    const reason = await checkRelease(pin, { signal, retainedFor: now - (operation.retainedAt ?? now) })
+    if (reason === undefined) await this.#unpin(cid, signal)
+    return reason
+  }
+
+  /**
+   * An unpin that was sent is not aborted when a newer operation replaces it. The IPFS node could still carry it out
+   * after that operation has found the CID pinned.
+   */
+  async #unpin(cid: CID, signal: AbortSignal): Promise<void> {
+    await this.#components.retryStore?.sync()
+    signal.throwIfAborted()
+    await this.#components.ipfs.unpin(cid, { signal: this.#stopped.signal })
+  }
+
+  async #pin(operation: Operation, cid: CID, signal: AbortSignal): Promise<void> {
+    const { state, ipfs, rebuildLost, retryStore } = this.#components
+    await retryStore?.sync()
+    const pin = await state.get(cid, { signal })
+    signal.throwIfAborted()
+    const onStall = (stall: string | undefined): void => {
+      const call = this.#calls.get(operation)
+      if (call !== undefined) call.stall = stall
+    }
+    const onProgress = (blocks: number): void => {
+      onStall(undefined)
+      this.step({ type: 'progress', operation, blocks })
+    }
+    if (pin === undefined) return
+    const lost = await rebuildLost?.(pin, { signal, onProgress }).then(() => undefined, shardsLost)
+    try {
+      await ipfs.pin(pin, { signal, onProgress, onStall })
+    } catch (err) {
+      if (lost === undefined || signal.aborted || isNodeUnreachable(err)) throw err
+      throw lost
+    }
+  }
+
+  async #resumeStored(options: AbortOptions): Promise<void> {
+    const { retryStore, state } = this.#components
+    if (retryStore === undefined) return
+    this.#hasStoredUnpins = false
+    for await (const stored of retryStore.load(options)) {
+      const pins = await Promise.all(stored.map(({ key }) => state.get(cidOfKey(key), options)))
+      for (const [i, each] of stored.entries()) {
+        const pin = pins[i]
+        // A pin that cannot be decoded is reported elsewhere; its record is kept.
+        if (pin === undefined && (await state.has(cidOfKey(each.key), options))) continue
+        options.signal?.throwIfAborted()
+        this.#resume(each, pin)
+      }
+    }
+  }
+
+  /** A crash can restore the failure of a pin that has succeeded since. Its next retry may be an hour away. */
+  async #recheckFailures({ signal }: AbortController): Promise<void> {
+    const { state, ipfs } = this.#components
+    const failed = [...this.operations.values()].filter(({ kind, attempts }) => kind === 'pin' && attempts > 0)
+    if (failed.length > 0) await ipfs.ready({ signal })
+    for (const { key } of failed) {
+      const pin = await state.get(cidOfKey(key), { signal })
+      if (pin === undefined || !isPinnedAs(await ipfs.pinStatus(pin, { signal }), pin.maxDepth)) continue
+      if (this.operations.get(key)?.kind === 'pin') this.request('pin', pin.cid, pin.timestamp.seconds, true)
+    }
+  }
+
+  /** Resumes a stored operation if the current pinset still requires it. */
+  #resume({ key, kind, failed }: StoredOperation, pin: Pin | undefined): void {
+    if (this.operations.get(key) !== undefined) return
+    const wanted = operationFor(pin, this.#components.peerId, this.#components.share) ?? 'remote'
+    if ((wanted === 'pin') !== (kind === 'pin')) {
+      this.#components.retryStore?.delete(key)
+    } else if (failed === undefined || wanted === 'remote') {
+      this.step({ type: 'requested', kind: wanted, key, pinnedAt: 0, mayBeHeld: wanted === 'remote' })
+    } else {
+      const failure = { ...failed.failure, pinnedAt: pin?.timestamp.seconds ?? 0 }
+      this.step({ type: 'remembered', failure, retryIn: failed.retryIn })
+    }
+  }
+}
+
+/**
+ * Catches lost shards: content that no peer has may still come from other IPFS nodes, such as those of the cluster from
+ * which the pinset was exported.
+ */
+function shardsLost(err: unknown): ClusterError {
+  if (err instanceof ClusterError && err.code === 'ERR_SHARDS_LOST') return err
+  throw err
+}
+
+function currentContext(): StepContext {
+  return { time: Time.now(), ms: performance.now(), random: Math.random() }
+}

@@ -1,0 +1,638 @@
+import { cidToText, ClusterError, matchesFilter, peerIdToBytes, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PeerId, Pin, PinDetail, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
+import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import { messageOf, paced, withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, EventBus, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { keyToText, pinKey, pinKeyToCid } from '../state/codec/index.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import type { PinChange } from '../state/index.ts'
+import type { PinState } from '../state/interface.ts'
+import { unreadablePin } from '../state/errors.ts'
+import { Audit } from './audit.ts'
+import type { CidKey } from '../state/cid-key.ts'
+import { cidOfKey, keyOfCid, keyOfPinKey } from '../state/cid-key.ts'
+import type { PinTrackerInit } from './defaults.ts'
+import { DEFAULT_AUDIT_INTERVAL, limitsOf, OPERATION_BATCH_SIZE, PROBE_TIMEOUT } from './defaults.ts'
+import { operationDetail, settledDetail } from './explain.ts'
+import type { Holdings } from './holdings.ts'
+import { listHoldings } from './holdings.ts'
+import { IpfsPinset } from './ipfs-pinset.ts'
+import type {
+  ListPinsOptions,
+  OperationTotals,
+  PinShare,
+  PinTracker,
+  RecoverAllOptions,
+  StatusCounts
+} from './interface.ts'
+import type { Operation, OperationKind } from './queue/operation.ts'
+import { FULL_QUEUE } from './queue/operation.ts'
+import type { PinCallOptions, PinTrackerEvents, ReleaseCheck } from './queue/operation-runner.ts'
+import { OperationRunner } from './queue/operation-runner.ts'
+import { sortKeys } from './listing/key-order.ts'
+import type { MemberEntry } from './listing/status-entry.ts'
+import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
+import { PinsetListing } from './listing/pinset-listing.ts'
+import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
+import { Backlog } from './queue/backlog.ts'
+import { Requeue } from './queue/requeue.ts'
+import { SettledCounts } from './listing/settled-counts.ts'
+import { RetryStore } from './queue/retry-store.ts'
+import type { StatusSource } from './status.ts'
+import {
+  IPFS_STATUSES,
+  ipfsInfo,
+  listsPinset,
+  operationInfo,
+  pinInfo,
+  unpinnedInfo,
+  withMissingQueued
+} from './status.ts'
+
+/** Time to read a single pin, as a multiple of its share in a walk through the pinset. */
+const READ_COST = 10
+
+/** Components that the tracker uses. */
+export interface PinTrackerComponents {
+  logger: ComponentLogger
+  peerId: PeerId
+  peername: string
+  state: PinState
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
+  checkRelease: ReleaseCheck
+  /** Absent: this peer stores all pins that are allocated to every peer. */
+  share?: PinShare | undefined
+  /** Last known identity of the IPFS node; its ID is empty at first. */
+  ipfsIdentity(): { id: PeerId; addresses: string[] }
+  /**
+   * Rebuilds content that all peers have lost, before the IPFS node pins it. Absent: lost content cannot be rebuilt.
+   */
+  rebuildLost?: (pin: Pin, options: PinCallOptions) => Promise<void>
+  /** Receives status changes. */
+  events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'>
+  /** Stores operations across restarts. Absent: they are not stored. */
+  datastore?: Pick<Datastore, 'entries' | 'batch'>
+}
+
+/** What a recover has to know of a pin. */
+type RecoverableStatus = Pick<PinInfo, 'cid' | 'status' | 'error'>
+
+/**
+ * Keeps operations only: the status of all other pins is derived by comparing the pinset with that of the IPFS node.
+ * That comparison also finds pins that were acknowledged but lost by a crash, which recover then pins.
+ */
+export class StatelessTracker implements PinTracker {
+  readonly #components: PinTrackerComponents
+  readonly #runner: OperationRunner
+  readonly #backlog: Backlog
+  readonly #requeue: Requeue
+  readonly #retryStore: RetryStore | undefined
+  readonly #log: Logger
+  readonly #ipfsPinset: IpfsPinset
+  readonly #settledCounts = new SettledCounts()
+  readonly #peerBytes: Uint8Array
+  readonly #pinset: PinsetListing
+  readonly #audit: Audit
+  /** Changed pins that stay allocated to this peer, from the batch that is being written. */
+  readonly #kept = new Set<CidKey | undefined>()
+  /** True until the recover after the start has requested all missing pins. */
+  #isStarting: boolean
+  /** True while pins of other peers are being reallocated to this one. */
+  #hasReceivedPins = false
+
+  constructor(components: PinTrackerComponents, init: PinTrackerInit = {}) {
+    const { logger, peerId, state, ipfs, events, datastore, rebuildLost, checkRelease, share } = components
+    this.#components = components
+    this.#peerBytes = peerIdToBytes(peerId)
+    this.#isStarting = init.recoversAtStart ?? false
+    this.#log = logger.forComponent('pintracker')
+    const log = this.#log
+    this.#ipfsPinset = new IpfsPinset(ipfs)
+    const onPinned = (key: CidKey): void => this.#ipfsPinset.onChange(key)
+    const onForgotten = ({ error }: Operation): void => {
+      this.#settledCounts.onChange()
+      if (error === FULL_QUEUE) this.#requeue.schedule()
+    }
+    const onStep = (): void => this.#requeue.onQueueChange()
+    const retryStore = datastore && new RetryStore(datastore, peerId, log)
+    this.#retryStore = retryStore
+    const hooks = { onPinned, onForgotten, onStep, rebuildLost, checkRelease, share }
+    this.#runner = new OperationRunner({ log, peerId, state, ipfs, events, retryStore, ...hooks }, limitsOf(init))
+    this.#pinset = new PinsetListing({
+      peerId,
+      share,
+      state,
+      ipfsPinset: this.#ipfsPinset,
+      operations: this.#runner.operations,
+      settledCounts: this.#settledCounts,
+      source: () => this.#source(),
+      infoOf: (operation, pin) => this.#infoOf(operation, pin.cid, pin)
+    })
+    this.#backlog = new Backlog(this.#runner.operations, init)
+    this.#requeue = new Requeue({
+      log,
+      operations: this.#backlog,
+      expectedPins: (options) => this.#pinset.expectedPins(options),
+      state,
+      ipfsPinset: this.#ipfsPinset,
+      statusOf: (pin, held) => this.#pinset.statusOf(pin, held),
+      request: (pin) => this.#requestIfMissing(pin)
+    })
+    this.#audit = new Audit(
+      {
+        state,
+        ipfs,
+        pinset: this.#pinset,
+        operations: this.#runner.operations,
+        onMissing: (key, options) => this.#onMissing(pinKeyToCid(key), options),
+        onRetainedMissing: () => this.#requestRetained('remote')
+      },
+      init.auditInterval ?? DEFAULT_AUDIT_INTERVAL
+    )
+  }
+
+  async start(options?: AbortOptions): Promise<void> {
+    this.#requeue.start()
+    await this.#runner.start(options)
+  }
+
+  async stop(): Promise<void> {
+    this.#log.info('stopping pin tracker')
+    await this.#requeue.stop()
+    await this.#runner.stop()
+  }
+
+  outbox(changes: readonly PinChange[]): readonly Write[] {
+    this.#hasReceivedPins ||= changes.some((change) => isGivenTo(change, this.#peerBytes))
+    const kept = changes.filter((change) => isKeptOn(change, this.#peerBytes))
+    for (const { key } of kept) this.#kept.add(keyOfPinKey(key))
+    return this.#retryStore?.outbox(changes) ?? []
+  }
+
+  track(pin: Pin, mayBeHeld = false): void {
+    const { peerId, share } = this.#components
+    const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(pin.cid))
+    const isRemoved = this.#retryStore?.acknowledge(pin.cid) === true
+    // An item that is sharded now may have been pinned here as a whole.
+    const kind = operationFor(pin, peerId, share) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
+    if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
+    this.#hasReceivedPins = false
+    const isKnown = mayBeHeld || isRemoved || isKept
+    // Only the retry store reveals whether a pin was allocated to this peer before.
+    const isForeign = !isKnown && this.#retryStore !== undefined && isRemotePin(pin, peerId)
+    if (isForeign && this.#exceedsBacklog('remote', pin)) return
+    // The snapshot of a requeue stays open while a peer joins, and would collect the pins of all other peers.
+    if (kind !== 'pin' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(keyOfCid(pin.cid))
+    // A later scan only finds missing pins. It does not protect uploaded blocks in time, delete the record of an unpin, or
+    // update the ledger of a volunteer.
+    const canWait = !mayBeHeld && !isRemoved && !(isKept && share !== undefined)
+    if (kind === 'pin' && canWait && this.#exceedsBacklog(kind, pin)) {
+      this.#settledCounts.onDeferred()
+      this.#requeue.schedule()
+      return
+    }
+    // A volunteer has nothing to release for a new pin outside its share, and there may be millions of them.
+    const isIgnored =
+      kind === 'remote' &&
+      !isKnown &&
+      !isRemotePin(pin, peerId) &&
+      this.#runner.operations.get(keyOfCid(pin.cid)) === undefined
+    if (kind !== undefined && !isIgnored) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, isKnown)
+  }
+
+  /** An existing operation is always replaced, because it could be an unpin. */
+  #exceedsBacklog(kind: OperationKind, { cid, timestamp }: Pin): boolean {
+    return this.#backlog.isFullFor(kind, timestamp.seconds) && this.#runner.operations.get(keyOfCid(cid)) === undefined
+  }
+
+  untrack(cid: CID): void {
+    this.#kept.delete(keyOfCid(cid))
+    this.#retryStore?.acknowledge(cid)
+    this.#settledCounts.onChange()
+    this.#ipfsPinset.onChange(keyOfCid(cid))
+    this.#runner.request('unpin', cid, 0)
+  }
+
+  queuedSince(): Time | undefined {
+    return this.#runner.operations.queuedSince
+  }
+
+  queueSize(): number {
+    return this.#runner.operations.queuedPins
+  }
+
+  async explain(cid: CID, options: AbortOptions = {}): Promise<PinDetail> {
+    const { status, error, detail } = await this.status(cid, options)
+    return detail ?? settledDetail(status, error)
+  }
+
+  async counts(options: AbortOptions = {}): Promise<StatusCounts> {
+    if (this.#settledCounts.isOutdated(Time.now())) await this.#compare(options)
+    return this.lastCounts()
+  }
+
+  async lastCounts(): Promise<StatusCounts> {
+    const { counts, outage } = this.#runner.operations
+    const total = await this.#components.state.count()
+    return this.#settledCounts.combine(total, counts, outage !== undefined, this.#isCatchingUp)
+  }
+
+  operationTotals(): OperationTotals {
+    const { counts, retained } = this.#runner.operations
+    const { pin, unpin } = counts
+    const deferred = this.#requeue.isPending ? this.#settledCounts.missing : 0
+    const inProgress = deferred + pin.queued + pin.running + unpin.queued + unpin.running
+    return { inProgress, failed: pin.error + unpin.error, retained: retained.size }
+  }
+
+  async holdings({ isNodeNew = false, ...options }: AbortOptions & { isNodeNew?: boolean } = {}): Promise<Holdings> {
+    if (isNodeNew) this.#audit.expire()
+    if (!this.#isCatchingUp) await this.#audit.run(options)
+    const pinsetSize = await this.#components.state.count()
+    const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components, options)) }
+    // Any pin may be missing until the pinset has been compared with the IPFS node.
+    return this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
+  }
+
+  release(cid: CID | undefined): number {
+    if (cid === undefined) return this.#requestRetained('unpin')
+    const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
+    return Number(isRetained && this.#runner.request('unpin', cid, 0))
+  }
+
+  /** @returns number of retained pins */
+  #requestRetained(kind: 'remote' | 'unpin'): number {
+    const keys = Array.from(this.#runner.operations.retained, ({ key }) => key)
+    for (const key of keys) this.#runner.request(kind, cidOfKey(key), 0)
+    return keys.length
+  }
+
+  async #onMissing(cid: CID, options: AbortOptions): Promise<void> {
+    // A new pin is in the pinset shortly before its operation exists.
+    if ((await this.#statusOfPin(cid, options)).status !== 'unexpectedly_unpinned') return
+    this.#log.warn(`the IPFS node has lost the pin of ${cidToText(cid)}; checking all other pins`)
+    this.#requeue.schedule()
+  }
+
+  async status(cid: CID, options: AbortOptions = {}): Promise<PinInfo> {
+    const info = await this.#statusOfPin(cid, options)
+    const isQueued = info.status === 'unexpectedly_unpinned' && this.#isCatchingUp
+    return isQueued ? { ...info, status: 'pin_queued', error: '' } : info
+  }
+
+  /** True if missing pins are about to be requested. */
+  get #isCatchingUp(): boolean {
+    return this.#isStarting || this.#requeue.isPending || this.#components.share?.isGrowing === true
+  }
+
+  async #statusOfPin(cid: CID, options: AbortOptions): Promise<PinInfo> {
+    let pin: Pin | undefined
+    try {
+      pin = await this.#components.state.get(cid, options)
+      const known = this.#operationInfo(cid, pin)
+      if (known !== undefined) return known
+      if (pin === undefined) {
+        if (await this.#components.state.has(cid, options)) throw unreadablePin(cid)
+        return unpinnedInfo(cid, this.#source(), Time.now())
+      }
+      const info = this.#infoWithoutIpfs(pin)
+      if (info !== undefined) return info
+      const held = await this.#components.ipfs.pinStatus(pin, options)
+      // A new pin is in the pinset shortly before its operation exists.
+      return this.#operationInfo(cid, pin) ?? ipfsInfo(pin, this.#source(), held)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      const info = pin === undefined ? unpinnedInfo(cid, this.#source(), Time.now()) : this.#info(pin, 'undefined')
+      return { ...info, status: 'cluster_error', error: messageOf(err) }
+    }
+  }
+
+  async *statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<PinInfo> {
+    for await (const entries of this.list(filter, options)) {
+      for (const entry of entries) {
+        const info = this.#tryDecode(entry)
+        if (info !== undefined) yield info
+      }
+    }
+  }
+
+  async *list(
+    filter: StatusFilter,
+    { withoutIpfs = false, ...options }: ListPinsOptions = {}
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    if (withoutIpfs || !this.#isCatchingUp) {
+      yield* this.#list(filter, options)
+      return
+    }
+    const wanted = withMissingQueued(filter)
+    if (wanted === 0 && filter !== 0) return
+    let hasBegun = false
+    try {
+      for await (const entries of this.#list(wanted, options)) {
+        hasBegun ||= entries.length > 0
+        yield entries.map(missingAsQueued)
+      }
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (hasBegun || listsPinset(filter) || !listsPinset(wanted)) throw err
+      // The IPFS node does not tell which pins are missing: those with an operation are still known.
+      this.#log.debug(messageOf(err))
+      yield* this.#list(filter, options)
+    }
+  }
+
+  async *#list(
+    filter: StatusFilter,
+    { brief = false, keys, ...options }: ListPinsOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    if (matchesFilter('cluster_error', filter) && filter !== 0 && (filter & IPFS_STATUSES) === 0)
+      await this.#ipfsPinset.probe(options)
+    if (keys !== undefined) {
+      yield* this.#pinset.listSome(filter, keys, options)
+      return
+    }
+    const matches = (operation: Operation): boolean => matchesFilter(this.#statusOf(operation), filter)
+    if (!listsPinset(filter) && (brief || !(await this.#areMostPins(matches)))) {
+      yield* brief ? this.#listBriefly(matches, options) : this.#listOperations(matches, options)
+      return
+    }
+    // A listing of the pinset includes failed unpins, but not running ones.
+    const shown = filter === 0 ? TrackerStatusBits.unpin_error : filter
+    const isShown = (operation: Operation): boolean =>
+      operation.kind === 'unpin' && matchesFilter(this.#statusOf(operation), shown)
+    yield* mergeSorted(this.#pinset.list(filter, options), this.#listRemoved(isShown, options))
+  }
+
+  /** True if a scan of the pinset takes less time than sorting these operations and reading their pins one by one. */
+  async #areMostPins(matches: (operation: Operation) => boolean): Promise<boolean> {
+    let left = (await this.#components.state.count()) / READ_COST
+    for (const operation of this.#runner.operations.values()) if (matches(operation) && --left < 0) return true
+    return false
+  }
+
+  async recover(cid: CID, options: AbortOptions = {}): Promise<PinInfo> {
+    await this.#probeIfUnavailable(cid, options)
+    const info = await this.#statusOfPin(cid, options)
+    return (await this.#recover(info, options)) ?? info
+  }
+
+  async *recoverAll(options: RecoverAllOptions = {}): AsyncIterable<PinInfo> {
+    let count = 0
+    for await (const info of this.#recoverEach(options)) {
+      count++
+      yield info
+    }
+    if (count > 0) this.#log.info(`recovered pins and unpins: ${count.toLocaleString('en')}`)
+  }
+
+  async *#recoverEach(options: RecoverAllOptions): AsyncGenerator<PinInfo, void, undefined> {
+    const { isAutomatic = false } = options
+    const { operations } = this.#runner
+    await this.#runner.requeue(options)
+    const [first] = operations.values()
+    if (!isAutomatic && first !== undefined) await this.#probeIfUnavailable(cidOfKey(first.key), options)
+    if (!isAutomatic) this.#requestRetained('remote')
+    const failed = (operation: Operation): boolean => !isAutomatic && operations.view(operation).error !== ''
+    for await (const info of paced(this.#operationInfos(failed, options), options)) {
+      const recovered = await this.#recoverOne(info, options)
+      if (recovered !== undefined && info.status !== 'remote') yield recovered
+    }
+    for await (const entry of paced(this.#missingPins(options), options)) {
+      if (this.#defers(entry)) {
+        const queued = this.#tryDecode(missingAsQueued(entry))
+        if (queued !== undefined) yield queued
+        continue
+      }
+      const cid = pinKeyToCid(entry.key)
+      const recovered = await this.#recoverOne({ cid, status: 'unexpectedly_unpinned', error: '' }, options)
+      if (recovered !== undefined) yield recovered
+    }
+  }
+
+  /** Leaves a missing pin to the requeue if the backlog is full. */
+  #defers({ pin }: MemberEntry): boolean {
+    const isFull = this.#backlog.isFullFor('pin', pin?.seconds ?? 0)
+    if (isFull) this.#requeue.schedule()
+    return isFull
+  }
+
+  /** A user who requests a recover may know that the IPFS node is back before the next probe. */
+  async #probeIfUnavailable(cid: CID, options: AbortOptions): Promise<void> {
+    if (this.#runner.operations.outage === undefined) return
+    try {
+      const signal = withTimeout(PROBE_TIMEOUT, options.signal)
+      await this.#components.ipfs.pinStatus({ cid, maxDepth: -1 }, { signal })
+      this.#runner.step({ type: 'answering' })
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#log.debug(messageOf(err))
+    }
+  }
+
+  /** Pins that the IPFS node lacks; none while the node is unavailable. */
+  async *#missingPins({ signal, isAutomatic }: RecoverAllOptions): AsyncGenerator<MemberEntry, void, undefined> {
+    const options = { ...(signal && { signal }), isAutomatic }
+    try {
+      for await (const entries of this.#pinset.list(TrackerStatusBits.unexpectedly_unpinned, options)) {
+        // Only a user reads the results for deferred pins.
+        for (const entry of entries) if (isAutomatic !== true || !this.#defers(entry)) yield entry
+      }
+      this.#isStarting = false
+    } catch (err) {
+      signal?.throwIfAborted()
+      this.#log.error(messageOf(err))
+      if (this.#isStarting) this.#requeue.schedule()
+      this.#isStarting = false
+    }
+  }
+
+  async #recoverOne(info: RecoverableStatus, options: AbortOptions): Promise<PinInfo | undefined> {
+    try {
+      return await this.#recover(info, options)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#requeue.schedule()
+      this.#isStarting = false
+      throw new ClusterError('ERR_PIN_QUEUE_FULL', `RecoverAll error: ${messageOf(err)}`, { cause: err })
+    }
+  }
+
+  /** @returns the new status; undefined if there was nothing to recover */
+  async #recover({ cid, status, error }: RecoverableStatus, options: AbortOptions): Promise<PinInfo | undefined> {
+    if (status === 'pin_error' || status === 'unexpectedly_unpinned') {
+      const pin = await this.#components.state.get(cid, options)
+      if (status === 'unexpectedly_unpinned') this.#settledCounts.onRepin()
+      if (pin === undefined) return unpinnedInfo(cid, this.#source(), Time.now())
+      this.#retry('pin', cid, pin.timestamp.seconds)
+      return this.#operationInfo(cid, pin)
+    }
+    const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
+    if (status !== 'unpin_error' && (status !== 'remote' || (error === '' && !isRetained))) return undefined
+    const pin = await this.#components.state.get(cid, options)
+    this.#retry(status === 'remote' ? 'remote' : 'unpin', cid, 0)
+    return this.#operationInfo(cid, pin)
+  }
+
+  #retry(kind: OperationKind, cid: CID, pinnedAt: number): void {
+    if (!this.#runner.request(kind, cid, pinnedAt)) throw new ClusterError('ERR_PIN_QUEUE_FULL', FULL_QUEUE)
+  }
+
+  #requestIfMissing(pin: Pin): void {
+    const operation = this.#runner.operations.get(keyOfCid(pin.cid))
+    if (this.#infoWithoutIpfs(pin) !== undefined || (operation !== undefined && !wasQueueFull(operation))) return
+    if (operation === undefined) this.#settledCounts.onRepin()
+    this.#runner.request('pin', pin.cid, pin.timestamp.seconds)
+  }
+
+  /** A pin that cannot be decoded must not fail the whole listing. */
+  #tryDecode(entry: MemberEntry): PinInfo | undefined {
+    try {
+      return infoOf(entry)
+    } catch (err) {
+      this.#log.debug(`ignored the pin of ${keyToText(entry.key)}, which cannot be read: ${messageOf(err)}`)
+      return undefined
+    }
+  }
+
+  /** CIDs with an operation that are not in the pinset, sorted by key. */
+  async *#listRemoved(
+    wanted: (operation: Operation) => boolean,
+    options: AbortOptions
+  ): AsyncGenerator<MemberEntry, void, undefined> {
+    for await (const entries of this.#listOperations(wanted, options)) {
+      for (const entry of entries) {
+        if (!(await this.#components.state.has(pinKeyToCid(entry.key), options))) yield entry
+      }
+    }
+  }
+
+  /** Keys of the matching operations at this moment. */
+  #keysOf(wanted: (operation: Operation) => boolean): CidKey[] {
+    const { operations } = this.#runner
+    // An array that grows leaves copies behind, which only a full collection frees: 17 MB for 800,000 keys.
+    const keys = new Array<CidKey>(operations.size)
+    let count = 0
+    for (const operation of operations.values()) if (wanted(operation)) keys[count++] = operation.key
+    keys.length = count
+    return keys
+  }
+
+  /** Status of CIDs with a matching operation, whose pins are read one by one. */
+  async *#operationInfos(
+    wanted: (operation: Operation) => boolean,
+    options: AbortOptions,
+    keys: readonly CidKey[] = this.#keysOf(wanted)
+  ): AsyncGenerator<PinInfo, void, undefined> {
+    const { operations } = this.#runner
+    for (const key of keys) {
+      const cid = cidOfKey(key)
+      const pin = await this.#components.state.get(cid, options)
+      const operation = operations.get(key)
+      if (operation !== undefined && wanted(operation)) yield this.#infoOf(operation, cid, pin)
+    }
+  }
+
+  /** CIDs with a matching operation, sorted by key. */
+  async *#listOperations(
+    wanted: (operation: Operation) => boolean,
+    options: AbortOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    for await (const keys of sortKeys(this.#keysOf(wanted))) {
+      for (let start = 0; start < keys.length; start += OPERATION_BATCH_SIZE) {
+        const entries: MemberEntry[] = []
+        const batch = keys.slice(start, start + OPERATION_BATCH_SIZE)
+        for await (const info of this.#operationInfos(wanted, options, batch)) {
+          entries.push(detailedEntry(pinKey(info.cid), info))
+        }
+        if (entries.length > 0) yield entries
+      }
+    }
+  }
+
+  /** Like `#listOperations`, not sorted and without reading the pinset. */
+  async *#listBriefly(
+    wanted: (operation: Operation) => boolean,
+    { signal }: AbortOptions
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    const { operations } = this.#runner
+    const keys = this.#keysOf(wanted)
+    for (let start = 0; start < keys.length; start += OPERATION_BATCH_SIZE) {
+      signal?.throwIfAborted()
+      const source = this.#source()
+      const entries: MemberEntry[] = []
+      for (const key of keys.slice(start, start + OPERATION_BATCH_SIZE)) {
+        const operation = operations.get(key)
+        if (operation === undefined || !wanted(operation)) continue
+        const cid = cidOfKey(key)
+        const info = operationInfo(cid, undefined, source, operation, operations.view(operation))
+        entries.push(detailedEntry(pinKey(cid), info))
+      }
+      if (entries.length > 0) yield entries
+      // Yields to the event loop, since nothing here waits for I/O.
+      await new Promise(setImmediate)
+    }
+  }
+
+  /** Updates the counts. They stay unknown while the IPFS node is unavailable. */
+  async #compare(options: AbortOptions): Promise<void> {
+    try {
+      for await (const _ of this.#pinset.list(IPFS_STATUSES, options)) options.signal?.throwIfAborted()
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      this.#log.debug(messageOf(err))
+    }
+  }
+
+  /** Status of an item that does not depend on the IPFS node of this peer. */
+  #infoWithoutIpfs(pin: Pin): PinInfo | undefined {
+    if (pin.type === 'meta-pin') return this.#info(pin, 'sharded')
+    const reason = exclusionOf(pin, this.#components.share)
+    if (reason !== undefined)
+      return { ...this.#info(pin, 'remote'), detail: { ...settledDetail('remote', ''), reason } }
+    return isRemotePin(pin, this.#components.peerId) ? this.#info(pin, 'remote') : undefined
+  }
+
+  /** Status of a CID with an operation; undefined if it has none. */
+  #operationInfo(cid: CID, pin: Pin | undefined): PinInfo | undefined {
+    const operation = this.#runner.operations.get(keyOfCid(cid))
+    return operation && { ...this.#infoOf(operation, cid, pin), detail: this.#detailOf(operation) }
+  }
+
+  /** Without details, which listings do not show. */
+  #infoOf(operation: Operation, cid: CID, pin: Pin | undefined): PinInfo {
+    return operationInfo(cid, pin, this.#source(), operation, this.#runner.operations.view(operation))
+  }
+
+  #detailOf(operation: Operation): PinDetail {
+    const { operations } = this.#runner
+    const { pin: pins, unpin, remote } = operations.counts
+    return operationDetail(operation, {
+      outage: operations.outage,
+      place: operations.placeOf(operation),
+      waiting: operation.kind === 'pin' ? pins.queued : (operation.kind === 'unpin' ? unpin : remote).queued,
+      retryIn: Math.max(0, operation.retryAt - performance.now()),
+      now: Time.now(),
+      stall: this.#runner.stallOf(operation)
+    })
+  }
+
+  #statusOf(operation: Operation): TrackerStatus {
+    return this.#runner.operations.statusOf(operation)
+  }
+
+  #info(pin: Pin, status: TrackerStatus): PinInfo {
+    return pinInfo(pin, this.#source(), status)
+  }
+
+  #source(): StatusSource {
+    const { peerId, peername } = this.#components
+    const { id, addresses } = this.#components.ipfsIdentity()
+    return { peerId, peername, ipfsPeerId: id, ipfsPeerAddresses: addresses }
+  }
+}
+
+/** True if an operation failed only because the queue was full. */
+function wasQueueFull({ kind, phase, error }: Operation): boolean {
+  return kind === 'pin' && phase === 'error' && error === FULL_QUEUE
+}

@@ -1,0 +1,369 @@
+import { cidToText, parseCid } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
+import type { IpfsPinOptions } from '../../ipfs/interface.ts'
+import { measureDag } from '../../ipfs/measure-dag.ts'
+import { isPinnedAs } from '../../ipfs/pin-status.ts'
+import { operationFor } from '../index.ts'
+import type { PinShare } from '../index.ts'
+import { isPinnedEverywhere } from '../../state/index.ts'
+import { Fetches } from './fetches.ts'
+import type { Fetch } from './fetches.ts'
+import type { ShareComponents, VolunteerInit } from './interface.ts'
+import { Ledger, undoPin } from './ledger.ts'
+import type { LedgerEntry, ReplicaKind } from './ledger.ts'
+
+/** Fraction of the budget below which the share grows. */
+const LOW_WATERMARK = 0.9
+
+/** Fraction of the budget by which fetches may exceed it. Nothing is evicted for a pin until it is complete. */
+const HEADROOM = 0.1
+
+/** Fraction of the budget that unpinned blocks may use before a garbage collection. */
+const MAX_GARBAGE = 0.05
+
+/** Skipped pins at which the share stops growing. Each one has wasted a download of up to the budget. */
+const MAX_SKIPPED_TO_GROW = 16
+
+/** Skipped pins in memory. A further one lowers the threshold instead. */
+const MAX_SKIPPED = 10_000
+
+/** Milliseconds without a new pin after which an incomplete pinset no longer delays the share. */
+const SYNC_STALL_TIMEOUT = 60_000
+
+/**
+ * Keeps the pins of a volunteer within its budget, by moving a threshold on their ranks. The tracker pins and unpins
+ * through it.
+ */
+export class Share implements PinShare, Startable {
+  readonly #components: ShareComponents
+  readonly #init: VolunteerInit
+  readonly #ledger: Ledger
+  readonly #fetches: Fetches
+  readonly #task: RepeatingTask
+  /** Serializes changes of the ledger with their unpins. New pins wait for it, so they cannot outrun evictions. */
+  readonly #exclusive = pLimit(1)
+  /** CIDs that are being pinned. Until an entry has a size, only that call changes it. */
+  readonly #pinning = new Set<string>()
+  #stopped = new AbortController()
+  /** Bytes unpinned since the last garbage collection. Unknown after a start. */
+  #garbage = Infinity
+  #isRecovered = false
+  #isGrowing = false
+  #pinset = { count: 0, since: 0 }
+
+  constructor(components: ShareComponents, init: VolunteerInit) {
+    this.#components = components
+    this.#init = init
+    this.#ledger = new Ledger(components.datastore, components.peerId)
+    this.#fetches = new Fetches(components.ipfs, () => this.#space)
+    this.#task = new RepeatingTask({
+      interval: init.interval ?? 1000,
+      run: (signal) => this.#adjust({ signal }),
+      onError: (err) => components.log.warn(`could not apply the storage budget, retrying: ${messageOf(err)}`)
+    })
+  }
+
+  async start(options?: AbortOptions): Promise<void> {
+    this.#stopped = new AbortController()
+    await this.#ledger.load(options)
+  }
+
+  afterStart(): void {
+    this.#task.start()
+  }
+
+  async beforeStop(): Promise<void> {
+    this.#stopped.abort()
+    await this.#task.stop()
+  }
+
+  get isGrowing(): boolean {
+    return this.#isGrowing
+  }
+
+  /** Estimated fraction of the pins for every peer that this peer stores: the threshold, less what is not pinned. */
+  get fraction(): number {
+    const { pinned, header } = this.#ledger
+    const { inProgress, failed } = this.#components.tracker().operationTotals()
+    const lacking = inProgress + failed + this.#skippedInShare().length
+    return header.threshold * (lacking === 0 ? 1 : pinned / (pinned + lacking))
+  }
+
+  /** Bytes of the budget that are left for pins allocated by name, which displace the share. */
+  get allocatable(): number {
+    return Math.max(0, Math.floor(this.#init.budget - this.#ledger.bytes.allocated))
+  }
+
+  exclusion(cid: string): string | undefined {
+    if (this.#ledger.skipped.has(cid)) return 'the content is too large for the storage budget of this volunteer'
+    return this.#isBelowThreshold(cid) ? undefined : 'the pin is outside the share that this volunteer stores'
+  }
+
+  /** Pins content and evicts other pins for it. A pin that leaves the share meanwhile returns to the tracker as remote. */
+  async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
+    const cid = cidToText(pin.cid)
+    const isExcluded = (): boolean => isPinnedEverywhere(pin) && this.exclusion(cid) !== undefined
+    this.#pinning.add(cid)
+    try {
+      if (!isExcluded()) await this.#store(pin, options)
+    } finally {
+      this.#pinning.delete(cid)
+      if (isExcluded()) await this.#retrack(pin.cid)
+    }
+    // The periodic task retries and logs a failure, which is not a failure of this pin.
+    await this.#enforce({ signal: this.#stopped.signal }).catch(() => {})
+  }
+
+  /** Unpins content, unless the pin belongs to the owner of the IPFS node. */
+  unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
+    return this.#exclusive(async () => {
+      const entry = await this.#ledger.get(cidToText(cid))
+      if (entry !== undefined) await this.#remove(entry, options)
+      else if (this.#init.ownsNode === true) await this.#components.ipfs.unpin(cid, options)
+      if (!(await this.#components.state.has(cid, options))) await this.#ledger.unskip(cidToText(cid))
+    })
+  }
+
+  release(cid: CID, options: AbortOptions): Promise<boolean> {
+    return this.#exclusive(async () => {
+      const { state, peerId, tracker } = this.#components
+      const entry = await this.#ledger.get(cidToText(cid))
+      const pin = await state.get(cid, options)
+      // The share may have grown since the release was requested.
+      if (pin !== undefined && operationFor(pin, peerId, this) === 'pin') tracker().track(pin)
+      else if (entry === undefined) return this.#init.ownsNode !== true
+      else if (entry.needsSafeRelease) return false
+      else await this.#remove(entry, options)
+      return true
+    })
+  }
+
+  get #used(): number {
+    return this.#ledger.bytes.shared + this.#ledger.bytes.allocated
+  }
+
+  /** Bytes that fetches may use. */
+  get #space(): number {
+    const { budget } = this.#init
+    return Math.max(0, budget - this.#used) + HEADROOM * budget
+  }
+
+  async #store(pin: Pin, options: IpfsPinOptions): Promise<void> {
+    const entry = await this.#exclusive(() => this.#register(pin, options))
+    if (entry === undefined) return this.#components.ipfs.pin(pin, options)
+    if (entry.bytes !== undefined) return
+    const fetch: Fetch = { bytes: 0, isExact: false }
+    let isComplete = true
+    try {
+      if (entry.kind === 'shared') isComplete = await this.#fetches.run(pin, fetch, options)
+      else await this.#components.ipfs.pin(pin, options)
+    } catch (err) {
+      this.#garbage += fetch.bytes
+      throw err
+    }
+    const bytes = fetch.isExact || !isComplete ? fetch.bytes : await this.#measure(pin, options)
+    await this.#exclusive(async () => {
+      const fits = entry.kind === 'allocated' || (isComplete && bytes <= this.#space)
+      if (fits) return this.#ledger.replace(entry, { ...entry, bytes })
+      await this.#skip(entry.cid, bytes)
+      this.#garbage += bytes
+      await this.#evict(entry, { signal: this.#stopped.signal })
+    })
+  }
+
+  /**
+   * Writes the entry of a pin before the IPFS node pins it.
+   *
+   * @returns undefined if the owner of the node has pinned the content
+   */
+  async #register(pin: Pin, options: AbortOptions): Promise<LedgerEntry | undefined> {
+    const cid = cidToText(pin.cid)
+    const before = await this.#ledger.get(cid)
+    const mayBeForeign = before === undefined && this.#init.ownsNode !== true
+    const isForeign = async (maxDepth: number): Promise<boolean> =>
+      mayBeForeign && this.#isPinned({ cid: pin.cid, maxDepth }, options)
+    if (await isForeign(-1)) return undefined
+    const replacesDirect = before?.replacesDirect ?? (await isForeign(0))
+    const bytes = before?.bytes !== undefined && (await this.#isPinned(pin, options)) ? before.bytes : undefined
+    const entry = withKind({ cid, needsSafeRelease: false, ...before, bytes, replacesDirect }, kindOf(pin))
+    await this.#ledger.replace(before, entry)
+    return entry
+  }
+
+  async #adjust(options: AbortOptions): Promise<void> {
+    if (!this.#isRecovered) {
+      await this.#components.ipfs.ready(options)
+      if (!this.#ledger.header.isImported) await this.#importPins(options)
+      for await (const { cid } of this.#ledger.entries(options))
+        await this.#exclusive(() => this.#recover(cid, options))
+      this.#isRecovered = true
+    }
+    await this.#enforce(options)
+    if (!this.#isGrowing && (await this.#canGrow())) await this.#exclusive(() => this.#grow())
+    if (this.#isGrowing) await this.#requestMissing(options)
+  }
+
+  /** Registers the pins of a follower that has run without a budget. */
+  async #importPins(options: AbortOptions): Promise<void> {
+    const { state, peerId } = this.#components
+    let threshold = 0
+    for await (const pin of this.#init.ownsNode === true ? state.list(options) : []) {
+      if (operationFor(pin, peerId) !== 'pin' || !(await this.#isPinned(pin, options))) continue
+      await this.#exclusive(async () => this.#pinning.has(cidToText(pin.cid)) || this.#register(pin, options))
+      if (isPinnedEverywhere(pin)) threshold = 1
+    }
+    this.#isGrowing = threshold > 0
+    await this.#exclusive(() => this.#ledger.update({ threshold, isImported: true }))
+  }
+
+  /** Completes the changes of an entry that a crash has interrupted. */
+  async #recover(cid: string, options: AbortOptions): Promise<void> {
+    const { state, peerId } = this.#components
+    const [before, pin] = await Promise.all([this.#ledger.get(cid), state.get(parseCid(cid), options)])
+    if (before === undefined || pin === undefined || this.#pinning.has(cid) || operationFor(pin, peerId) !== 'pin')
+      return
+    const isUnmeasured = before.bytes === undefined && (await this.#isPinned(pin, options))
+    const entry = withKind(isUnmeasured ? { ...before, bytes: await this.#measure(pin, options) } : before, kindOf(pin))
+    if (isUnmeasured || entry.kind !== before.kind) await this.#ledger.replace(before, entry)
+    if (entry.kind === 'shared' && this.exclusion(cid) !== undefined) await this.#evict(entry, options)
+  }
+
+  #enforce(options: AbortOptions): Promise<void> {
+    const { budget, collectsGarbage = false } = this.#init
+    return this.#exclusive(async () => {
+      if (this.#used > budget && this.#ledger.header.threshold + this.#ledger.bytes.shared > 0)
+        await this.#shrink(options)
+      if (!collectsGarbage || this.#garbage <= MAX_GARBAGE * budget) return
+      // Reset first, so that a collection that fails is not repeated every second.
+      this.#garbage = 0
+      for await (const _ of this.#components.ipfs.repoGc(options));
+    })
+  }
+
+  async #shrink(options: AbortOptions): Promise<void> {
+    const { budget } = this.#init
+    for await (const entry of this.#ledger.evictionOrder(options)) {
+      const { cid, bytes = 0 } = entry
+      if (entry.bytes === undefined && this.#pinning.has(cid)) continue
+      // Below the watermark, the share would grow and fetch this pin again.
+      if (this.#used - bytes < LOW_WATERMARK * budget) await this.#skip(cid, bytes)
+      else await this.#lowerTo(cid)
+      await this.#evict(entry, options)
+      if (this.#used <= budget) return
+    }
+    if (this.#ledger.bytes.allocated > budget) await this.#ledger.update({ threshold: 0 })
+  }
+
+  /** The size of the share is known only when all of its pins have been tried. */
+  async #canGrow(): Promise<boolean> {
+    if (this.#used >= LOW_WATERMARK * this.#init.budget || (await this.#isSyncing())) return false
+    const { statuses, comparedAt } = await this.#components.tracker().lastCounts()
+    const { inProgress } = this.#components.tracker().operationTotals()
+    return !comparedAt.isZero && inProgress === 0 && statuses.pin_queued === undefined
+  }
+
+  /** A threshold for a partial pinset would be too high, and the excess would be downloaded in vain. */
+  async #isSyncing(): Promise<boolean> {
+    const count = await this.#components.state.count()
+    if (count !== this.#pinset.count) this.#pinset = { count, since: performance.now() }
+    return this.#components.isBehind() && performance.now() - this.#pinset.since < SYNC_STALL_TIMEOUT
+  }
+
+  async #grow(): Promise<void> {
+    const { budget } = this.#init
+    const { bytes, header } = this.#ledger
+    const count = await this.#components.state.count()
+    const skipped = this.#skippedInShare()
+    const [retried] = skipped.find(([, size]) => this.#used + size <= budget) ?? []
+    this.#isGrowing =
+      retried !== undefined || (header.threshold < 1 && count > 0 && skipped.length < MAX_SKIPPED_TO_GROW)
+    if (retried !== undefined) return this.#ledger.unskip(retried)
+    if (!this.#isGrowing) return
+    // The pins so far are a random sample of the sizes. A small sample is unreliable, so a step at most doubles the
+    // share, and aims for half of the free space.
+    const factor = Math.min(2, 1 + (budget - this.#used) / 2 / Math.max(1, bytes.shared))
+    const threshold = Math.max(header.threshold * factor, header.threshold + 1 / count)
+    await this.#ledger.update({ threshold: Math.min(1, threshold) })
+  }
+
+  async #requestMissing(options: AbortOptions): Promise<void> {
+    const tracker = this.#components.tracker()
+    await this.#components.ipfs.ready(options)
+    const { comparedAt } = await tracker.lastCounts()
+    try {
+      for await (const _ of tracker.recoverAll({ ...options, isAutomatic: true }));
+    } catch (err) {
+      // The queue is full. The tracker requests the remaining pins by itself.
+      this.#isGrowing = false
+      throw err
+    }
+    // A recovery ends without an error if the IPFS node cannot list its pins.
+    this.#isGrowing = (await tracker.lastCounts()).comparedAt === comparedAt
+  }
+
+  async #skip(cid: string, bytes: number): Promise<void> {
+    if (this.#ledger.skipped.size >= MAX_SKIPPED) return this.#lowerTo(cid)
+    await this.#ledger.skip(cid, bytes)
+    const { log } = this.#components
+    log.info(`skipping ${cid}: it has at least ${bytes} bytes, which do not fit in the storage budget`)
+    if (this.#skippedInShare().length === MAX_SKIPPED_TO_GROW)
+      log.warn(
+        `the share has stopped growing, because ${MAX_SKIPPED_TO_GROW} pins did not fit. Raise the storage budget`
+      )
+  }
+
+  async #lowerTo(cid: string): Promise<void> {
+    if (this.#isBelowThreshold(cid)) await this.#ledger.update({ threshold: this.#ledger.rank(cid) })
+  }
+
+  /** Removes a replica that has left the share. If the cluster may rely on it, the tracker decides instead. */
+  async #evict(entry: LedgerEntry, options: AbortOptions): Promise<void> {
+    const { state, peerId } = this.#components
+    const cid = parseCid(entry.cid)
+    const isAllocated = operationFor(await state.get(cid, options), peerId, this) === 'pin'
+    if (entry.needsSafeRelease || isAllocated) await this.#ledger.replace(entry, withKind(entry, 'allocated'))
+    else await this.#remove(entry, options)
+    await this.#retrack(cid, entry.needsSafeRelease)
+  }
+
+  async #remove(entry: LedgerEntry, options: AbortOptions): Promise<void> {
+    await undoPin(this.#components.ipfs, entry, options)
+    await this.#ledger.replace(entry, undefined)
+    this.#garbage += entry.bytes ?? 0
+  }
+
+  async #retrack(cid: CID, mayBeHeld = false): Promise<void> {
+    const pin = await this.#components.state.get(cid)
+    if (pin !== undefined) this.#components.tracker().track(pin, mayBeHeld)
+  }
+
+  async #measure({ cid, maxDepth }: Pin, { signal }: AbortOptions): Promise<number> {
+    const { ipfs } = this.#components
+    const options = { signal, isLocal: true }
+    return maxDepth === 0 ? (await ipfs.getBlock(cid, options)).length : measureDag(ipfs, cid, options)
+  }
+
+  async #isPinned(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
+    return isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+  }
+
+  #isBelowThreshold(cid: string): boolean {
+    return this.#ledger.rank(cid) < this.#ledger.header.threshold
+  }
+
+  #skippedInShare(): [cid: string, bytes: number][] {
+    return [...this.#ledger.skipped].filter(([cid]) => this.#isBelowThreshold(cid))
+  }
+}
+
+function kindOf(pin: Pin): ReplicaKind {
+  return isPinnedEverywhere(pin) ? 'shared' : 'allocated'
+}
+
+function withKind(entry: Omit<LedgerEntry, 'kind'>, kind: ReplicaKind): LedgerEntry {
+  return { ...entry, kind, needsSafeRelease: entry.needsSafeRelease || kind === 'allocated' }
+}

@@ -1,0 +1,33 @@
+import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { afterAll, describe } from '@jest/globals'
+import { removeDirectory, temporaryDirectory } from '../../../../lib/runtime/test/helpers/temp-directory.ts'
+import { noise } from './support.ts'
+import { testSameCids } from './other-nodes.shared.ts'
+
+describe('the embedded node', () => {
+  let close = async (): Promise<void> => {}
+  afterAll(async () => close())
+
+  testSameCids(async () => {
+    const repo = await temporaryDirectory()
+    const node = await ipfsNode({ repo, profile: 'offline', api: '/ip4/127.0.0.1/tcp/0', gateway: '' })
+    close = async () => {
+      await node.stop()
+      await removeDirectory(repo)
+    }
+    const [, , host = '', , port = ''] = node.apiMultiaddr.split('/')
+    return async (tree, { cidVersion, rawLeaves, chunker }) => {
+      const form = new FormData()
+      for (const [path, length] of Object.entries(tree)) {
+        form.append('file', new Blob([noise(length, length)]), encodeURIComponent(`d/${path}`))
+      }
+      const query = new URLSearchParams({ 'cid-version': `${cidVersion}`, 'raw-leaves': `${rawLeaves}`, chunker })
+      const answer = await fetch(`http://${host}:${port}/api/v0/add?${query.toString()}`, {
+        method: 'POST',
+        body: form
+      })
+      const last = (await answer.text()).trim().split('\n').at(-1) ?? ''
+      return (JSON.parse(last) as { Hash: string }).Hash
+    }
+  }, 100)
+})

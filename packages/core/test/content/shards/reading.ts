@@ -1,0 +1,47 @@
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Block, IpfsConnector } from '../../../src/ipfs/interface.ts'
+import type { ShardsComponents } from '../../../src/content/shards/index.ts'
+import { ShardFinder } from '../../../src/content/shards/index.ts'
+import { ItemBlocks } from '../../../src/content/shards/item-blocks.ts'
+import { testPin } from '../../tracker/fakes.ts'
+import type { CodedCluster } from './support.ts'
+import { ROOT } from './support.ts'
+
+export interface OpenOptions {
+  signal?: AbortSignal
+  usesNode?: boolean
+  /** Returns blocks other than the manifest from the IPFS node. By default, it has none. */
+  getBlock?: IpfsConnector['getBlock']
+  readBlock?: ShardsComponents['readBlock']
+  /** @default the manifest of the item in the cluster */
+  manifest?: Block
+  /** @default ROOT */
+  root?: CID
+}
+
+/** Opens an item for reading. */
+export async function openItem(
+  cluster: CodedCluster,
+  { readBlock, getBlock, manifest = cluster.manifest, root = ROOT, ...options }: OpenOptions = {}
+): Promise<ItemBlocks | undefined> {
+  const components = { ...cluster.components(), ...(readBlock && { readBlock }) }
+  cluster.state.put(testPin(ROOT, { type: 'meta-pin', reference: manifest.cid }))
+  const ipfs = {
+    ...components.ipfs,
+    getBlock: async (cid: CID, each?: AbortOptions) =>
+      getBlock === undefined || cid.equals(manifest.cid) ? manifest.data : getBlock(cid, each)
+  }
+  return ItemBlocks.open({ ...components, ipfs, finder: new ShardFinder(components) }, root, options)
+}
+
+/** Reads all blocks of the item in the cluster. @returns CIDs of missing and wrong blocks */
+export async function wrongBlocks(cluster: CodedCluster, item?: ItemBlocks): Promise<CID[]> {
+  const reader = item ?? (await openItem(cluster))
+  const wrong: CID[] = []
+  for (const { cid, data } of cluster.blocks) {
+    const read = await reader?.getBlock(cid)
+    if (read === undefined || Buffer.compare(read, data) !== 0) wrong.push(cid)
+  }
+  return wrong
+}

@@ -1,0 +1,45 @@
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
+import type { Block } from '@ipfs-cluster/dag'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
+import { DamagedPins, LocalReplicas } from '../../../src/content/verify/index.ts'
+import { testPin } from '../../tracker/fakes.ts'
+import type { CodedCluster } from '../shards/support.ts'
+
+export const LEAF: Block = rawBlock(Buffer.from('a leaf that occurs twice'))
+const DEEP = rawBlock(Buffer.from('a leaf below the interior block'))
+const INTERIOR = cborBlock([LEAF.cid, DEEP.cid])
+export const TOP: Block = cborBlock([INTERIOR.cid, LEAF.cid])
+export const BLOCKS: readonly Block[] = [TOP, INTERIOR, LEAF, DEEP]
+
+/** Pins {@link TOP} on some peers. */
+export function replicate(cluster: CodedCluster, allocations: PeerId[], fields: Partial<Pin> = {}): void {
+  cluster.hold(
+    TOP.cid,
+    allocations,
+    null,
+    BLOCKS.map(({ cid, data }) => [blockKey(cid), data])
+  )
+  cluster.state.put(testPin(TOP.cid, { allocations, replicationFactorMin: 1, replicationFactorMax: 9, ...fields }))
+}
+
+export interface Holder {
+  shards: LocalShards
+  damaged: DamagedPins
+  replicas: LocalReplicas
+}
+
+export function holderOf(cluster: CodedCluster, peer: PeerId, datastore?: Datastore): Holder {
+  const components = cluster.components(peer)
+  const { pinStatus } = components.ipfs
+  components.ipfs.pinStatus = async (pin) => (pin.maxDepth === 0 ? 'direct' : pinStatus(pin))
+  const finder = new ShardFinder(components)
+  const shards = new LocalShards(components, finder)
+  const damaged = new DamagedPins({ ...components, datastore })
+  return {
+    shards,
+    damaged,
+    replicas: new LocalReplicas({ ...components, finder, shards, damaged, isTrusted: () => true })
+  }
+}

@@ -1,0 +1,59 @@
+import { describe, expect, it } from '@jest/globals'
+import { PeerStates } from '../../../src/controllers/placement/peer-states.ts'
+import type { SchedulingKind } from '../../../src/members/scheduling-state.ts'
+
+function createStates(schedulingStates: Record<string, SchedulingKind> = {}): PeerStates {
+  return new PeerStates({ after: 100, unseenAfter: 500, lostAfter: 200 }, (peer) => schedulingStates[peer] ?? 'none')
+}
+
+describe('PeerStates', () => {
+  it('counts a peer as down once it has been offline for too long, and as online at once', () => {
+    const states = createStates()
+    states.update('me', ['a', 'b'], 0)
+    expect(states.get('a', 0)).toBe('online')
+    states.update('me', ['b'], 10)
+    expect([states.get('a', 109), states.get('a', 110)]).toEqual(['expected', 'down'])
+    expect(states.down(110)).toEqual(['a'])
+    expect(states.downFor('a', 150)).toBe(40)
+    expect(states.update('me', ['a', 'b'], 200)).toEqual(['a'])
+    expect(states.get('a', 200)).toBe('online')
+    expect(['a', 'b', 'me'].map((peer) => states.hasReturned(peer, 250, 210))).toEqual([true, false, true])
+    expect(states.hasReturned('a', 5, 210)).toBe(false)
+    states.update('me', ['a', 'b'], 24 * 60 * 60 * 1000)
+    expect(states.hasReturned('a', Infinity, 24 * 60 * 60 * 1000)).toBe(false)
+  })
+
+  it('gives a peer that was never seen more time, without a limit while no peer is online', () => {
+    const states = createStates()
+    states.update('me', [], 0)
+    expect([states.get('a', 0), states.get('a', 10_000)]).toEqual(['expected', 'expected'])
+    states.update('me', ['b'], 10_000)
+    expect(states.get('a', 10_000)).toBe('down')
+    expect([states.get('c', 10_000), states.get('c', 10_499), states.get('c', 10_500)]).toEqual([
+      'expected',
+      'expected',
+      'down'
+    ])
+  })
+
+  it('never counts a peer under maintenance as down, and counts a drained peer as leaving even if offline', () => {
+    const states = createStates({ a: 'maintenance', b: 'drain' })
+    states.update('me', ['a', 'b'], 0)
+    expect([states.get('a', 0), states.get('b', 0)]).toEqual(['online', 'leaving'])
+    states.update('me', [], 0)
+    expect([states.get('a', 10_000), states.get('b', 10_000)]).toEqual(['expected', 'leaving'])
+    expect(states.down(10_000)).toEqual(['b'])
+  })
+
+  it('counts a peer marked as lost as leaving soon, even if no peer is online', () => {
+    const states = createStates({ a: 'lost', b: 'lost' })
+    states.update('me', [], 0)
+    expect([states.get('a', 0), states.get('b', 0)]).toEqual(['expected', 'expected'])
+    states.update('me', ['b'], 100)
+    expect([states.get('a', 199), states.get('a', 200), states.get('b', 200)]).toEqual([
+      'expected',
+      'leaving',
+      'online'
+    ])
+  })
+})

@@ -1,0 +1,180 @@
+import { describe, expect, it } from '@jest/globals'
+import { ClusterError, Id, Time } from '@ipfs-cluster/api'
+import type { Overview, PeerId } from '@ipfs-cluster/api'
+import { drainedPeers } from '../../src/health/cluster-checks.ts'
+import { groupsOf, overviewOf, readState } from '../../src/health/overview.ts'
+import type { OverviewComponents } from '../../src/health/overview.ts'
+import type { PeerReport } from '../../src/members/peer-report.ts'
+import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
+import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
+import { healthyHolders } from '../peer/holders.ts'
+import { pingFrom } from '../peer/ping.ts'
+
+interface Replies {
+  id?: Partial<Id> & { distrusts?: PeerId[] }
+  report?: PeerReport | Error
+}
+
+/** A cluster of PEER and the peers in `replies`. */
+function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId, number> = {}): OverviewComponents {
+  const members = [PEER, ...Object.keys(replies)]
+  const holders = healthyHolders(members)
+  const state = Object.assign(new FakeState(), { pinsPerPeer: async () => new Map(Object.entries(allocated)) })
+  for (let n = 0; n < 8; n++) {
+    // Four pins are for every peer, three are healthy, and one has a replica on a peer that is down.
+    const allocations = n < 4 ? [] : n < 7 ? members : [PEER, DOWN]
+    const replicas = allocations.length || -1
+    state.put(testPin(testCid(n), { replicationFactorMin: replicas, replicationFactorMax: replicas, allocations }))
+  }
+  return {
+    peerId: PEER,
+    consensus: { peers: async () => members, state, isTrusted: () => true },
+    metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
+    schedulingStates: {
+      get: (peer) => (peer === PEER_A ? { peer, kind: 'drain', at: 1, until: 0, toMinimum: false } : undefined)
+    },
+    member: (peer) => ({
+      id: async () => {
+        const id = peer === PEER ? { peername: 'self' } : replies[peer]?.id
+        if (id === undefined) throw new ClusterError('ERR_PEER_UNREACHABLE', 'offline')
+        return { ...Id.fromJSON({ id: peer, version: '1.1.6' }), ...id }
+      },
+      report: async () => {
+        const report = replies[peer]?.report ?? {}
+        if (report instanceof Error) throw report
+        return report
+      }
+    }),
+    down: [
+      { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
+      { id: PEER_A, peername: 'a', lastSeen: 1 }
+    ],
+    erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
+    holdings: { latest: () => holders },
+    repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
+    isSettled: () => true
+  }
+}
+
+const init = { clusterName: 'films', isRepinning: false, rebuildsShards: true, isFollower: false }
+
+async function createOverview(components: OverviewComponents, options = init): Promise<Overview> {
+  return overviewOf(await readState(components, options))
+}
+
+describe('an overview', () => {
+  it('counts shards as allocated, so a draining peer with shards is not reported as drained', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' } } }, { [PEER]: 3 })
+    components.erasure.shardsPerPeer = () => new Map([PEER, PEER_A].map((peer) => [peer, 2]))
+    const { peers } = await createOverview(components)
+    expect(peers.map(({ peername, allocated }) => `${peername} ${allocated}`)).toEqual(['a 2', 'b 0', 'self 5'])
+    expect(drainedPeers({ peers })).toEqual([])
+  })
+
+  it('groups the peers by a tag, including those that are down', async () => {
+    const { peers } = await createOverview(
+      componentsOf({ [PEER_A]: { id: { peername: 'a' } } }, { [PEER_A]: 3, [PEER_B]: 1 })
+    )
+    const tags = new Map([PEER_A, PEER_B].map((peer) => [peer, { region: 'eu' }]))
+    expect(groupsOf(peers, 'region', tags)).toEqual([
+      { value: 'eu', peers: [PEER_A, PEER_B], up: 1, allocated: 4 },
+      { value: '', peers: [PEER], up: 1, allocated: 0 }
+    ])
+    expect(groupsOf(peers, 'constructor', tags)).toMatchObject([{ value: '', up: 2 }])
+  })
+
+  it('contains the replies of all members, and the former members', async () => {
+    const report = { ipfsAgent: 'kubo/0.44.0', repoStat: { repoSize: 1n, storageMax: 3n }, inProgress: 2, failed: 0 }
+    const components = componentsOf(
+      { [PEER_A]: { id: { peername: 'a' }, report } },
+      { [PEER_A]: 3, [PEER_B]: 1, garbage: 9 }
+    )
+    const { peers, pins, ...rest } = await createOverview(components, init)
+    expect(rest).toMatchObject({ peer: PEER, cluster: 'films', repinning: false })
+    expect(pins).toEqual({
+      total: 8,
+      everywhere: 4,
+      complete: 3,
+      reduced: 0,
+      underReplicated: 1,
+      unavailable: 0,
+      uncertain: 0,
+      retained: 0,
+      allocatedEverywhere: 4,
+      untrusted: { replicas: 0, only: 0, counted: false },
+      byReplicas: { '1': 1, '2': 3 }
+    })
+    expect(peers).toMatchObject([
+      {
+        peername: 'a',
+        state: 'up',
+        allocated: 3,
+        schedulingState: 'drain',
+        repoSize: 1n,
+        storageMax: 3n,
+        inProgress: 2,
+        failed: 0
+      },
+      {
+        peername: 'b',
+        state: 'down',
+        allocated: 1,
+        schedulingState: '',
+        lastSeen: Time.fromDate(new Date(1_700_000_000_000))
+      },
+      { peername: 'self', state: 'up', allocated: 0 }
+    ])
+  })
+
+  it('contains the error of a member that does not respond', async () => {
+    const { peers } = await createOverview(componentsOf({ [PEER_A]: {} }), init)
+    expect(peers).toMatchObject([{ id: PEER_A, state: 'unreachable', error: 'offline' }, { id: PEER_B }, { id: PEER }])
+  })
+
+  it('has the problems that peers report, and those that the replies of Go peers show', async () => {
+    const since = new Time(1_766_000_000)
+    const full = { repoSize: 99n, storageMax: 100n }
+    const ipfs = { id: '', addresses: null, error: 'refused' }
+    const replies = {
+      [PEER_A]: { id: { peername: 'ours' }, report: { repoStat: full, height: 7, problems: { storage: since } } },
+      [PEER_B]: { id: { peername: 'of Go', ipfs }, report: { repoStat: full } }
+    }
+    const { peers, next } = await createOverview(componentsOf(replies))
+    expect(peers).toMatchObject([
+      { peername: 'of Go', problems: { ipfs: Time.ZERO, storage: Time.ZERO } },
+      { peername: 'ours', height: 7, problems: { storage: since } },
+      { peername: 'self', problems: {} }
+    ])
+    expect(next.map(({ reason }) => reason)).toEqual(['ipfs', 'replicas', 'storage', 'drained'])
+  })
+
+  it('queries no other peer for the local state', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' }, report: { failed: 3 } } })
+    const asked: PeerId[] = []
+    const member: OverviewComponents['member'] = (peer) => {
+      asked.push(peer)
+      return components.member(peer)
+    }
+    const { peers, isComplete } = await readState({ ...components, member }, init, { isLocal: true })
+    expect({ asked, isComplete }).toEqual({ asked: [PEER], isComplete: false })
+    expect(peers.find(({ id }) => id === PEER_A)).toMatchObject({ state: 'up', problems: {} })
+  })
+
+  it('lists the members that a peer should trust but does not', async () => {
+    const refusal = new ClusterError('ERR_NOT_TRUSTED', 'permission denied')
+    const replies: Record<PeerId, Replies> = {
+      [PEER_A]: { id: { peername: 'a', distrusts: [PEER_B, PEER] }, report: refusal },
+      [PEER_B]: { id: { peername: 'b', distrusts: [] } }
+    }
+    const distrustOf = async (
+      components: OverviewComponents,
+      isFollower: boolean
+    ): Promise<Record<string, PeerId[]>> => {
+      const { peers } = await createOverview(components, { ...init, isFollower })
+      return Object.fromEntries(peers.map(({ peername, distrusts }) => [peername, distrusts]))
+    }
+    expect(await distrustOf(componentsOf(replies), false)).toEqual({ a: [PEER], b: [], self: [] })
+    replies[PEER_B] = { id: { peername: 'b', distrusts: [PEER] } }
+    expect(await distrustOf(componentsOf(replies), true)).toEqual({ a: [], b: [], self: [] })
+  })
+})

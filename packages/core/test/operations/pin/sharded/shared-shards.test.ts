@@ -1,0 +1,50 @@
+import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import { Time } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import { file, noise } from '../../../content/import/support.ts'
+import { until } from '../../../../../lib/runtime/test/helpers/until.ts'
+import { CodedPeer } from '../../../peer/coded-peer.ts'
+
+/** Three shards, of which only the last one differs between seeds. */
+const PARAMS = { shard: true, shardSize: 10_000, chunker: 'size-4000', replicationFactorMin: 1 }
+const ITEMS = 30
+
+let peer: CodedPeer
+
+beforeEach(async () => {
+  peer = new CodedPeer()
+  await peer.start()
+  peer.ipfs.up()
+  await peer.cluster.ready()
+})
+afterEach(async () => {
+  await peer.stop()
+})
+
+async function addItems(expireAt = Time.ZERO): Promise<CID[]> {
+  const roots: CID[] = []
+  for (let seed = 2; seed < 2 + ITEMS; seed++) {
+    const content = Buffer.concat([noise(16_000), noise(4000, seed)])
+    roots.push((await peer.add([file('f', content)], { ...PARAMS, expireAt })).cid!)
+  }
+  return roots
+}
+
+it('reads the shards of each item a few times when many are unpinned together', async () => {
+  await addItems()
+  const roots = Array.from((await peer.pinsOf('meta-pin')).values(), ({ cid }) => cid)
+  expect(roots).toHaveLength(ITEMS)
+  const getBlock = jest.spyOn(peer.ipfs, 'getBlock')
+  await Promise.all(roots.map((root) => peer.cluster.unpin(root)))
+  await until('nothing is left', async () => (await peer.pinsOf()).size === 0)
+  expect(getBlock.mock.calls.length).toBeLessThan(5 * ITEMS)
+})
+
+it('reads them a few times when they expire one after the other', async () => {
+  await addItems()
+  const roots = Array.from((await peer.pinsOf('meta-pin')).values(), ({ cid }) => cid)
+  const getBlock = jest.spyOn(peer.ipfs, 'getBlock')
+  for (const root of roots) await peer.cluster.unpin(root)
+  await until('nothing is left', async () => (await peer.pinsOf()).size === 0)
+  expect(getBlock.mock.calls.length).toBeLessThan(5 * ITEMS)
+})

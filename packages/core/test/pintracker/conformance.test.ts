@@ -1,4 +1,0 @@
-import { pinTrackerSuite } from '@ipfs-cluster/core/test-suites/pin-tracker'
-import { pinTracker } from '../../src/pintracker/index.ts'
-
-pinTrackerSuite('the stateless tracker', pinTracker())
