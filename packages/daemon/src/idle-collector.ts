@@ -44,7 +44,7 @@ export class IdleCollector implements Startable {
   constructor(components: IdleCollectorComponents = ofThisProcess) {
     this.#components = components
     // A failed collection has no consequence.
-    this.#task = new RepeatingTask({ interval: INTERVAL, run: () => this.check(), onError: () => {} })
+    this.#task = new RepeatingTask({ name: 'idle-gc', interval: INTERVAL, run: () => this.check(), onError: () => {} })
   }
 
   start(): void {

@@ -40,6 +40,7 @@ export class TrustReloader implements Startable {
       this.#unlisted = this.#trust.trusted.filter((peer) => !listed.includes(peer))
     }
     this.#task = new RepeatingTask({
+      name: 'trust-reload',
       interval: POLL_INTERVAL,
       run: () => this.#reload(),
       onError: (err) => log.error(`could not reload the trusted and revoked peers: ${messageOf(err)}`)

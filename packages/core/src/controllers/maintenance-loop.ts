@@ -65,7 +65,13 @@ export class MaintenanceLoop {
     this.#pinLog = new BurstLog({ log: components.log })
     this.#init = init
     const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
-      new RepeatingTask({ interval, isScan: true, run, onError: (err) => components.log.error(messageOf(err)) })
+      new RepeatingTask({
+        name: 'maintenance',
+        interval,
+        isScan: true,
+        run,
+        onError: (err) => components.log.error(messageOf(err))
+      })
     this.#expiry = new Expiry({ expire: (cid) => this.#expire(cid), requestScan: () => this.requestScan() })
     this.#tasks = [task(init.pinRecoverInterval ?? DEFAULT_PIN_RECOVER_INTERVAL, (signal) => this.#recover(signal))]
     if (init.followerMode === true) return

@@ -87,8 +87,8 @@ export class Scrub implements Startable {
     }
     // Separate tasks, since a round can take days.
     this.#tasks = [
-      new RepeatingTask({ ...task, run: (signal) => this.repair({ signal }) }),
-      new RepeatingTask({ ...task, run: (signal) => this.run({ signal }) })
+      new RepeatingTask({ name: 'block-repair', ...task, run: (signal) => this.repair({ signal }) }),
+      new RepeatingTask({ name: 'scrub', ...task, run: (signal) => this.run({ signal }) })
     ]
   }
 

@@ -55,6 +55,7 @@ export class HealthWatch implements Startable {
     this.#components = components
     this.#settleTime = settleTime
     this.#task = new RepeatingTask({
+      name: 'health-checks',
       interval,
       delay: settleTime,
       run: async (signal) => this.#record(await components.localState({ signal })),

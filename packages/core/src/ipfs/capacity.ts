@@ -77,6 +77,7 @@ export class Capacity implements Startable {
     this.#limit = storage > 0 ? BigInt(storage) : undefined
     this.#probeInterval = probeInterval
     this.#task = new RepeatingTask({
+      name: 'ipfs-capacity',
       interval: probeInterval,
       run: async (signal) => {
         if (this.#writeError !== undefined) await this.#probe({ signal })

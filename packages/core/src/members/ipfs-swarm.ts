@@ -72,6 +72,7 @@ export class IpfsSwarm implements Startable {
     this.#now = components.now ?? ((): number => performance.now())
     if (delay === 0) return
     this.#task = new RepeatingTask({
+      name: 'ipfs-swarm',
       delay,
       interval,
       run: (signal) => this.connect({ signal }),

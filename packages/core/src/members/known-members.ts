@@ -83,6 +83,7 @@ export class KnownMembers implements Startable {
     this.#components = components
     this.#settleTime = pingTtl
     this.#task = new RepeatingTask({
+      name: 'known-members',
       // A ping must not come and expire between two updates.
       interval: Math.min(interval, pingTtl / 2),
       run: () => this.#update(),

@@ -24,6 +24,7 @@ export class RemovalWatch implements Startable {
   constructor(components: RemovalWatchComponents, interval: number) {
     this.#components = components
     this.#task = new RepeatingTask({
+      name: 'removal-watch',
       interval,
       delay: interval,
       run: (signal) => this.#check(signal),

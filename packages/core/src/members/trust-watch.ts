@@ -51,6 +51,7 @@ export class TrustWatch implements Startable {
     this.#init = init
     this.#now = components.now ?? ((): number => performance.now())
     this.#task = new RepeatingTask({
+      name: 'trust-watch',
       // Peers that start together are reported in one line.
       delay: init.interval,
       interval: init.interval,

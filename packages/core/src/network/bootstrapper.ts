@@ -58,6 +58,7 @@ export class Bootstrapper implements Startable {
       this.#dialUntil({ count: 1, force: true }, book.byPriority(), signal)
     this.#tasks = [
       new RepeatingTask({
+        name: 'bootstrap',
         get interval() {
           return backoff(rounds, REBOOTSTRAP_BACKOFF, Math.random())
         },
@@ -65,7 +66,15 @@ export class Bootstrapper implements Startable {
         onError
       }),
       ...(init.hasPriorityPeers
-        ? [new RepeatingTask({ interval: PRIORITY_INTERVAL, delay: PRIORITY_INTERVAL, run: priority, onError })]
+        ? [
+            new RepeatingTask({
+              name: 'bootstrap-priority',
+              interval: PRIORITY_INTERVAL,
+              delay: PRIORITY_INTERVAL,
+              run: priority,
+              onError
+            })
+          ]
         : [])
     ]
   }

@@ -59,6 +59,7 @@ export class DuplicateIdentityCheck implements Startable {
     this.#log = limitedLogger(init.log, MAX_WARNINGS_PER_MINUTE, init.now)
     this.#reports = new RateLimiter(DUPLICATE_REPORTS, init.now)
     this.#checking = new RepeatingTask({
+      name: 'duplicate-identity',
       interval: DUPLICATE_CHECK_INTERVAL,
       run: (signal) => this.#check(signal),
       onError: (err) => this.#log.debug(`could not check for duplicate identities: ${messageOf(err)}`)

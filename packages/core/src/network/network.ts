@@ -295,6 +295,7 @@ export class Libp2pNetwork implements HostNetwork {
       ...this.#relayReservation(libp2p, dialer),
       ...(this.#peerstore ? [this.#peerstore] : []),
       new RepeatingTask({
+        name: 'connection-trimming',
         interval: TRIM_INTERVAL,
         delay: TRIM_INTERVAL,
         run: async () => trimmer.trim(libp2p),
@@ -359,7 +360,15 @@ export class Libp2pNetwork implements HostNetwork {
       this.#log.warn(
         `cannot use the relay ${relayPeer}: ${messageOf(err)}. Check that it is up and has cluster.enable_relay_hop set`
       )
-    return [new RepeatingTask({ interval: RESERVATION_INTERVAL, delay: RESERVATION_INTERVAL, run, onError })]
+    return [
+      new RepeatingTask({
+        name: 'relay-reservation',
+        interval: RESERVATION_INTERVAL,
+        delay: RESERVATION_INTERVAL,
+        run,
+        onError
+      })
+    ]
   }
 
   #require(): Running {

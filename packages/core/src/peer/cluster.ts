@@ -150,7 +150,7 @@ function statusMethods(
 function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'] {
   return {
     ...reads(local, 'id', 'version', 'peers', 'bandwidthByProtocol', 'isFull', 'diskUsage'),
-    ...reads(local, 'status', 'list', 'pinCounts', 'queuedSince'),
+    ...reads(local, 'status', 'list', 'pinCounts', 'queuedSince', 'workers'),
     recoverAll: (options) => stream({ kind: 'recover', cid: undefined }, options, () => local.recoverAll(options)),
     repoGc: (options) => call({ kind: 'repo-gc' }, options, () => local.repoGc(options))
   }

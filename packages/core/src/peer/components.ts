@@ -1,7 +1,7 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import type { ComponentLogger, EventBus, PeerLog } from '@ipfs-cluster/runtime'
+import type { ComponentLogger, EventBus, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Allocator } from '../allocation/allocator/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Records } from '../consensus/records/index.ts'
@@ -27,6 +27,7 @@ export interface PeerComponents {
   records: Records
   ipfs: IpfsConnector
   tracker: PinTracker
+  workers: WorkerRegistry
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined

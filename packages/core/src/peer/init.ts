@@ -1,21 +1,21 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore, LevelDatastoreInit } from '@ipfs-cluster/datastore'
-import type { ComponentLogger, Metrics, PeerLog, Tracer } from '@ipfs-cluster/runtime'
-import type { Adder, AdderComponents } from '../content/import/index.ts'
+import type { ComponentLogger, Metrics, PeerLog, Tracer, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { AdmissionCheck, AuditLog } from '../access/admission/index.ts'
 import type { Allocator, AllocatorComponents, AllocatorInit } from '../allocation/allocator/index.ts'
+import type { Informer, PluginInformerComponents } from '../allocation/informer/index.ts'
+import type { InformersInit } from '../allocation/informer/informers.ts'
+import type { MonitorInit } from '../allocation/monitor/index.ts'
 import type { CrdtInit } from '../consensus/crdt/index.ts'
 import type { RaftInit } from '../consensus/raft/index.ts'
-import type { Informer, PluginInformerComponents } from '../allocation/informer/index.ts'
+import type { Adder, AdderComponents } from '../content/import/index.ts'
 import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
-import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../tracker/index.ts'
-import type { Network, NetworkComponents } from '../network/index.ts'
-import type { MonitorInit } from '../allocation/monitor/index.ts'
-import type { VolunteerInit } from '../tracker/volunteer/index.ts'
-import type { ClusterInit } from './defaults.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
-import type { InformersInit } from '../allocation/informer/informers.ts'
+import type { Network, NetworkComponents } from '../network/index.ts'
+import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../tracker/index.ts'
+import type { VolunteerInit } from '../tracker/volunteer/index.ts'
 import type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
+import type { ClusterInit } from './defaults.ts'
 
 /** Settings of the components of a peer, named like the sections of service.json. */
 export interface PeerInit {
@@ -66,6 +66,8 @@ export interface PeerInit {
   logger?: ComponentLogger
   /** The recent entries of the log, which trusted peers can read. Absent: they find it empty. */
   peerLog?: Pick<PeerLog, 'lines'> | undefined
+  /** Lists the background work. Pass one to add the workers of other components of the process. @default a new one */
+  workers?: WorkerRegistry
   /** Registry of `@ipfs-cluster/metrics`. Absent: nothing is counted. */
   metrics?: Metrics | undefined
   /** Absent: requests are not traced. */

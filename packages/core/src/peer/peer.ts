@@ -3,7 +3,16 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { abortable, EventBus, messageOf, nullLogger, startAll, stopAll, withDeadline } from '@ipfs-cluster/runtime'
+import {
+  abortable,
+  EventBus,
+  messageOf,
+  nullLogger,
+  startAll,
+  stopAll,
+  withDeadline,
+  WorkerRegistry
+} from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { countRefusals } from '../access/admission/count-refusals.ts'
 import { metricsAllocator } from '../allocation/allocator/index.ts'
@@ -70,6 +79,11 @@ export interface Peer {
  * @throws ClusterError if a setting is invalid
  */
 export function createPeer(init: PeerInit): Peer {
+  const { workers = new WorkerRegistry() } = init
+  return workers.collect(() => assemble(init, workers))
+}
+
+function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
   const { peerId, logger = nullLogger, metrics: registry, tracer, overrides = {} } = init
   const { peername, followerMode = false } = init.cluster
   const events = new EventBus<ClusterEvents>((err) =>
@@ -251,6 +265,7 @@ export function createPeer(init: PeerInit): Peer {
       capacity,
       blockWriter,
       tracker,
+      workers,
       allocator,
       reservesSpace: init.balanced?.reserve,
       metrics,
@@ -338,7 +353,7 @@ export function createPeer(init: PeerInit): Peer {
   ]
   const start = async (options?: AbortOptions): Promise<void> => {
     try {
-      await startAll(all, options)
+      await workers.collect(() => startAll(all, options))
     } catch (err) {
       await onStartFailure?.(err)
       throw err

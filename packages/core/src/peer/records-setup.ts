@@ -100,6 +100,7 @@ function inOwnDatabase(
   })
   // LevelDB reads damaged bytes as data.
   const check = new RepeatingTask({
+    name: 'records-check',
     interval,
     delay: interval,
     run: async (signal) => {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { EventBus, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { EventBus, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
@@ -255,6 +255,7 @@ export class TestPeer {
       allocator: metricsAllocator()({ metrics }),
       adder,
       blockWriter: ipfs,
+      workers: new WorkerRegistry(),
       known: options.known ?? {
         down: () => [],
         lacksTrustedMember: () => false,

@@ -66,6 +66,7 @@ export class ProgressLog implements Startable {
     this.#now = components.now ?? ((): number => performance.now())
     const interval = (): number => this.interval
     this.#task = new RepeatingTask({
+      name: 'follow-progress',
       get interval() {
         return interval()
       },

@@ -55,6 +55,7 @@ export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
   let { current } = init
   let previous = current
   return new RepeatingTask({
+    name: 'tls-reload',
     interval,
     delay: interval,
     run: async () => {

@@ -153,6 +153,7 @@ export class Reprovider implements Startable {
   #task(work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): RepeatingTask {
     const errors = this.#errors
     const task: RepeatingTask = new RepeatingTask({
+      name: 'reprovider',
       get interval() {
         return errors.has(task) ? RETRY_DELAY : POLL_INTERVAL
       },

@@ -230,6 +230,7 @@ export class BucketStorage implements RemoteStorage {
 
   #repeat(activity: Activity, interval: number, run: (signal: AbortSignal) => Promise<void>): void {
     const task = new RepeatingTask({
+      name: 'bucket',
       interval,
       run: async (signal) => {
         try {

@@ -29,6 +29,7 @@ export class Bootstrapper implements Startable {
       hasLogged = hasFailed
     }
     this.#task = new RepeatingTask({
+      name: 'bootstrap',
       get interval() {
         return failures === 0 ? CHECK_INTERVAL : backoff(failures, BOOTSTRAP_BACKOFF, Math.random())
       },

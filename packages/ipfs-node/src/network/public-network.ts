@@ -84,6 +84,7 @@ export class PublicNetwork implements Startable {
     })
     this.records = new ProviderRecords({ libp2p, dht: libp2p.services.dht, addresses: () => this.#publicAddresses() })
     this.#task = new RepeatingTask({
+      name: 'public-network',
       interval: CHECK_INTERVAL,
       run: () => this.#check(),
       onError: (err) => components.log(`cannot maintain the connections to the public network: ${messageOf(err)}`)

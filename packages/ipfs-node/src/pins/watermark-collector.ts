@@ -40,6 +40,7 @@ export class WatermarkCollector implements Startable {
     this.#components = components
     this.#watermark = watermark
     this.#task = new RepeatingTask({
+      name: 'gc',
       interval,
       delay: interval,
       run: (signal) => this.#check(signal),

@@ -25,6 +25,7 @@ export class DenylistFiles implements Denylist, Startable {
     this.#init = init
     this.#independent = init.independentFile === undefined ? undefined : new DenyFile(init.independentFile)
     this.#task = new RepeatingTask({
+      name: 'denylist-files',
       interval: init.interval ?? 2000,
       run: async (signal) => {
         do await this.#refresh(signal)

@@ -34,6 +34,7 @@ export class AddressListener implements Startable {
     const { log, retryInterval: interval = RETRY_INTERVAL } = init
     this.#init = init
     this.#retry = new RepeatingTask({
+      name: 'listen-retry',
       interval,
       delay: interval,
       run: () => this.#retryMissing(),

@@ -34,6 +34,7 @@ export class Mirror implements Startable {
     this.#log = log
     this.#path = path
     this.#task = new RepeatingTask({
+      name: 'denylist-mirror',
       interval: INTERVAL,
       run: async (signal) => {
         do await this.flush()

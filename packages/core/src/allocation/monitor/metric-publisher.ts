@@ -19,6 +19,7 @@ export function metricPublisher(informer: Informer, { log, ...init }: MetricPubl
   const { name, ttl } = informer
   let hasFailed = false
   return new RepeatingTask({
+    name: `metric-${name}`,
     get interval() {
       return untilNextMultiple(hasFailed ? ttl / 4 : ttl / 2, init.offset())
     },

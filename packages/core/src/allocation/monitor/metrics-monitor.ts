@@ -256,6 +256,7 @@ export class MetricsMonitor implements Monitor {
   #checker(): RepeatingTask {
     const interval = this.#init.checkInterval ?? DEFAULT_CHECK_INTERVAL
     return new RepeatingTask({
+      name: 'metric-alerts',
       interval,
       delay: interval,
       run: async () => this.#check(),

@@ -52,8 +52,15 @@ export class DatastoreRecovery {
     this.#init = init
     this.#request = workLocation(location, 'damaged')
     const onError = (err: unknown): void => log.error(`could not check the files of the datastore: ${messageOf(err)}`)
-    this.#check = new RepeatingTask({ interval, delay: interval, run: (signal) => this.#verify(signal), onError })
+    this.#check = new RepeatingTask({
+      name: 'datastore-check',
+      interval,
+      delay: interval,
+      run: (signal) => this.#verify(signal),
+      onError
+    })
     this.#recentCheck = new RepeatingTask({
+      name: 'datastore-recent-check',
       interval: RECENT_CHECK_INTERVAL,
       run: (signal) => this.#verifyRecent(signal),
       onError

@@ -31,6 +31,7 @@ export class FirstSync {
     const { log, reason } = init
     this.#init = init
     this.#reminder = new RepeatingTask({
+      name: 'first-sync',
       interval: FIRST_SYNC_REMINDER,
       run: async () => log.error(`NOT READY, waiting to sync the pinset from another peer: ${reason}`),
       onError: (err) => log.error(messageOf(err))

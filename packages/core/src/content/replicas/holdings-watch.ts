@@ -93,6 +93,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#components = components
     this.#init = init
     this.#task = new RepeatingTask({
+      name: 'holdings',
       interval: init.interval,
       run: async (signal) => void (await this.#pollAll({ signal })),
       onError: (err) => components.log.error(`could not poll the peers for their replicas: ${messageOf(err)}`)

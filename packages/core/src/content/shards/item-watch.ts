@@ -78,6 +78,7 @@ export class ItemWatch implements Startable {
     this.#components = components
     this.#burst = new BurstLog({ log: components.log })
     this.#task = new RepeatingTask({
+      name: 'erasure-health',
       interval,
       run: async () => {
         await this.#readChanges()

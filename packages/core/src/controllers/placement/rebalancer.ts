@@ -50,6 +50,7 @@ export class Rebalancer {
     this.#components = components
     this.#log = log
     this.#task = new RepeatingTask({
+      name: 'rebalance',
       interval: RECHECK_INTERVAL,
       run: (signal) => this.#step(signal),
       onError: (err) => log.error(messageOf(err))

@@ -127,7 +127,7 @@ export class Repair implements ClusterRepair {
     this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers }, this.#log)
     this.#removedAfter = init.removedAfter ?? REMOVED_AFTER
     const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
-      new RepeatingTask({ interval, run, onError: (err) => this.#log.error(messageOf(err)) })
+      new RepeatingTask({ name: 'repair', interval, run, onError: (err) => this.#log.error(messageOf(err)) })
     this.#tasks = [
       task(Math.min(init.peerWatchInterval ?? DEFAULT_WATCH_INTERVAL, ping), (signal) => this.#checkPeers({ signal })),
       task(Math.min(RECHECK_INTERVAL, ping), (signal) => this.#recheck({ signal }))

@@ -54,6 +54,7 @@ export class FormCollector implements Startable {
     this.#components = components
     this.#gracePeriod = gracePeriod
     this.#task = new RepeatingTask({
+      name: 'unused-shards',
       interval: Math.min(CHECK_INTERVAL, Math.max(20, gracePeriod)),
       run: (signal) => this.#collect({ signal }),
       onError: (err) => components.log.warn(`could not remove unused shards, retrying later: ${messageOf(err)}`)

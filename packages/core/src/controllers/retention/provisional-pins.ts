@@ -81,6 +81,7 @@ export class ProvisionalPins implements Startable {
     this.#timeout = timeout
     this.#interval = interval
     this.#check = new RepeatingTask({
+      name: 'provisional-pins',
       interval,
       delay: interval,
       run: (signal) => this.#checkAll({ signal }),

@@ -66,6 +66,7 @@ export class RequestReconciler {
     this.#gracePeriod = gracePeriod
     const task = (interval: number, run: (options: AbortOptions) => Promise<void>, isScan = false): RepeatingTask =>
       new RepeatingTask({
+        name: 'pin-requests',
         interval,
         isScan,
         run: async (signal) => {

@@ -67,6 +67,7 @@ export class Replacements implements Startable {
     this.#components = components
     const pending = this.#pending
     this.#task = new RepeatingTask({
+      name: 'replacements',
       get interval() {
         return pending.size === 0 ? CHECK_BACKOFF.max : CHECK_BACKOFF.initial * (1 + pending.size / 1000)
       },

@@ -47,6 +47,7 @@ export class RequestMeasurer {
     this.#components = components
     this.#recorder = recorder
     this.#task = new RepeatingTask({
+      name: 'measuring',
       interval: INTERVAL,
       run: (signal) => this.#nextPage({ signal }),
       onError: (err) => components.log.warn(`could not list the pin requests of unknown size: ${messageOf(err)}`)

@@ -52,8 +52,18 @@ export class SizeRecorder {
   constructor(components: SizesComponents) {
     this.#components = components
     this.#tasks = [
-      new RepeatingTask({ interval: WRITE_INTERVAL, run: () => this.flush(), onError: this.#onError }),
-      new RepeatingTask({ ...SWEEP, run: (signal) => this.#sweep({ signal }), onError: this.#onError })
+      new RepeatingTask({
+        name: 'size-writes',
+        interval: WRITE_INTERVAL,
+        run: () => this.flush(),
+        onError: this.#onError
+      }),
+      new RepeatingTask({
+        name: 'size-sweep',
+        ...SWEEP,
+        run: (signal) => this.#sweep({ signal }),
+        onError: this.#onError
+      })
     ]
   }
 

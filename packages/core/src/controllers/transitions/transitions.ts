@@ -64,6 +64,7 @@ export class Transitions {
     this.#shardPolicies = new ShardPolicies(components)
     this.#interval = interval
     this.#task = new RepeatingTask({
+      name: 'transitions',
       interval,
       // Each scan spends the budget of the interval before it, so restarts cannot exceed the budget.
       delay: interval,

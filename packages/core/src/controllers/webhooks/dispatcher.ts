@@ -52,6 +52,7 @@ export class Dispatcher {
     this.webhook = webhook
     this.outbox = outbox
     this.#task = new RepeatingTask({
+      name: 'webhook-delivery',
       interval: BATCH_INTERVAL,
       run: (signal) =>
         this.#dispatch(signal).catch((err: unknown) => {

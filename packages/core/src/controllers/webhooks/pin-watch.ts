@@ -82,6 +82,7 @@ export class PinWatch implements Startable {
     components.records.events.on('change', (change) => this.#watchRequest(change))
     this.#queue = new DueQueue(components.datastore, QUEUE)
     this.#task = new RepeatingTask({
+      name: 'webhook-pins',
       interval: BATCH_INTERVAL,
       run: (signal) => this.#checkDue(signal),
       onError: (err) => components.log.error(`cannot check whether new pins are complete: ${messageOf(err)}`)

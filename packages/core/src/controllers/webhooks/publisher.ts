@@ -55,6 +55,7 @@ export class Publisher implements Startable {
       publish: (messages) => this.#inOrder(publish, messages)
     })
     this.#catchUp = new RepeatingTask({
+      name: 'webhook-catch-up',
       interval: CATCH_UP_INTERVAL,
       delay: CATCH_UP_INTERVAL,
       run: async () => (this.#isBehind ? this.refresh() : undefined),

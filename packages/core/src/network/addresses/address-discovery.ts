@@ -33,6 +33,7 @@ export class AddressDiscovery implements Startable {
     this.#init = init
     let rounds = 0
     this.#task = new RepeatingTask({
+      name: 'peer-discovery',
       get interval() {
         return backoff(rounds, REBOOTSTRAP_BACKOFF, Math.random())
       },

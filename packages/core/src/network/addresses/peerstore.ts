@@ -47,6 +47,7 @@ export class Peerstore implements Startable {
     this.#init = init
     let rounds = 0
     this.#saving = new RepeatingTask({
+      name: 'peerstore',
       get interval() {
         return rounds < INITIAL_SAVES ? INITIAL_SAVE_INTERVAL : SAVE_INTERVAL
       },

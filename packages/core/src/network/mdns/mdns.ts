@@ -34,6 +34,7 @@ export class Mdns implements Startable {
   constructor(init: MdnsInit) {
     this.#init = init
     this.#querying = new RepeatingTask({
+      name: 'mdns',
       interval: init.interval,
       run: async () => this.#query(),
       onError: (err) => init.log.debug(`mDNS query failed: ${messageOf(err)}`)

@@ -51,6 +51,7 @@ export class Traversal implements Startable {
     this.#reservation = new RelayReservation(components.transportManager)
     this.#holePunching = dcutr()(components)
     this.#task = new RepeatingTask({
+      name: 'nat-traversal',
       interval: TRAVERSAL_INTERVAL,
       run: (signal) => this.#run(signal),
       onError: (err) => init.log.debug(`NAT traversal: ${messageOf(err)}`)

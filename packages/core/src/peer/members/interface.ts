@@ -14,15 +14,16 @@ import type {
   Time,
   TimelineEntry,
   TrendRange,
-  TrendSample
+  TrendSample,
+  WorkerStatus
 } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { StatusCounts } from '../../tracker/interface.ts'
+import type { SafetyOptions } from '../../health/safety.ts'
 import type { DiskUsage } from '../../members/disk-usage.ts'
 import type { DownMember } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
-import type { SafetyOptions } from '../../health/safety.ts'
+import type { StatusCounts } from '../../tracker/interface.ts'
 
 /** One peer without the others. */
 export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'list' | 'recoverAll' | 'repoGc'> {
@@ -36,6 +37,8 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   isFull(): boolean
   /** Used and free disk space of the datastore; undefined for an in-memory datastore. */
   diskUsage(): Promise<DiskUsage | undefined>
+  /** The background work of this peer, sorted by name. */
+  workers(): WorkerStatus[]
   /** Traffic with other peers by libp2p protocol. */
   bandwidthByProtocol(): Record<string, Bandwidth>
 }

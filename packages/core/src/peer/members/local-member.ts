@@ -10,30 +10,31 @@ import type {
   PinInfo,
   RepoGc,
   StatusFilter,
-  Time
+  Time,
+  WorkerStatus
 } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
-import type { AbortOptions, PeerLog } from '@ipfs-cluster/runtime'
+import type { AbortOptions, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../../consensus/interface.ts'
+import { noHoldings } from '../../content/replicas/index.ts'
+import type { PeerHoldings } from '../../content/replicas/index.ts'
+import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
+import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
 import { PeerHealth } from '../../health/index.ts'
 import type { PeerState } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { Capacity } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
-import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
-import { noHoldings } from '../../content/replicas/index.ts'
-import type { PeerHoldings } from '../../content/replicas/index.ts'
-import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
-import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
 import type { DiskUsage } from '../../members/disk-usage.ts'
-import type { LocalPeer } from './interface.ts'
 import type { ClusterNetwork, Member, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
 import type { TrustWatch } from '../../members/trust-watch.ts'
+import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import type { LocalPeer } from './interface.ts'
 
 export interface LocalMemberComponents {
   peerId: PeerId
@@ -43,6 +44,7 @@ export interface LocalMemberComponents {
   /** Stores blocks in the IPFS node. */
   blockWriter: Pick<Member, 'putBlocks'>
   tracker: PinTracker
+  workers: Pick<WorkerRegistry, 'list'>
   hasUnconnectedMembers?: (() => boolean) | undefined
   datastoreState?: (() => PeerState) | undefined
   capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
@@ -264,6 +266,10 @@ export class LocalMember implements Member, LocalPeer {
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(openApis.length > 0 && { openApis })
     }
+  }
+
+  workers(): WorkerStatus[] {
+    return this.#components.workers.list()
   }
 
   queuedSince(): Time | undefined {

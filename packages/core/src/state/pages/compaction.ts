@@ -30,6 +30,7 @@ export function pageCompaction(init: CompactionInit & { count(): number; log: Lo
   const { pages, log } = init
   let compacted = -Infinity
   return new RepeatingTask({
+    name: 'page-compaction',
     interval: INTERVAL,
     run: async (signal) => {
       const count = init.count()

@@ -61,6 +61,7 @@ export class Share implements PinShare, Startable {
     this.#ledger = new Ledger(components.datastore, components.peerId)
     this.#fetches = new Fetches(components.ipfs, () => this.#space)
     this.#task = new RepeatingTask({
+      name: 'volunteer-share',
       interval: init.interval ?? 1000,
       run: (signal) => this.#adjust({ signal }),
       onError: (err) => components.log.warn(`could not apply the storage budget, retrying: ${messageOf(err)}`)

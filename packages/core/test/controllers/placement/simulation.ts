@@ -123,6 +123,7 @@ export class Simulation {
     this.online.add(peer)
     const repair = new Repair(this.componentsOf(peer), this.#init)
     const scanTask = new RepeatingTask({
+      name: 'test',
       interval: this.#scanInterval,
       run: async (signal) => repair.scan(this.state.list(), { signal }),
       onError: (err) => void this.lines.push(String(err))

@@ -63,8 +63,20 @@ export class History implements LocalHistory, BaseJoiner {
     const interval = Math.min(Math.max(checkpointInterval(history), PASS_INTERVAL.min), PASS_INTERVAL.max)
     const onError = (err: unknown): void => log.error(`could not compact the history: ${messageOf(err)}`)
     this.#tasks = [
-      new RepeatingTask({ interval, delay: interval, isScan: true, run: (signal) => this.#maintain(signal), onError }),
-      new RepeatingTask({ interval: STRANDED_CHECK_INTERVAL, run: (signal) => this.#findStranded(signal), onError })
+      new RepeatingTask({
+        name: 'history-compaction',
+        interval,
+        delay: interval,
+        isScan: true,
+        run: (signal) => this.#maintain(signal),
+        onError
+      }),
+      new RepeatingTask({
+        name: 'history-stranded',
+        interval: STRANDED_CHECK_INTERVAL,
+        run: (signal) => this.#findStranded(signal),
+        onError
+      })
     ]
   }
 

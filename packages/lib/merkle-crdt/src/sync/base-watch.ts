@@ -29,6 +29,7 @@ export class BaseWatch {
   constructor(init: BaseWatchInit) {
     this.#init = init
     this.#task = new RepeatingTask({
+      name: 'history-base',
       interval: SAMPLE_INTERVAL,
       run: (signal) => this.#sample(signal),
       onError: (err) => init.log.error(`could not look for a history base: ${messageOf(err)}`)

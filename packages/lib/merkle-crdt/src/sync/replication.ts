@@ -60,11 +60,13 @@ export class Replication {
       this.#headBroadcaster = new HeadBroadcaster({ broadcaster, heads, interval: init.rebroadcastInterval, log })
     }
     this.#repair = new RepeatingTask({
+      name: 'sync-repair',
       interval: init.repairInterval,
       run: (signal) => this.#repairIfNeeded(signal),
       onError: (err) => log.error(`could not search for missing changes: ${messageOf(err)}`)
     })
     this.#check = new RepeatingTask({
+      name: 'sync-check',
       interval: repairInterval,
       isScan: true,
       delay: Math.min(repairInterval, FIRST_CHECK_DELAY),

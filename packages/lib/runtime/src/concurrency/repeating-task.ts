@@ -1,5 +1,7 @@
 import { messageOf } from '../errors.ts'
 import type { Startable } from '../startable.ts'
+import { WorkerStats } from './workers.ts'
+import type { QueueStatus } from './workers.ts'
 
 const PAUSE_PER_SCAN_TIME = 4
 const MAX_PAUSE_INTERVALS = 12
@@ -14,6 +16,10 @@ export function pauseAfterScan(interval: number, duration: number): number {
 
 /** Options of a {@link RepeatingTask}. */
 export interface RepeatingTaskInit {
+  /** Name in the list of workers: lowercase words with hyphens. */
+  name: string
+  /** Reports the backlog, if the task has one. */
+  queue?: () => QueueStatus
   /** Milliseconds from the end of one run to the start of the next. */
   interval: number
   /**
@@ -40,25 +46,31 @@ export interface RepeatingTaskInit {
 /** Runs a function periodically, without overlap. Its timer does not keep the process alive. */
 export class RepeatingTask implements Startable {
   readonly #init: RepeatingTaskInit
+  readonly #stats: WorkerStats
   #abort: AbortController | undefined
   #timer: NodeJS.Timeout | undefined
   #running: Promise<void> | undefined
+  #isRequested = false
   /** Message of the last run's error; undefined if it succeeded. */
   #lastError: string | undefined
 
   constructor(init: RepeatingTaskInit) {
     this.#init = init
+    this.#stats = new WorkerStats(init.name, init.queue)
   }
 
   start(): void {
     if (this.#abort !== undefined) return
     this.#abort = new AbortController()
+    this.#stats.start()
     this.#schedule(this.#init.delay ?? 0, this.#abort.signal)
   }
 
-  /** Starts the next run at once, unless one is active. */
+  /** Starts the next run at once, or right after the active one, which may have missed the cause of the call. */
   runNow(): void {
-    if (this.#abort === undefined || this.#timer === undefined) return
+    if (this.#abort === undefined) return
+    this.#isRequested = true
+    if (this.#timer === undefined) return
     clearTimeout(this.#timer)
     this.#schedule(0, this.#abort.signal)
   }
@@ -68,12 +80,14 @@ export class RepeatingTask implements Startable {
     clearTimeout(this.#timer)
     this.#abort?.abort()
     this.#abort = undefined
+    this.#stats.stop()
     await this.#running
   }
 
   #schedule(delay: number, signal: AbortSignal): void {
     this.#timer = setTimeout(() => {
       this.#timer = undefined
+      this.#isRequested = false
       this.#running = this.#run(signal)
     }, delay)
     this.#timer.unref()
@@ -83,7 +97,7 @@ export class RepeatingTask implements Startable {
     const start = performance.now()
     let duration = 0
     try {
-      await this.#init.run(signal)
+      await this.#stats.record(() => this.#init.run(signal), signal)
       if (this.#init.isScan === true) duration = performance.now() - start
       this.#lastError = undefined
     } catch (err) {
@@ -91,6 +105,6 @@ export class RepeatingTask implements Startable {
       if (!signal.aborted && message !== this.#lastError) this.#init.onError(err)
       this.#lastError = message
     }
-    if (!signal.aborted) this.#schedule(pauseAfterScan(this.#init.interval, duration), signal)
+    if (!signal.aborted) this.#schedule(this.#isRequested ? 0 : pauseAfterScan(this.#init.interval, duration), signal)
   }
 }

@@ -12,6 +12,7 @@ function runsOf(init: { fail?: boolean; until: number }): {
   let finish = (_errors: unknown[]): void => {}
   const done = new Promise<unknown[]>((resolve) => (finish = resolve))
   const task = new RepeatingTask({
+    name: 'test',
     interval: 1,
     run: async () => {
       if (++runs >= init.until) finish(errors)
@@ -45,6 +46,7 @@ describe('RepeatingTask', () => {
     const errors: string[] = []
     const { promise: done, resolve } = Promise.withResolvers<void>()
     const task = new RepeatingTask({
+      name: 'test',
       interval: 1,
       run: async () => {
         const message = results.shift()
@@ -65,6 +67,7 @@ describe('RepeatingTask', () => {
     const started = new Promise<void>((resolve) => (begun = resolve))
     const errors: unknown[] = []
     const task = new RepeatingTask({
+      name: 'test',
       interval: 1,
       run: async (signal) => {
         begun()
@@ -90,7 +93,7 @@ it.each([
   jest.useFakeTimers()
   try {
     const run = jest.fn(() => new Promise<void>((resolve) => setTimeout(resolve, duration)))
-    new RepeatingTask({ interval: 100, isScan: true, run, onError: () => {} }).start()
+    new RepeatingTask({ name: 'test', interval: 100, isScan: true, run, onError: () => {} }).start()
     await jest.advanceTimersByTimeAsync(duration + pause - 1)
     expect(run).toHaveBeenCalledTimes(1)
     await jest.advanceTimersByTimeAsync(2)
