@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { decodeMessage } from '../../../src/exchange/bitswap/message.ts'
 import type { Message, WantKind } from '../../../src/exchange/bitswap/message.ts'
@@ -44,7 +44,11 @@ describe('Responder', () => {
   const blocks = (): string[] =>
     sent.flatMap((message) => message.blocks.map(({ bytes }) => String(Buffer.from(bytes))))
 
+  afterEach(() => void jest.restoreAllMocks())
+
   beforeEach(() => {
+    // On a busy machine, the responder would use up its time slice, and need more turns than `finish` waits for.
+    jest.spyOn(performance, 'now').mockReturnValue(0)
     store = new SlowStore()
     sent = []
     const send = async (message: Uint8ArrayList): Promise<void> => {
