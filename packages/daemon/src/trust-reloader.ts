@@ -29,6 +29,8 @@ export class TrustReloader implements Startable {
   #trust: Trust
   /** Identifies the version of each file that was read last. */
   readonly #versions = new Map<string, string>()
+  /** Error message of each file whose last version was unusable. */
+  readonly #errors = new Map<string, string>()
   #watcher: FSWatcher | undefined
 
   constructor(init: TrustReloaderInit) {
@@ -43,7 +45,7 @@ export class TrustReloader implements Startable {
       name: 'trust-reload',
       interval: POLL_INTERVAL,
       run: () => this.#reload(),
-      onError: (err) => log.error(`could not reload the trusted and revoked peers: ${messageOf(err)}`)
+      onError: (err) => log.error(messageOf(err))
     })
   }
 
@@ -64,32 +66,27 @@ export class TrustReloader implements Startable {
     await this.#task.stop()
   }
 
-  /** Repeats until nothing has changed, since events are lost while it runs. */
   async #reload(): Promise<void> {
     const { directory } = this.#init
     const unlisted = this.#unlisted
     const readTrusted = async (): Promise<Partial<Trust>> => ({
       trusted: [...this.#listedIn(await readFile(directory.service, 'utf8')), ...(unlisted ?? [])]
     })
-    for (let hasChanged = true; hasChanged;) {
-      hasChanged = await this.#reloadFile(directory.revoked, async () => ({
-        revoked: await loadRevokedPeers(directory)
-      }))
-      if (unlisted !== undefined && (await this.#reloadFile(directory.service, readTrusted))) hasChanged = true
-    }
+    await this.#reloadFile(directory.revoked, async () => ({ revoked: await loadRevokedPeers(directory) }))
+    if (unlisted !== undefined) await this.#reloadFile(directory.service, readTrusted)
+    if (this.#errors.size > 0) throw new Error([...this.#errors.values()].join('; '))
   }
 
-  /** @returns true if the file has changed */
-  async #reloadFile(path: string, read: () => Promise<Partial<Trust>>): Promise<boolean> {
+  async #reloadFile(path: string, read: () => Promise<Partial<Trust>>): Promise<void> {
     const version = await stat(path).then(({ ino, size, ctimeMs }) => `${ino} ${size} ${ctimeMs}`, messageOf)
-    if (version === this.#versions.get(path)) return false
+    if (version === this.#versions.get(path)) return
     this.#versions.set(path, version)
     try {
       this.#apply(await read())
+      this.#errors.delete(path)
     } catch (err) {
-      this.#init.log.error(`could not reload ${path}: ${messageOf(err)}. Trust is unchanged until you fix the file`)
+      this.#errors.set(path, `could not reload ${path}: ${messageOf(err)}. Trust is unchanged until you fix the file`)
     }
-    return true
   }
 
   #apply(change: Partial<Trust>): void {

@@ -1,7 +1,7 @@
 import { appendFile } from 'node:fs/promises'
 import { escapeControls, redactTokens, UserSettings } from '@ipfs-cluster/api'
 import type { AuditEvent, AuditLog, Caller } from '@ipfs-cluster/core/peer'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, RepeatingTask, WorkerStats } from '@ipfs-cluster/runtime'
 import type { CounterGroup, Logger, Startable } from '@ipfs-cluster/runtime'
 import { during } from '../failure.ts'
 
@@ -35,7 +35,14 @@ export class AuditWriter implements Startable {
   #waiting = { text: '', count: 0 }
   #writing: Promise<void> | undefined
   #isFailing = false
-  #timer: NodeJS.Timeout | undefined
+  readonly #stats = new WorkerStats('audit-log', () => ({ queued: this.#waiting.count }))
+  readonly #report = new RepeatingTask({
+    name: 'audit-drop-report',
+    interval: INTERVAL,
+    delay: INTERVAL,
+    run: async () => this.#endInterval(),
+    onError: (err) => this.#init.log.error(`could not report dropped audit events: ${messageOf(err)}`)
+  })
 
   constructor(init: AuditWriterInit) {
     this.#init = init
@@ -46,12 +53,14 @@ export class AuditWriter implements Startable {
   /** @throws ExitError if the file is not writable */
   async start(): Promise<void> {
     if (this.#init.path !== '') await during('opening access.audit_log', () => this.#append(''))
-    this.#timer = setInterval(() => this.#endInterval(), INTERVAL).unref()
+    this.#stats.start()
+    this.#report.start()
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#timer)
+    await this.#report.stop()
     await this.#writing
+    this.#stats.stop()
     this.#endInterval()
   }
 
@@ -74,7 +83,7 @@ export class AuditWriter implements Startable {
       this.#waiting = { text: '', count: 0 }
       try {
         // A failed write can leave an incomplete line.
-        await this.#append(this.#isFailing ? `\n${text}` : text)
+        await this.#stats.record(() => this.#append(this.#isFailing ? `\n${text}` : text))
         this.#isFailing = false
       } catch (err) {
         if (!this.#isFailing)

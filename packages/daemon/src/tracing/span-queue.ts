@@ -1,7 +1,8 @@
 import { ExportResultCode } from '@opentelemetry/core'
+import type { ExportResult } from '@opentelemetry/core'
 import { BatchSpanProcessor } from '@opentelemetry/sdk-trace'
 import type { SpanExporter, SpanProcessor } from '@opentelemetry/sdk-trace'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, WorkerStats } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 
 /**
@@ -12,17 +13,21 @@ import type { Logger } from '@ipfs-cluster/runtime'
  */
 export function spanQueue(exporter: SpanExporter, log: Logger, delay: number): SpanProcessor {
   let isFailing = false
+  const stats = new WorkerStats('trace-export')
+  stats.start()
+  const send = async (...[spans, onResult]: Parameters<SpanExporter['export']>): Promise<void> => {
+    const result = await new Promise<ExportResult>((resolve) => exporter.export(spans, resolve))
+    const hasFailed = result.code !== ExportResultCode.SUCCESS
+    if (hasFailed && !isFailing)
+      log.warn(`dropping traces until the collector is available: ${messageOf(result.error)}`)
+    if (isFailing && !hasFailed) log.info('the trace collector is available again')
+    isFailing = hasFailed
+    onResult(result)
+    if (hasFailed) throw new Error(messageOf(result.error))
+  }
   const logged: SpanExporter = {
-    export: (spans, onResult) =>
-      exporter.export(spans, (result) => {
-        const hasFailed = result.code !== ExportResultCode.SUCCESS
-        if (hasFailed && !isFailing)
-          log.warn(`dropping traces until the collector is available: ${messageOf(result.error)}`)
-        if (isFailing && !hasFailed) log.info('the trace collector is available again')
-        isFailing = hasFailed
-        onResult(result)
-      }),
-    shutdown: () => exporter.shutdown()
+    export: (spans, onResult) => void stats.record(() => send(spans, onResult)).catch(() => {}),
+    shutdown: () => exporter.shutdown().finally(() => stats.stop())
   }
   return new BatchSpanProcessor({ exporter: logged, scheduledDelayMillis: delay })
 }

@@ -89,10 +89,10 @@ export class Reprovider implements Startable {
     this.#renewal = canResume ? stored : newRenewal(strategy, stored?.renewedAt)
     // Separate tasks, so that neither a renewal nor a slow or failing lane delays the others.
     this.#tasks = [
-      this.#task((signal) => this.#renew(signal)),
-      this.#task((signal) => this.#expandIfDue(signal)),
-      ...LANES.map((lane) => this.#task((signal, isRetry) => this.#sendNewPins(lane, isRetry, signal))),
-      ...LANES.map((lane) => this.#task((signal, isRetry) => this.#sendRenewal(lane, isRetry, signal)))
+      this.#task('reprovide-scan', (signal) => this.#renew(signal)),
+      this.#task('provide-scan', (signal) => this.#expandIfDue(signal)),
+      ...LANES.map((lane) => this.#task('provide', (signal, isRetry) => this.#sendNewPins(lane, isRetry, signal))),
+      ...LANES.map((lane) => this.#task('reprovide', (signal, isRetry) => this.#sendRenewal(lane, isRetry, signal)))
     ]
   }
 
@@ -150,10 +150,10 @@ export class Reprovider implements Startable {
     this.#tickedAt = Date.now()
   }
 
-  #task(work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): RepeatingTask {
+  #task(name: string, work: (signal: AbortSignal, isRetry: boolean) => Promise<void>): RepeatingTask {
     const errors = this.#errors
     const task: RepeatingTask = new RepeatingTask({
-      name: 'reprovider',
+      name,
       get interval() {
         return errors.has(task) ? RETRY_DELAY : POLL_INTERVAL
       },

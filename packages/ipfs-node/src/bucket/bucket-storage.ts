@@ -229,20 +229,18 @@ export class BucketStorage implements RemoteStorage {
   }
 
   #repeat(activity: Activity, interval: number, run: (signal: AbortSignal) => Promise<void>): void {
+    const pause = (): number => (this.#faults.has(activity) ? Math.max(interval, this.#times.retry) : interval)
     const task = new RepeatingTask({
-      name: 'bucket',
-      interval,
-      run: async (signal) => {
-        try {
-          await run(signal)
-          this.#faults.delete(activity)
-        } catch (err) {
-          if (signal.aborted) return
-          this.#fail(activity, err)
-          await sleep(Math.max(0, this.#times.retry - interval), undefined, { signal, ref: false })
-        }
+      name: `bucket-${activity}`,
+      queue: () => ({ queued: activity === 'upload' ? (this.#store?.segments.local().length ?? 0) : 0 }),
+      get interval() {
+        return pause()
       },
-      onError: (err) => this.#log(messageOf(err))
+      run: async (signal) => {
+        await run(signal)
+        this.#faults.delete(activity)
+      },
+      onError: (err) => this.#fail(activity, err)
     })
     this.#tasks.push(task)
     task.start()

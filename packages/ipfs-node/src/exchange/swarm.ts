@@ -132,7 +132,7 @@ export class Swarm {
       log
     })
     const connections = new RepeatingTask({
-      name: 'swarm',
+      name: 'connection-trimming',
       interval: CHECK_INTERVAL,
       run: async () => this.#closeSurplus(init.profile === 'private' && init.swarmKey === undefined),
       onError: (err) => log(`cannot close connections: ${messageOf(err)}`)

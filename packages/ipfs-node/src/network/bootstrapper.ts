@@ -23,10 +23,10 @@ export class Bootstrapper implements Startable {
       signal.throwIfAborted()
       const errors = results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : []))
       failures = errors.length > 0 ? failures + 1 : 0
-      const hasFailed = errors.length > 0 && errors.length === results.length
-      if (hasFailed && !hasLogged) components.log(`cannot reach any bootstrap peer, retrying: ${errors[0]}`)
-      if (!hasFailed && hasLogged) components.log('reached a bootstrap peer')
-      hasLogged = hasFailed
+      if (errors.length > 0 && errors.length === results.length)
+        throw new Error(`cannot reach any bootstrap peer, retrying: ${errors[0]}`)
+      if (hasLogged) components.log('reached a bootstrap peer')
+      hasLogged = false
     }
     this.#task = new RepeatingTask({
       name: 'bootstrap',
@@ -34,7 +34,10 @@ export class Bootstrapper implements Startable {
         return failures === 0 ? CHECK_INTERVAL : backoff(failures, BOOTSTRAP_BACKOFF, Math.random())
       },
       run,
-      onError: (err) => components.log(`cannot dial bootstrap peers: ${messageOf(err)}`)
+      onError: (err) => {
+        if (!hasLogged) components.log(messageOf(err))
+        hasLogged = true
+      }
     })
   }
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { WorkerStats } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
 import { rawCid } from '../dag/hashes.ts'
@@ -33,6 +34,7 @@ export class BlockRepair {
   readonly #components: BlockRepairComponents
   readonly #fetchTimeout: number
   readonly #stopping = new AbortController()
+  readonly #stats = new WorkerStats('block-repair')
   #running: Promise<void> | undefined
   #isPending = false
 
@@ -43,12 +45,14 @@ export class BlockRepair {
 
   /** Repairs blocks that were lost before or are lost from now on. */
   start(): void {
+    this.#stats.start()
     this.#components.blocks.store.onLost(() => this.#wake())
     this.#wake()
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort()
+    this.#stats.stop()
     await this.#running
   }
 
@@ -61,11 +65,14 @@ export class BlockRepair {
     try {
       while (this.#isPending) {
         this.#isPending = false
-        await this.#fetchLost()
-        const began = performance.now()
-        await this.#markPins()
+        const searchTime = await this.#stats.record(async () => {
+          await this.#fetchLost()
+          const began = performance.now()
+          await this.#markPins()
+          return performance.now() - began
+        }, this.#stopping.signal)
         // Each search reads all pins, and a failing disk loses blocks all the time.
-        await sleep((performance.now() - began) * PAUSE_FACTOR, undefined, {
+        await sleep(searchTime * PAUSE_FACTOR, undefined, {
           signal: this.#stopping.signal,
           ref: false
         })

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises'
+import { RepeatingTask } from '@ipfs-cluster/runtime'
 import { messageOf } from '../errors.ts'
 import type { BlockStore } from './block-store.ts'
 import type { Database } from './database.ts'
@@ -43,48 +43,49 @@ export class Scrubber {
   readonly #components: ScrubberComponents
   readonly #dutyCycle: number
   readonly #interval: number
-  readonly #stopping = new AbortController()
-  #running: Promise<void> = Promise.resolve()
+  readonly #task: RepeatingTask
+  /** Milliseconds until the next step. */
+  #pause = LONG_PAUSE
+  #savedAt = performance.now()
   #round: ScrubRow = { startedAt: 0, after: undefined }
 
   constructor(components: ScrubberComponents, init: ScrubberInit = {}) {
     this.#components = components
     this.#dutyCycle = init.dutyCycle ?? 0.05
     this.#interval = init.interval ?? 30 * 24 * LONG_PAUSE
+    const pause = (): number => this.#pause
+    this.#task = new RepeatingTask({
+      name: 'scrub',
+      get interval() {
+        return pause()
+      },
+      run: (signal) => this.#step(signal),
+      onError: (err) => components.log(`cannot verify stored blocks: ${messageOf(err)}`)
+    })
   }
 
   start(): void {
     const row = this.#components.database.get(SCRUB_KEY)
     if (row !== undefined) this.#round = decodeScrubRow(row)
-    this.#running = this.#run()
+    this.#task.start()
   }
 
   /** Stops, and saves the progress. */
   async stop(): Promise<void> {
-    this.#stopping.abort()
-    await this.#running
+    await this.#task.stop()
     await this.#save()
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stopping
-    let saved = performance.now()
-    while (!signal.aborted) {
-      const began = performance.now()
-      let pause = LONG_PAUSE
-      try {
-        if (this.#round.after !== undefined || this.#isDue()) {
-          await this.#readBatch()
-          pause = Math.min(LONG_PAUSE, (performance.now() - began) * (1 / this.#dutyCycle - 1))
-        }
-        if (this.#round.after === undefined || began - saved > SAVE_INTERVAL) {
-          await this.#save()
-          saved = began
-        }
-      } catch (err) {
-        if (!signal.aborted) this.#components.log(`cannot verify stored blocks: ${messageOf(err)}`)
-      }
-      await sleep(pause, undefined, { signal, ref: false }).catch(() => {})
+  async #step(signal: AbortSignal): Promise<void> {
+    const began = performance.now()
+    this.#pause = LONG_PAUSE
+    if (this.#round.after !== undefined || this.#isDue()) {
+      await this.#readBatch(signal)
+      this.#pause = Math.min(LONG_PAUSE, (performance.now() - began) * (1 / this.#dutyCycle - 1))
+    }
+    if (this.#round.after === undefined || began - this.#savedAt > SAVE_INTERVAL) {
+      await this.#save()
+      this.#savedAt = began
     }
   }
 
@@ -93,7 +94,7 @@ export class Scrubber {
     return age >= this.#interval || age < 0
   }
 
-  async #readBatch(): Promise<void> {
+  async #readBatch(signal: AbortSignal): Promise<void> {
     const { store } = this.#components
     if (this.#round.after === undefined) this.#round = { startedAt: Date.now(), after: START }
     const batch: Uint8Array[] = []
@@ -101,7 +102,7 @@ export class Scrubber {
       if (batch.push(multihash) === BATCH) break
     }
     for (const multihash of batch) {
-      this.#stopping.signal.throwIfAborted()
+      signal.throwIfAborted()
       await store.get(multihash)
       this.#round.after = multihash
     }

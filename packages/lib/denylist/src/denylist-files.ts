@@ -19,7 +19,6 @@ export class DenylistFiles implements Denylist, Startable {
   /** By path, in the order of precedence. */
   #files = new Map<string, DenyFile>()
   #problems: string[] = []
-  #isStale = false
 
   constructor(init: DenylistFilesInit) {
     this.#init = init
@@ -28,10 +27,13 @@ export class DenylistFiles implements Denylist, Startable {
       name: 'denylist-files',
       interval: init.interval ?? 2000,
       run: async (signal) => {
-        do await this.#refresh(signal)
-        while (this.#isStale)
+        await this.#refresh(signal)
+        if (this.#problems.length > 0) throw new Error(this.#problems[0])
       },
-      onError: (err) => init.onProblem?.(`cannot read the denylists: ${messageOf(err)}`)
+      onError: (err) => {
+        const message = messageOf(err)
+        if (!this.#problems.includes(message)) init.onProblem?.(`cannot read the denylists: ${message}`)
+      }
     })
   }
 
@@ -86,7 +88,6 @@ export class DenylistFiles implements Denylist, Startable {
 
   async #refresh(signal: AbortSignal): Promise<void> {
     const { independentFile, onChange, onProblem } = this.#init
-    this.#isStale = false
     if (independentFile !== undefined) this.#watch(dirname(independentFile))
     const { paths, problems } = await this.#findFiles()
     const files = new Map(paths.reverse().map((path) => [path, this.#files.get(path) ?? new DenyFile(path)]))
@@ -126,9 +127,7 @@ export class DenylistFiles implements Denylist, Startable {
     if (this.#watchers.has(directory)) return
     try {
       const watcher = watch(directory, { persistent: false }, (_event, name) => {
-        if (name?.endsWith('.deny') === false) return
-        this.#isStale = true
-        this.#task.runNow()
+        if (name?.endsWith('.deny') !== false) this.#task.runNow()
       })
       this.#watchers.set(
         directory,

@@ -1,7 +1,7 @@
 /** Parts of log lines that depend on the program. */
 export interface LogTexts {
   /**
-   * Plural noun for the entries of the set.
+   * Plural noun for the entries of the set. Also the prefix of the worker names.
    *
    * @default 'entries'
    */

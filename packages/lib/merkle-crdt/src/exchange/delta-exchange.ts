@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { PeerId } from '@ipfs-cluster/api'
-import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import { messageOf, RepeatingTask, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { ByteStream, ProtocolPeers } from '@ipfs-cluster/p2p'
 import type { CID } from 'multiformats/cid'
@@ -43,7 +43,13 @@ export class PeerDeltaExchange implements DeltaExchange {
   /** Connected, trusted peers whose heads were requested, with the signal that ends the subscription to their blocks. */
   readonly #subscriptions = new Map<PeerId, AbortController>()
   #abort: AbortController | undefined
-  #trustChecks: NodeJS.Timeout | undefined
+  readonly #trustChecks = new RepeatingTask({
+    name: 'delta-subscriptions',
+    interval: TRUST_CHECK_INTERVAL,
+    delay: TRUST_CHECK_INTERVAL,
+    run: async () => this.#subscribeToAll(),
+    onError: (err) => this.#log.error(`could not subscribe to the changes of trusted peers: ${messageOf(err)}`)
+  })
 
   constructor(components: DeltaExchangeComponents, init: DeltaExchangeInit = {}) {
     const { network, dag, logger } = components
@@ -86,7 +92,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   async start(): Promise<void> {
     if (this.#abort !== undefined) return
     this.#abort = new AbortController()
-    this.#trustChecks = setInterval(() => this.#subscribeToAll(), TRUST_CHECK_INTERVAL).unref()
+    this.#trustChecks.start()
     await this.#bitswap?.start()
     await this.#peers?.start()
   }
@@ -94,7 +100,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   async stop(): Promise<void> {
     this.#abort?.abort()
     this.#abort = undefined
-    clearInterval(this.#trustChecks)
+    await this.#trustChecks.stop()
     await this.#peers?.stop()
     await this.#bitswap?.stop()
   }

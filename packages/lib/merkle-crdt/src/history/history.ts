@@ -64,7 +64,7 @@ export class History implements LocalHistory, BaseJoiner {
     const onError = (err: unknown): void => log.error(`could not compact the history: ${messageOf(err)}`)
     this.#tasks = [
       new RepeatingTask({
-        name: 'history-compaction',
+        name: `${init.texts.entries}-compaction`,
         interval,
         delay: interval,
         isScan: true,
@@ -72,7 +72,7 @@ export class History implements LocalHistory, BaseJoiner {
         onError
       }),
       new RepeatingTask({
-        name: 'history-stranded',
+        name: `${init.texts.entries}-stranded-peers`,
         interval: STRANDED_CHECK_INTERVAL,
         run: (signal) => this.#findStranded(signal),
         onError

@@ -10,6 +10,8 @@ const SAMPLE_INTERVAL = 250
 
 /** Options of a {@link BaseWatch}. */
 export interface BaseWatchInit {
+  /** Name in the list of workers. */
+  name: string
   replica: Pick<Replica, 'missing' | 'filterMerged'>
   fetcher: Pick<BlockFetcher, 'wanted' | 'isInRange' | 'giveUp'>
   joiner: Pick<BaseJoiner, 'find'>
@@ -29,7 +31,7 @@ export class BaseWatch {
   constructor(init: BaseWatchInit) {
     this.#init = init
     this.#task = new RepeatingTask({
-      name: 'history-base',
+      name: init.name,
       interval: SAMPLE_INTERVAL,
       run: (signal) => this.#sample(signal),
       onError: (err) => init.log.error(`could not look for a history base: ${messageOf(err)}`)

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { backoff, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
+import { backoff, limitedLogger, messageOf, WorkerStats } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf } from '../blocks/block-id.ts'
@@ -23,7 +23,7 @@ export interface DagSyncerInit {
   source?: DeltaSource
   joiner: BaseJoiner
   meter: ProgressMeter
-  texts: Pick<LogTexts, 'unavailable'>
+  texts: Pick<LogTexts, 'entries' | 'unavailable'>
   log: Logger
 }
 
@@ -37,6 +37,7 @@ export class DagSyncer {
   readonly #init: DagSyncerInit
   readonly #log: Logger
   readonly #fetcher: BlockFetcher
+  readonly #stats: WorkerStats
   readonly #baseWatch: BaseWatch
   readonly #abort = new AbortController()
   #offer: BaseOffer | undefined
@@ -66,7 +67,13 @@ export class DagSyncer {
       this.#offer = offer
       this.#wake()
     }
-    this.#baseWatch = new BaseWatch({ replica, fetcher: this.#fetcher, joiner, onOffer, log: this.#log })
+    this.#stats = new WorkerStats(`${init.texts.entries}-sync`, () => ({
+      queued: this.#fetcher.wanted.size,
+      failing: this.unavailable || Number(this.hasFailed)
+    }))
+    this.#stats.start()
+    const name = `${init.texts.entries}-base-search`
+    this.#baseWatch = new BaseWatch({ name, replica, fetcher: this.#fetcher, joiner, onOffer, log: this.#log })
   }
 
   /** Number of missing blocks that no peer has delivered. None during a join, because the base may have them. */
@@ -136,6 +143,7 @@ export class DagSyncer {
     clearTimeout(this.#retry)
     clearTimeout(this.#mergeRetry)
     this.#fetcher.stop()
+    this.#stats.stop()
     await this.#running
   }
 
@@ -161,7 +169,7 @@ export class DagSyncer {
         this.#fetcher.schedule()
         this.#scheduleRetry()
         const arrivals = this.#fetcher.next()
-        if (arrivals.length > 0) await this.#merge(arrivals)
+        if (arrivals.length > 0) await this.#stats.record(() => this.#merge(arrivals), this.#abort.signal)
         else if (this.#fetcher.isActive) await this.#nextEvent()
         else return
       }

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, WorkerStats } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { blockIdOf } from '../blocks/block-id.ts'
 import type { BlockId } from '../blocks/block-id.ts'
@@ -16,6 +16,8 @@ import { SubscriberRebroadcaster } from './subscriber-rebroadcaster.ts'
 
 /** Options of an {@link HeadBroadcaster}. */
 export interface HeadBroadcasterInit {
+  /** Name in the list of workers. */
+  name: string
   broadcaster: Broadcaster
   /** Current heads. */
   heads(): Heads
@@ -30,6 +32,7 @@ export interface HeadBroadcasterInit {
  */
 export class HeadBroadcaster {
   readonly #init: HeadBroadcasterInit
+  readonly #stats: WorkerStats
   readonly #abort = new AbortController()
   readonly #subscriberRebroadcaster: SubscriberRebroadcaster
   /** Heads announced since the last rebroadcast, by us or by others. */
@@ -43,6 +46,7 @@ export class HeadBroadcaster {
 
   constructor(init: HeadBroadcasterInit) {
     this.#init = init
+    this.#stats = new WorkerStats(init.name)
     this.#subscriberRebroadcaster = new SubscriberRebroadcaster({
       heads: () => init.heads().cids(),
       publish: (heads) => void this.#publish(heads)
@@ -50,6 +54,7 @@ export class HeadBroadcaster {
   }
 
   start(): void {
+    this.#stats.start()
     this.#unsubscribe = this.#init.broadcaster.onSubscriber?.(() => this.#subscriberRebroadcaster.onSubscriber())
     this.#schedule()
   }
@@ -64,6 +69,7 @@ export class HeadBroadcaster {
     await this.#publishing
     clearTimeout(timer)
     this.#abort.abort()
+    this.#stats.stop()
   }
 
   /**
@@ -129,10 +135,11 @@ export class HeadBroadcaster {
 
   async #publish(heads: readonly CID[]): Promise<void> {
     this.markSeen(heads)
+    const { signal } = this.#abort
     try {
-      await this.#init.broadcaster.publish(encodeBroadcast(heads), { signal: this.#abort.signal })
+      await this.#stats.record(() => this.#init.broadcaster.publish(encodeBroadcast(heads), { signal }), signal)
     } catch (err) {
-      if (!this.#abort.signal.aborted) this.#init.log.warn(`could not announce heads to other peers: ${messageOf(err)}`)
+      if (!signal.aborted) this.#init.log.warn(`could not announce heads to other peers: ${messageOf(err)}`)
     }
   }
 }

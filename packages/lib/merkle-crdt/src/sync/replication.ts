@@ -57,16 +57,17 @@ export class Replication {
     this.#dagSyncer = new DagSyncer({ replica, joiner, meter, texts, log, ...(source === undefined ? {} : { source }) })
     if (broadcaster !== undefined) {
       const heads = (): Replica['heads'] => replica.heads
-      this.#headBroadcaster = new HeadBroadcaster({ broadcaster, heads, interval: init.rebroadcastInterval, log })
+      const name = `${texts.entries}-broadcast`
+      this.#headBroadcaster = new HeadBroadcaster({ name, broadcaster, heads, interval: init.rebroadcastInterval, log })
     }
     this.#repair = new RepeatingTask({
-      name: 'sync-repair',
+      name: `${texts.entries}-sync-repair`,
       interval: init.repairInterval,
       run: (signal) => this.#repairIfNeeded(signal),
       onError: (err) => log.error(`could not search for missing changes: ${messageOf(err)}`)
     })
     this.#check = new RepeatingTask({
-      name: 'sync-check',
+      name: `${texts.entries}-block-check`,
       interval: repairInterval,
       isScan: true,
       delay: Math.min(repairInterval, FIRST_CHECK_DELAY),

@@ -9,6 +9,7 @@ it('does not count a block as overdue while a range is about to deliver it', asy
   const wanted = new Set(['in the range', 'elsewhere'])
   let waits: ReadonlyMap<string, number> = new Map()
   const watch = new BaseWatch({
+    name: 'test',
     replica: { missing: wanted, filterMerged: async () => new Set() },
     fetcher: { wanted, isInRange: (id) => id === 'in the range', giveUp: () => {} },
     joiner: { find: async (found) => void (waits = found) },

@@ -16,6 +16,7 @@ describe('HeadBroadcaster', () => {
     jest.useFakeTimers({ advanceTimers: false })
     told.length = 0
     broadcaster = new HeadBroadcaster({
+      name: 'test',
       broadcaster: {
         publish: async (data) => void told.push(decodeBroadcast(data).map(String)),
         subscribe: () => () => {}

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { plainReason, Time } from '@ipfs-cluster/api'
+import { compareText, plainReason, Time } from '@ipfs-cluster/api'
 import type { WorkerStatus } from '@ipfs-cluster/api'
 import { messageOf } from '../errors.ts'
 
@@ -17,9 +17,27 @@ export class WorkerRegistry {
     return scope.run(this.#workers, create)
   }
 
-  /** Sorted by name. */
+  /** Sorted by name. Workers with the same name form one entry, with their total counts and their latest error. */
   list(): WorkerStatus[] {
-    return Array.from(this.#workers, (worker) => worker.status()).sort((a, b) => (a.name < b.name ? -1 : 1))
+    const statuses = Array.from(this.#workers, (worker) => worker.status())
+    const groups = Map.groupBy(statuses, ({ name }) => name)
+    return Array.from(groups.values(), (group) => group.reduce(merge)).sort((a, b) => compareText(a.name, b.name))
+  }
+}
+
+function merge(a: WorkerStatus, b: WorkerStatus): WorkerStatus {
+  const latest = (key: 'lastRun' | 'lastErrorAt'): WorkerStatus =>
+    b[key].toUnixNanoseconds() > a[key].toUnixNanoseconds() ? b : a
+  const { state, reason } = a.state === 'paused' || b.state === 'idle' ? a : b
+  return {
+    ...latest('lastErrorAt'),
+    state,
+    reason,
+    queued: a.queued + b.queued,
+    failing: a.failing + b.failing,
+    runs: a.runs + b.runs,
+    errors: a.errors + b.errors,
+    lastRun: latest('lastRun').lastRun
   }
 }
 

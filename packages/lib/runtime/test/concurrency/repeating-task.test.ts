@@ -102,3 +102,24 @@ it.each([
     jest.useRealTimers()
   }
 })
+
+it('runs exactly once more after any number of calls of runNow during a run', async () => {
+  jest.useFakeTimers()
+  const gate = Promise.withResolvers<void>()
+  const run = jest.fn(() => gate.promise)
+  const task = new RepeatingTask({ name: 'test', interval: 60_000, run, onError: () => {} })
+  try {
+    task.start()
+    await jest.advanceTimersByTimeAsync(10)
+    task.runNow()
+    task.runNow()
+    await jest.advanceTimersByTimeAsync(10)
+    expect(run).toHaveBeenCalledTimes(1)
+    gate.resolve()
+    await jest.advanceTimersByTimeAsync(1000)
+    expect(run).toHaveBeenCalledTimes(2)
+    await task.stop()
+  } finally {
+    jest.useRealTimers()
+  }
+})

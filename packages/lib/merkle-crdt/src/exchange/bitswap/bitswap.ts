@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { abortable, messageOf, Quota, toError } from '@ipfs-cluster/runtime'
+import { abortable, messageOf, Quota, RepeatingTask, toError } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { readFrames } from '@ipfs-cluster/p2p'
 import type { ByteStream, ProtocolNetwork, ProtocolPeers } from '@ipfs-cluster/p2p'
@@ -53,7 +53,13 @@ export class Bitswap implements Startable {
   readonly #requesters = new Set<PeerId>()
   readonly #usesOtherProtocol: (peer: PeerId) => boolean
   #ticks: NodeJS.Timeout | undefined
-  #reminders: NodeJS.Timeout | undefined
+  readonly #reminders = new RepeatingTask({
+    name: 'bitswap-reminders',
+    interval: REMINDER_INTERVAL,
+    delay: REMINDER_INTERVAL,
+    run: async () => this.#remind(),
+    onError: (err) => this.#log.error(`could not send Bitswap reminders: ${messageOf(err)}`)
+  })
 
   constructor({ network, blocks, logger, usesOtherProtocol = () => false, isTrusted = () => true }: BitswapComponents) {
     this.#usesOtherProtocol = usesOtherProtocol
@@ -72,13 +78,12 @@ export class Bitswap implements Startable {
   }
 
   async start(): Promise<void> {
-    this.#reminders ??= setInterval(() => this.#remind(), REMINDER_INTERVAL).unref()
+    this.#reminders.start()
     await this.#peers.start()
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#reminders)
-    this.#reminders = undefined
+    await this.#reminders.stop()
     await this.#peers.stop()
     clearInterval(this.#ticks)
     this.#ticks = undefined
