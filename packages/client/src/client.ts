@@ -45,7 +45,8 @@ import {
   TimelineEntry,
   Token,
   Trends,
-  Version
+  Version,
+  WorkerStatus
 } from '@ipfs-cluster/api'
 import type {
   AddParams,
@@ -449,6 +450,14 @@ export class ClusterClient {
   /** Returns the latest changes of peers, health checks, aliases and erasure-coded pins, newest first. */
   async timeline(options: AbortOptions = {}): Promise<TimelineEntry[]> {
     return this.#requester.document('GET', '/health/timeline', answers.listOf(TimelineEntry), options)
+  }
+
+  /**
+   * Returns the background workers of the peer and of its embedded IPFS node, sorted by name. Requires the role `operator`.
+   * Not available on Go peers.
+   */
+  async workers(options: AbortOptions = {}): Promise<WorkerStatus[]> {
+    return this.#requester.document('GET', '/health/workers', answers.listOf(WorkerStatus), options)
   }
 
   /** Returns the connections between peers and between their IPFS nodes. */

@@ -163,6 +163,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           load: async () => (await import('./commands/health/timeline.ts')).HealthTimelineCommand
         },
         {
+          name: 'workers',
+          isAddition: true,
+          load: async () => (await import('./commands/health/workers.ts')).HealthWorkersCommand
+        },
+        {
           name: 'graph',
           load: async () => (await import('./commands/health/graph.ts')).HealthGraphCommand
         },

@@ -13,8 +13,8 @@ export interface NodeLinkComponents {
   log: Logger
 }
 
-/** Milliseconds for which a scrape waits for the node. */
-const STATS_TIMEOUT = 2000
+/** Milliseconds for which a scrape or a status request waits for the node. */
+export const STATS_TIMEOUT = 2000
 
 /** Answers the calls of the embedded node, and keeps its cache of the answers current. */
 export class NodeLink implements Startable {

@@ -11,7 +11,7 @@ import type { Peer } from '@ipfs-cluster/core/peer'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
 import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi } from '@ipfs-cluster/http'
-import { messageOf, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { messageOf, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
@@ -29,6 +29,7 @@ import { NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
 import { TrustReloader } from './trust-reloader.ts'
+import { registerWorkerMetrics, workerReader } from './workers.ts'
 
 /** Milliseconds after which the shutdown fails. */
 const STOP_TIMEOUT = 30_000
@@ -46,7 +47,7 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
   readonly volunteer?: VolunteerInit | undefined
   /** An embedded node that the caller starts and stops. @default the node in the configuration, if it is enabled */
   readonly node?: IpfsNodeProcess | undefined
-  /** Called when the peer is ready. */
+  /** Called when the peer is ready. Tasks that it creates are listed among the workers of the peer. */
   onReady?(): void
 }
 
@@ -57,10 +58,15 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
  * @throws ExitError if the peer cannot be started, is stopped before, or its consensus halts
  */
 export async function runDaemon(init: DaemonInit): Promise<number> {
+  const workers = new WorkerRegistry()
+  return workers.collect(() => runServices(init, workers))
+}
+
+async function runServices(init: DaemonInit, workers: WorkerRegistry): Promise<number> {
   const log = init.logger.forComponent('service')
   for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
   await using _lock = await during('locking the Raft directory', () => lockRaftDirectory(init))
-  const { services, removed, halted } = await createServices(init)
+  const { services, removed, halted } = await createServices(init, workers)
   try {
     await startAll(services, init.stop)
   } catch (err) {
@@ -83,7 +89,7 @@ interface Services {
   readonly halted: Promise<ExitError>
 }
 
-async function createServices(init: DaemonInit): Promise<Services> {
+async function createServices(init: DaemonInit, workers: WorkerRegistry): Promise<Services> {
   const { config, identity, directory, logger, io } = init
   const log = logger.forComponent('service')
   await during('creating state manager', () => consensusOf(config))
@@ -113,6 +119,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
       }),
       logger,
       peerLog: logger,
+      workers,
       metrics: metrics?.registry,
       tracer: logger.tracer,
       audit: audit?.write,
@@ -134,7 +141,11 @@ async function createServices(init: DaemonInit): Promise<Services> {
   }
   services.push(peerService(peer, datastore, init))
   if (node !== undefined) services.push(new NodeLink({ node, cluster: peer.cluster, log }))
-  if (metrics !== undefined) registerGatewayMetrics(metrics.registry, node)
+  const readWorkers = workerReader(workers, node)
+  if (metrics !== undefined) {
+    registerGatewayMetrics(metrics.registry, node)
+    registerWorkerMetrics(metrics.registry, readWorkers)
+  }
   const { restapi, pinsvcapi, ipfsproxy } = config.api
   const components = { cluster: peer.cluster, logger, metrics: metrics?.registry, tracer: logger.tracer }
   if (restapi !== undefined) {
@@ -145,6 +156,7 @@ async function createServices(init: DaemonInit): Promise<Services> {
           ...withAbsolutePaths(restapi, directory.path),
           consoleDirectory: consoleDirectory(),
           oidc: config.access?.oidc,
+          workers: readWorkers,
           settings: () => publicSettings(init)
         })({
           ...components,

@@ -69,7 +69,7 @@ import type {
   PinState,
   StoredPin
 } from '@ipfs-cluster/core/state'
-import { EventBus } from '@ipfs-cluster/runtime'
+import { EventBus, WorkerRegistry } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { FakeErasure } from './fake-erasure.ts'
 import { FakeRepair } from './fake-repair.ts'
@@ -208,11 +208,13 @@ export class FakeCluster implements Cluster {
       return this.#stream('recoverAllLocal', options?.signal, async (cid) => this.#localStatus(cid))
     },
     repoGc: async () => this.#repoGc(),
+    workers: () => this.workers.list(),
     queuedSince: () => undefined,
     isFull: () => false,
     diskUsage: async () => undefined,
     bandwidthByProtocol: () => ({ '': { totalIn: 1n, totalOut: 2n, rateIn: 0.5, rateOut: 0 } })
   }
+  readonly workers = new WorkerRegistry()
   readonly confirmed: Cluster['confirmed'] = {
     check: async () => undefined,
     list: (options) => this.state.list(options)

@@ -24,6 +24,8 @@ export interface NodeCalls {
   /** Discards the cached results of `pinScopes` and `resolveAlias`. */
   invalidate(nothing: undefined): void
   gatewayStats(nothing: undefined): GatewayStats
+  /** Each `WorkerStatus` as JSON, because the channel does not preserve classes. */
+  workers(nothing: undefined): string[]
 }
 
 type Input<Call> = Call extends (input: infer I) => unknown ? I : never

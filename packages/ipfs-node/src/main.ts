@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
 import { SERVE_MODES } from './hosting/interface.ts'
@@ -48,8 +49,9 @@ async function main(args: string[]): Promise<void> {
   if (init === undefined) return
   const stopping = Promise.withResolvers<string>()
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopping.resolve(signal))
-  const node = await ipfsNode(init)
-  parent?.serve(node)
+  const workers = new WorkerRegistry()
+  const node = await workers.collect(() => ipfsNode(init))
+  parent?.serve(node, workers)
   process.stdin.on('end', () => stopping.resolve('end of input')).on('error', () => stopping.resolve('end of input'))
   process.stdin.resume()
   process.stdout.on('error', () => stopping.resolve('end of output'))

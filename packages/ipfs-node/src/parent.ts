@@ -1,4 +1,6 @@
+import { WorkerStatus } from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
+import type { WorkerRegistry } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
 import { Channel } from './channel.ts'
@@ -22,8 +24,12 @@ export class Parent implements Catalog {
   }
 
   /** Starts to answer the calls of the peer. */
-  serve(node: Pick<IpfsNode, 'gatewayStats'>): void {
-    this.#channel.handlers = { invalidate: () => this.#invalidate(), gatewayStats: () => node.gatewayStats }
+  serve(node: Pick<IpfsNode, 'gatewayStats'>, workers: WorkerRegistry): void {
+    this.#channel.handlers = {
+      invalidate: () => this.#invalidate(),
+      gatewayStats: () => node.gatewayStats,
+      workers: () => workers.list().map((status) => WorkerStatus.toText(status))
+    }
     this.#invalidate()
   }
 

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { WorkerRegistry } from '@ipfs-cluster/runtime'
 import { describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { Channel } from '../src/channel.ts'
@@ -16,7 +17,7 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
   const [nodeEnd, peerEnd] = [new EventEmitter(), new EventEmitter()]
   const parent = new Parent(port(nodeEnd, peerEnd))
   const peer = new Channel<PeerCalls, NodeCalls>(port(peerEnd, nodeEnd))
-  parent.serve({ gatewayStats: { requests: {}, sentBytes: 0 } })
+  parent.serve({ gatewayStats: { requests: {}, sentBytes: 0 } }, new WorkerRegistry())
   peer.handlers = { resolveAlias, settledPins: () => [], pinScopes: () => ['dag'], rebuildBlock: () => undefined }
   return { parent, peer, disconnect: () => nodeEnd.emit('disconnect') }
 }

@@ -164,8 +164,12 @@ your own.
     const runDaemon = await loadDaemon()
     await listenOnFreePorts(loaded.config, { directory, env, log })
     const ipfs = ipfsHttp(loaded.config.ipfsConnector.ipfshttp)({})
-    const progress = new ProgressLog({ log, client: followerClient(directory, env), ipfs })
-    const onReady = (): void => progress.start()
+    const client = followerClient(directory, env)
+    let progress: ProgressLog | undefined
+    const onReady = (): void => {
+      progress = new ProgressLog({ log, client, ipfs })
+      progress.start()
+    }
     try {
       return await runDaemon({
         ...loaded,
@@ -179,7 +183,7 @@ your own.
         onReady
       })
     } finally {
-      await progress.stop()
+      await progress?.stop()
       await ipfs.stop?.()
     }
   }

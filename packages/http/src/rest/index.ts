@@ -20,6 +20,7 @@ import { consoleRoutes } from './console/routes.ts'
 import { EventFeed } from './events/index.ts'
 import { restRoutes } from './routes.ts'
 import type { ReadSettings } from './routes/config.ts'
+import type { ReadWorkers } from './routes/health.ts'
 import { welcomePage } from './welcome-page.ts'
 
 export { EventFeed } from './events/index.ts'
@@ -31,6 +32,8 @@ export interface RestApiInit extends HttpApiInit {
   consoleDirectory?: string | undefined
   /** Returns the settings of the peer for `GET /config`, without the values of secrets. @default none */
   settings?: ReadSettings
+  /** Returns the list for `GET /health/workers`. @default `cluster.local.workers()` */
+  workers?: ReadWorkers
   /** OpenID Connect issuers whose JWTs can be exchanged for tokens. @default none */
   oidc?: readonly OidcIssuerConfig[] | undefined
 }
@@ -48,7 +51,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
     const api = {
       name: 'restapi',
       routes: [
-        ...restRoutes(feed, { log, settings: init.settings, oidc: init.oidc }),
+        ...restRoutes(feed, { log, settings: init.settings, workers: init.workers, oidc: init.oidc }),
         ...(consoleDirectory === undefined ? [] : consoleRoutes(consoleDirectory))
       ],
       cluster,

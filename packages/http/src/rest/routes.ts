@@ -13,7 +13,8 @@ import { contentRoute, ecgetRoute } from './routes/content.ts'
 import { denylistRoutes } from './routes/denylist.ts'
 import { erasureRoutes } from './routes/erasure.ts'
 import { eventRoute } from './routes/events.ts'
-import { healthRoutes } from './routes/health.ts'
+import { healthRoutes, workersRoute } from './routes/health.ts'
+import type { ReadWorkers } from './routes/health.ts'
 import { logRoutes } from './routes/logs.ts'
 import { oidcRoutes } from './routes/oidc.ts'
 import { openApiRoute } from './routes/openapi.ts'
@@ -32,6 +33,7 @@ export interface RestRoutesInit {
   readonly log?: PeerLog | undefined
   /** @default none */
   readonly settings?: ReadSettings | undefined
+  readonly workers?: ReadWorkers | undefined
   /** @default none */
   readonly oidc?: readonly OidcIssuerConfig[] | undefined
 }
@@ -42,7 +44,10 @@ export interface RestRoutesInit {
  * @param feed - source of the event stream
  * @param peer - what the routes know of the peer besides its cluster
  */
-export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesInit = {}): readonly Route<Cluster>[] {
+export function restRoutes(
+  feed: EventFeed,
+  { log, settings, workers, oidc }: RestRoutesInit = {}
+): readonly Route<Cluster>[] {
   const routes: readonly Route<Cluster>[] = [
     ...peerRoutes,
     ...addRoutes,
@@ -50,6 +55,7 @@ export function restRoutes(feed: EventFeed, { log, settings, oidc }: RestRoutesI
     ...pinRoutes,
     ...overviewRoutes,
     ...healthRoutes,
+    workersRoute(workers),
     ...stateRoutes,
     ...repairRoutes,
     ...denylistRoutes,

@@ -31,7 +31,7 @@ const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
   stateExport sync policies`)
-const LOGS = names('logs logLevels')
+const LOGS = names('logs logLevels healthWorkers')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet

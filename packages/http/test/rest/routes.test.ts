@@ -1,3 +1,4 @@
+import { WorkerStats } from '@ipfs-cluster/runtime'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError, emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
@@ -162,6 +163,13 @@ describe('documents', () => {
     const { status, value } = await json(method, path)
     expect(status).toBe(200)
     expect(Object.keys(value)).toEqual(keys)
+  })
+
+  it('lists the workers of the peer', async () => {
+    served.cluster.workers.collect(() => new WorkerStats('placement', () => ({ queued: 3 }))).start()
+    expect((await json('GET', '/health/workers')).value).toMatchObject([
+      { name: 'placement', state: 'idle', queued: 3, last_run: '0001-01-01T00:00:00Z' }
+    ])
   })
 
   it('lists metrics and alerts', async () => {

@@ -408,6 +408,38 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       help: 'Total number of bytes exchanged with other peers, by direction (in or out) and libp2p protocol.'
     }
   },
+  'Background workers': {
+    ipfscluster_worker_queue_length: {
+      type: 'gauge',
+      labels: ['worker'],
+      help: 'Number of keys that are waiting or running, including those that are due later.'
+    },
+    ipfscluster_worker_failing: {
+      type: 'gauge',
+      labels: ['worker'],
+      help: 'Number of keys or periodic tasks whose last attempt failed.'
+    },
+    ipfscluster_worker_runs_total: {
+      type: 'counter',
+      labels: ['worker'],
+      help: 'Total number of finished runs, including failed ones.'
+    },
+    ipfscluster_worker_errors_total: {
+      type: 'counter',
+      labels: ['worker'],
+      help: 'Total number of failed runs.'
+    },
+    ipfscluster_worker_last_run_timestamp_seconds: {
+      type: 'gauge',
+      labels: ['worker'],
+      help: 'End of the last run in seconds since the Unix epoch, or 0 if there was none.'
+    },
+    ipfscluster_worker_last_error_timestamp_seconds: {
+      type: 'gauge',
+      labels: ['worker'],
+      help: 'Time of the last error in seconds since the Unix epoch, or 0 if there was none.'
+    }
+  },
   Process: {
     process_cpu_seconds_total: { type: 'counter', help: 'Total user and system CPU time in seconds.' },
     process_resident_memory_bytes: { type: 'gauge', help: 'Resident memory size in bytes.' },

@@ -1,4 +1,13 @@
-import { Alert, Bandwidth, BandwidthByProtocol, ConnectGraph, GlobalRepoGc, Metric, stringify } from '@ipfs-cluster/api'
+import {
+  Alert,
+  Bandwidth,
+  BandwidthByProtocol,
+  ConnectGraph,
+  GlobalRepoGc,
+  Metric,
+  stringify,
+  WorkerStatus
+} from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { failure, restErrorBody } from '../../reply/failure.ts'
@@ -102,3 +111,21 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     handle: (cluster) => document(stringify(cluster.metrics.names()))
   })
 ]
+
+/** Returns the background workers of a peer, including those in other processes, sorted by name. */
+export type ReadWorkers = () => Promise<readonly WorkerStatus[]>
+
+/** Requires the same permission as the log, because errors contain paths, addresses and the CIDs of any user. */
+export function workersRoute(read: ReadWorkers | undefined): Route<Cluster> {
+  return clusterRoute({
+    name: 'healthWorkers',
+    method: 'GET',
+    path: '/health/workers',
+    access: 'logs:read',
+    isExtension: true,
+    summary: 'Lists the background workers of this peer and of its embedded IPFS node',
+    responses: [{ status: 200, doc: 'The workers, sorted by name', type: WorkerStatus, form: 'list' }],
+    errors: {},
+    handle: async ({ local }) => document(stringify(((await read?.()) ?? local.workers()).map(WorkerStatus.toJSON)))
+  })
+}
