@@ -58,6 +58,7 @@ describe('npm run simulate', () => {
     const { status, stdout } = await simulate('test.json --jobs 2')
     expect(status).toBe(0)
     expect(stdout).toContain(results().hash)
+    expect(stdout).toMatch(/seed 1 .* [1-9]\d* checks, \d+ exempted/)
     expect(results().runs).toMatchObject([20, 40, 20, 40].map((stored) => ({ measurements: { stored } })))
     expect(read('runs.csv')).toMatch(/^run,seed,.*stored.*\n(.+\n){4}$/)
     expect(read('samples.csv')).toMatch(/^run,time,.*\n([12],.+\n)+$/)

@@ -19,7 +19,7 @@ pins: 4
 pinWindow: 2s
 changes: 25
 # Uploads take most of the CPU time of a run. To include them, run fuzz.yaml with --history.
-changeKinds: [pin, unpin, rename, set-replicas, move]
+changeKinds: [pin, unpin, rename, set-replicas, move, replace]
 faults: 5
 baseFaults: 0.5
 repairAfter: 10s

@@ -1,9 +1,13 @@
 /** The rules that every run checks. */
 export const INVARIANTS = {
   acknowledged: 'Acknowledged changes hold, unless another change overrides them or all disks that have them are lost.',
-  durability: 'No peer releases the last replica, and content survives as many lost disks as its redundancy allows.',
+  durability:
+    'No peer releases a replica that the minimum needs, and content survives as many lost disks as its redundancy allows.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
+  surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
+  replacement:
+    'An acknowledged replacement removes the old pin once the new one has its replicas, unless it is canceled.',
   placement:
     'New allocations and transitions follow the policies, and one rebalancing corrects all violations that it can.',
   health: 'Health reports match the IPFS nodes within 90 seconds.',
@@ -14,6 +18,34 @@ export const INVARIANTS = {
   expectation: 'Measurements are within the bounds that the scenario expects.',
   completion: 'The run neither hangs nor runs out of memory.'
 } as const
+
+/** The reasons for which a run skips or relaxes a single check. */
+export const EXEMPTIONS = {
+  'failed-request': 'The request failed, so it may or may not have taken effect.',
+  'lost-change': 'All trusted disks that had the change were lost.',
+  'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
+  'concurrent-conversion': 'A conversion of the pin is concurrent.',
+  'concurrent-repair': 'Repair changed a pin during the final rebalancing, which is then repeated once.',
+  'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
+  'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
+  'no-redundancy':
+    'The content has not reached its redundancy, or not regained it after an unpin or too many lost disks.',
+  'lost-content': 'No node has the content.',
+  'missing-replicas': 'The peers or the pin that must take over lack replicas.',
+  'orphaned-upload': 'A destroyed peer may have uploaded the blocks, which peers keep for 30 days.',
+  'upload-cleanup': 'The scenario does not await the cleanup of failed uploads.',
+  'unsatisfiable-policy': 'The remaining peers cannot satisfy the policy.',
+  partition: 'Each side of a partition has the whole budget of transitions.',
+  'changing-state': 'The pinset or the Raft log was being written during the check.'
+} as const
+
+export type Exemption = keyof typeof EXEMPTIONS
+
+/** Numbers of checks. A check covers one request, pin, release, lost replica or report. */
+export interface CheckCounts {
+  made: Partial<Record<keyof typeof INVARIANTS, number>>
+  exempted: Partial<Record<Exemption, number>>
+}
 
 export interface Violation {
   invariant: keyof typeof INVARIANTS
@@ -39,6 +71,7 @@ export const MEASUREMENTS = {
   unavailability: ['Unavailability of content', '%'],
   failedReads: ['Failed reads', '%'],
   transitions: ['Transitions to another policy', ''],
+  replacedPins: ['Replaced pins that were removed', ''],
   foldedChanges: ['Pinset changes in the largest history base', ''],
   prunedChanges: ['Old pinset changes that peers deleted', ''],
   baseJoins: ['Joins of a history base of the pinset', ''],
@@ -84,6 +117,7 @@ export interface RunResult {
   events: number
   virtualSeconds: number
   measurements: Measurements
+  checks: CheckCounts
   samples: Sample[]
   /** The latest entries. Empty unless the run failed or the caller requested it. */
   timeline: TimelineEntry[]

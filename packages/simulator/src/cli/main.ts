@@ -8,7 +8,7 @@ import { labelOf, loadPlan } from '../batch/plan.ts'
 import type { Plan } from '../batch/plan.ts'
 import { describeFailure } from '../report/failure.ts'
 import { OutputError, prepareDirectory, writeReport, writeTimeline } from '../report/files.ts'
-import { MEASUREMENT_KEYS, tableOfMeans, tally } from '../report/summary.ts'
+import { MEASUREMENT_KEYS, tableOfChecks, tableOfMeans, tally, totalOf } from '../report/summary.ts'
 import { RECYCLE_MEMORY } from '../run/runner.ts'
 import { defaultMemoryLimit, estimateMemory, formatMemory } from '../scenario/memory.ts'
 import { ScenarioError } from '../scenario/validate.ts'
@@ -75,6 +75,7 @@ async function simulate({ file, overrides, options }: Arguments, io: Output, sig
 
   const means = tableOfMeans(outcomes, columnsOf(plan))
   if (means.length > 0) print('', ...formatTable(means))
+  print('', ...formatTable(tableOfChecks(outcomes)))
   print('', ...formatTable(summaryOf(plan, outcomes, await writeReport(out, plan, outcomes))))
   if (signal.aborted) return EXIT.interrupted
   return outcomes.some(({ violation }) => violation !== undefined) ? EXIT.failed : EXIT.passed
@@ -85,9 +86,10 @@ function jobsThatFit({ runs }: Plan, memory: number): number {
   return Math.max(1, Math.floor(memory / (largest + RECYCLE_MEMORY)))
 }
 
-function lineOf({ run, hash, violation }: Outcome): string {
+function lineOf({ run, hash, violation, checks }: Outcome): string {
+  const counts = `${totalOf(checks.made)} checks, ${totalOf(checks.exempted)} exempted`
   const label = labelOf({ ...run.group, ...run.chosen })
-  return `${violation === undefined ? 'ok  ' : 'FAIL'}  seed ${run.scenario.seed}  ${hash || 'no hash'}  ${label}`.trimEnd()
+  return `${violation === undefined ? 'ok  ' : 'FAIL'}  seed ${run.scenario.seed}  ${hash || 'no hash'}  ${counts}  ${label}`.trimEnd()
 }
 
 /** Prefers the measurements that the file plots. */

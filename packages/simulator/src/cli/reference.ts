@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { INVARIANTS, MEASUREMENTS, SERIES } from '../result.ts'
+import { EXEMPTIONS, INVARIANTS, MEASUREMENTS, SERIES } from '../result.ts'
 import { BATCH, flagOf, SETTINGS } from '../scenario/file.ts'
 import { STEP } from '../scenario/steps.ts'
 import type { Step } from '../scenario/steps.ts'
@@ -17,6 +17,8 @@ const STEPS: Record<Step['do'], string> = {
   convert: 'Converts content to erasure coding (`standard`) or to replicas (`none`).',
   'select-policy': 'Gives a pin a placement policy.',
   update: 'Like `pin`, but copies the options of the pin `from`.',
+  replace: 'Like `update`, but removes the pin `from` once the new pin has its replicas, as `pin update --unpin` does.',
+  'random-moves': 'Starts rebalancing with a plan that moves one replica of each unsharded pin to a random peer.',
   'set-policy': 'Replaces a placement policy with the document `to`.',
   'random-plan': 'Starts rebalancing with random moves, as a hostile client can.',
   partition: 'Separates the peer, and those in the list `with`, from all others.',
@@ -88,6 +90,12 @@ ${table(['Kind', 'Other keys', 'Effect'], steps)}
 ## Invariants
 
 ${table(['Name', 'Rule'], Object.entries(INVARIANTS))}
+
+## Exemptions
+
+Each run counts its checks by invariant, and the checks that it skips or relaxes by reason. The final state counts once.
+
+${table(['Reason', 'Condition'], Object.entries(EXEMPTIONS))}
 
 ## Measurements
 

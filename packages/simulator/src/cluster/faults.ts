@@ -83,6 +83,7 @@ export class Faults {
           repair.startRebalance(await repair.planRebalance())
         )
       case 'random-plan':
+      case 'random-moves':
         return void this.#command(machine, fault.do, (cluster) => this.#startRandomPlan(cluster, fault))
       case 'set-policy':
         this.#world.events.emit('policy', fault.to)
@@ -92,13 +93,17 @@ export class Faults {
     }
   }
 
-  /** Tries to move or remove each replica, and to add one. */
-  async #startRandomPlan({ state, repair }: Cluster, { at }: Fault): Promise<void> {
+  /** A `random-plan` tries to move or remove each replica, and to add one. `random-moves` are ordinary moves. */
+  async #startRandomPlan({ state, repair }: Cluster, { at, do: kind }: Fault): Promise<void> {
     const random = this.#world.scheduler.random(`plan at ${at}`)
     const destination = (): string => (random.chance(0.3) ? '' : random.pick(this.#world.members).id)
-    const moves = (await Array.fromAsync(state.list())).flatMap(({ cid, allocations }) =>
-      [...(allocations ?? []), ''].map((from) => ({ cid, from, to: destination() }))
-    )
+    const moves = (await Array.fromAsync(state.list())).flatMap(({ cid, type, allocations }) => {
+      const peers = allocations ?? []
+      if (kind === 'random-plan') return [...peers, ''].map((from) => ({ cid, from, to: destination() }))
+      const others = this.#world.members.filter(({ id }) => !peers.includes(id))
+      const canMove = type === 'pin' && peers.length > 0 && others.length > 0
+      return canMove ? { cid, from: random.pick(peers), to: random.pick(others).id } : []
+    })
     await repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
   }
 

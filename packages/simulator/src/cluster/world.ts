@@ -7,6 +7,7 @@ import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import { Checks } from '../invariants/checks.ts'
 import type { SizedBlock } from '../ipfs/repository.ts'
 import { VirtualNode } from '../ipfs/virtual-node.ts'
 import { Fabric } from '../network/fabric.ts'
@@ -62,6 +63,10 @@ export class World {
   readonly followers: Machine[] = []
   /** Blocks that a node outside the cluster provides, by `blockKey`. */
   readonly externalBlocks = new Map<string, SizedBlock>()
+  /** The checks of events. */
+  readonly checks = new Checks()
+  /** The checks of the final state. They are repeated until the cluster has recovered, and only the last round counts. */
+  finalChecks = new Checks()
   readonly #plugins: PeerOverrides
   readonly #hosts = new Map<PeerId, Host>()
   /** Empty if there are no followers. */

@@ -2,11 +2,14 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
 import { WRITEBACK_DELAY } from '../storage/disk.ts'
+import { Checks } from './checks.ts'
 
 /** A request to change a pin. Times are in virtual milliseconds. */
 export interface Change {
-  /** An `update` changes only a pin that exists, and a `conversion` also keeps its name. */
-  kind: 'pin' | 'update' | 'conversion' | 'unpin'
+  /** An `update` changes only a pin that exists, and a `conversion` also keeps its name. A `replacement` removes it later. */
+  kind: 'pin' | 'update' | 'conversion' | 'unpin' | 'replacement'
+  /** The machine that received the request. */
+  readonly origin: Machine
   /** Unique. The request gives this name to the pin, which shows where the change has arrived. */
   readonly name: string
   readonly startedAt: number
@@ -18,6 +21,16 @@ export interface Change {
   acknowledgedAt?: number | undefined
   /** Set if the change was acknowledged, and all disks that had it were lost. */
   isLost?: boolean
+  /** Absent while the request can still write, as a failed one that was forwarded to a Raft leader can. */
+  endedAt?: number
+  /** Set for an `update` that was requested as a pin. */
+  isRepin?: boolean
+  /** For a replacement, the CID of the new pin. */
+  successor?: string
+  /** For a replacement, the earlier pin requests that had certainly not reached its peer when it ended. */
+  unseen?: readonly Change[]
+  /** For a conversion that has ended, the cluster DAG that its peer then had. */
+  clusterDag?: string | undefined
 }
 
 /** Checks that the pinset reflects the acknowledged requests, and measures how fast they spread. */
@@ -26,11 +39,15 @@ export class ChangeLog {
   readonly propagationTimes: number[] = []
   /** Milliseconds from the start of a peer until it had applied the changes that it had missed. */
   readonly catchUpTimes: number[] = []
+  readonly byCid = new Map<string, Change[]>()
   readonly #world: World
   /** By the number of the pin. */
   readonly #changes = new Map<number, Change[]>()
   readonly #byName = new Map<string, Change>()
-  readonly #byCid = new Map<string, Change[]>()
+  /** The CIDs that have had their minimum of replicas. */
+  readonly #confirmed = new Set<string>()
+  /** The cluster DAG of a sharded pin on each machine, by the changes of the pin. */
+  readonly #clusterDags = new Map<Change[], Map<Machine, string | undefined>>()
   /** The running machines that lack each acknowledged change. */
   readonly #propagating = new Map<Change, Set<Machine>>()
   readonly #catchingUp = new Map<Machine, { since: number; missing: Set<Change> }>()
@@ -66,9 +83,24 @@ export class ChangeLog {
     const earlier = this.#changesOf(pin)
     // Raft orders changes by real time, and CRDT by what the peer has merged.
     const isRaft = this.#world.scenario.consensus === 'raft'
-    const overrides = new Set(earlier.filter((each) => each.appliedOn.has(machine) || (isRaft && isAcknowledged(each))))
+    const clusterDag = this.#clusterDags.get(earlier)?.get(machine)
+    // A conversion sets no name, so its result shows where it has arrived.
+    const hasArrived = (each: Change): boolean =>
+      each.kind === 'conversion' &&
+      each.endedAt !== undefined &&
+      (each.origin === machine || each.clusterDag === clusterDag)
+    const overrides = new Set(
+      earlier.filter((each) => each.appliedOn.has(machine) || hasArrived(each) || (isRaft && isAcknowledged(each)))
+    )
     const name = `pin${pin}.v${this.#byName.size}`
-    const change = { kind, name, startedAt: this.#world.scheduler.now, overrides, appliedOn: new Set<Machine>() }
+    const change = {
+      kind,
+      name,
+      origin: machine,
+      startedAt: this.#world.scheduler.now,
+      overrides,
+      appliedOn: new Set<Machine>()
+    }
     earlier.push(change)
     this.#origins.set(change, machine)
     this.#byName.set(name, change)
@@ -77,11 +109,12 @@ export class ChangeLog {
 
   /** Records the CID of a pin. For an upload, it is known only at the end. */
   identify(pin: number, cid: string): void {
-    this.#byCid.set(cid, this.#changesOf(pin))
+    this.byCid.set(cid, this.#changesOf(pin))
   }
 
   acknowledge(pin: number, change: Change): void {
     change.acknowledgedAt = this.#world.scheduler.now
+    this.#end(pin, change)
     // Peers can skip a version that was overridden, so only pins with a single change are measured.
     const changes = this.#changesOf(pin)
     if (changes.length > 1) return changes.forEach((each) => this.#propagating.delete(each))
@@ -96,21 +129,52 @@ export class ChangeLog {
     changes.splice(changes.indexOf(change), 1)
   }
 
-  /** True if the pin was acknowledged, and no client has tried to remove it. */
+  /** Records an error after which the change may or may not have taken effect. */
+  fail(pin: number, change: Change): void {
+    if (this.#world.scenario.consensus !== 'raft' || change.kind === 'conversion') this.#end(pin, change)
+  }
+
+  /** Records that a CID has its minimum of replicas, so that the pins that it replaces may be removed. */
+  confirm(cid: string): void {
+    this.#confirmed.add(cid)
+  }
+
+  /** True if a pin request was acknowledged, and no removal is later or concurrent. */
   isWanted(pin: number): boolean {
-    const changes = this.#changesOf(pin)
-    return (
-      changes.some((each) => each.kind === 'pin' && isAcknowledged(each)) &&
-      changes.every(({ kind }) => kind !== 'unpin')
-    )
+    return lastingPin(this.#effective(this.#changesOf(pin))) !== undefined
+  }
+
+  /** The time at which a wanted pin was pinned again after a removal; undefined if it had none. */
+  repinnedAt(pin: number): number | undefined {
+    const changes = this.#effective(this.#changesOf(pin))
+    return changes.some(isRemoval) ? lastingPin(changes)?.acknowledgedAt : undefined
   }
 
   /** Yields the differences between a converged pinset and the acknowledged requests. */
-  *check(pinset: ReadonlyMap<string, Pin>): Generator<string, void> {
-    for (const [cid, changes] of this.#byCid) {
-      const problem = checkPin(changes, pinset.get(cid)?.name)
+  *check(pinset: ReadonlyMap<string, Pin>, checks = new Checks()): Generator<string, void> {
+    for (const [cid, changes] of this.byCid) {
+      const problem = checkPin(this.#effective(changes), pinset.get(cid)?.name, checks)
       if (problem !== undefined) yield `${cid} ${problem}`
     }
+  }
+
+  /** Omits the replacements that must not remove anything, because no successor has had its replicas. */
+  #effective(changes: readonly Change[], visited: readonly string[] = []): Change[] {
+    const isConfirmed = (cid: string): boolean =>
+      this.#confirmed.has(cid) ||
+      (!visited.includes(cid) &&
+        this.#effective(this.byCid.get(cid) ?? [], [...visited, cid]).some(({ kind }) => kind === 'replacement'))
+    return changes.filter(({ successor }) => successor === undefined || isConfirmed(successor))
+  }
+
+  #end(pin: number, change: Change): void {
+    const changes = this.#changesOf(pin)
+    change.endedAt = this.#world.scheduler.now
+    if (change.kind === 'conversion') change.clusterDag = this.#clusterDags.get(changes)?.get(change.origin)
+    if (change.kind !== 'replacement' || this.#world.scenario.consensus === 'raft') return
+    // A request that overrides all versions of the peer would have been visible there.
+    const seen = changes.filter((each) => each !== change && each.appliedOn.has(change.origin))
+    change.unseen = changes.filter(({ overrides }) => seen.length > 0 && seen.every((each) => overrides.has(each)))
   }
 
   #changesOf(pin: number): Change[] {
@@ -120,14 +184,22 @@ export class ChangeLog {
   }
 
   #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
-    const change = pin && this.#byName.get(pin.name)
-    if (change === undefined) {
-      // A removal can be attributed only if there is a single unpin.
-      const unpins = pin === undefined ? this.#byCid.get(cid)?.filter(({ kind }) => kind === 'unpin') : undefined
-      if (unpins?.length === 1) for (const unpin of unpins) this.#onApplied(machine, unpin)
+    const changes = this.byCid.get(cid) ?? []
+    if (pin === undefined) {
+      // A removal can be attributed only if a single request explains it.
+      const [removal, ...others] = changes.filter(
+        ({ kind, appliedOn }) => kind === 'replacement' || (kind === 'unpin' && !appliedOn.has(machine))
+      )
+      if (removal !== undefined && others.length === 0) this.#onApplied(machine, removal)
       return
     }
-    this.#onApplied(machine, change)
+    if (changes.length > 0 && (pin.type === 'meta-pin' || this.#clusterDags.has(changes))) {
+      const clusterDags = this.#clusterDags.get(changes) ?? new Map<Machine, string | undefined>()
+      this.#clusterDags.set(changes, clusterDags.set(machine, pin.reference?.toString()))
+    }
+    const replacedBy = pin.metadata?.['ipfs-cluster.replaced-by']
+    const replacement = changes.findLast(({ successor }) => successor !== undefined && replacedBy?.includes(successor))
+    for (const change of [this.#byName.get(pin.name), replacement]) if (change) this.#onApplied(machine, change)
   }
 
   #onApplied(machine: Machine, change: Change): void {
@@ -177,40 +249,72 @@ export class ChangeLog {
  * @param name - the name of the pin; undefined if it is not in the pinset
  * @returns the problem, if any
  */
-export function checkPin(changes: readonly Change[], name: string | undefined): string | undefined {
-  const acknowledged = changes.filter(isAcknowledged)
+export function checkPin(
+  changes: readonly Change[],
+  name: string | undefined,
+  checks = new Checks()
+): string | undefined {
+  const acknowledged = changes.filter(
+    (change) =>
+      change.kind !== 'replacement' &&
+      change.kind !== 'conversion' &&
+      (isAcknowledged(change) ||
+        checks.applies('acknowledged', { 'lost-change': change.isLost === true, 'failed-request': true }))
+  )
   if (name === undefined) {
-    const unpins = changes.filter(({ kind }) => kind === 'unpin')
-    const lost = acknowledged.find(
-      ({ kind, startedAt }) =>
-        kind === 'pin' && unpins.every(({ acknowledgedAt = Infinity }) => acknowledgedAt < startedAt)
-    )
+    const lost = lastingPin(changes)
+    for (const change of acknowledged) {
+      const isOverridden = changes.some((each) => isRemoval(each) && each.overrides.has(change))
+      checks.applies('acknowledged', { 'concurrent-unpin': change.kind === 'pin' && !lost && !isOverridden })
+    }
     return lost && `is not in the pinset, although ${lost.name} was acknowledged and not unpinned`
   }
   const winner = changes.find((change) => change.name === name)
   if (winner === undefined) return `has the name "${name}", which no request has set`
-  // A conversion writes the version that its peer has, which can be concurrent with any other.
-  if (changes.some(({ kind }) => kind === 'conversion')) return undefined
+  // A conversion writes the version that its peer has, which can undo a concurrent change.
+  const mayBeUndone = (change: Change): boolean =>
+    changes.some((each) => each.kind === 'conversion' && !each.overrides.has(change) && !change.overrides.has(each))
   // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.
   const pins = changes.filter(({ kind }) => kind === 'pin')
   // The pin can remain nevertheless: the withdrawal of such an update can outlive the unpin, and a pin request that the
   // unpin has not seen keeps its own version.
   const mayWithdraw = (unpin: Change, update: Change): boolean =>
-    !update.overrides.has(unpin) &&
+    (unpin.kind === 'replacement' || !update.overrides.has(unpin)) &&
     !unpin.overrides.has(update) &&
     (unpin.isLost === true ||
       (!unpin.overrides.has(winner) &&
         pins.some((pin) => unpin.overrides.has(pin) && update.overrides.has(pin) && !winner.overrides.has(pin))))
   const mayBeWithdrawn = (change: Change): boolean =>
-    change.kind === 'update' && changes.some((each) => each.kind === 'unpin' && mayWithdraw(each, change))
+    change.kind === 'update' && changes.some((each) => isRemoval(each) && mayWithdraw(each, change))
   const later = acknowledged
-    .filter((change) => !mayBeWithdrawn(change))
+    .filter((change) =>
+      checks.applies('acknowledged', {
+        'concurrent-unpin': mayBeWithdrawn(change),
+        'concurrent-conversion': mayBeUndone(change)
+      })
+    )
     .find(
       ({ kind, overrides }) => overrides.has(winner) || (kind === 'unpin' && pins.every((pin) => overrides.has(pin)))
     )
   return later && `is still ${name}, although the later ${later.kind} ${later.name} was acknowledged`
 }
 
-function isAcknowledged({ acknowledgedAt }: Change): boolean {
+/** Returns the first acknowledged pin request that no removal can have affected. */
+function lastingPin(changes: readonly Change[]): Change | undefined {
+  const removals = changes.filter(isRemoval)
+  const survives = (pin: Change, removal: Change): boolean =>
+    (removal.endedAt ?? Infinity) < pin.startedAt ||
+    (removal.endedAt === undefined && pin.overrides.has(removal)) ||
+    removal.unseen?.includes(pin) === true
+  return changes.find(
+    (pin) => pin.kind === 'pin' && isAcknowledged(pin) && removals.every((each) => survives(pin, each))
+  )
+}
+
+function isRemoval({ kind }: Change): boolean {
+  return kind === 'unpin' || kind === 'replacement'
+}
+
+export function isAcknowledged({ acknowledgedAt }: Change): boolean {
   return acknowledgedAt !== undefined
 }

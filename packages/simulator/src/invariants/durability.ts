@@ -7,21 +7,17 @@ import type { World } from '../cluster/world.ts'
 import type { NodePin, Repository } from '../ipfs/repository.ts'
 import { BlockIndex } from './block-index.ts'
 import type { ChangeLog } from './change-log.ts'
-
-/**
- * Milliseconds within which a release can overtake the news of a lost disk: the confirmation was true when it was sent.
- * This covers the longest random delays of the network and the IPFS node.
- */
-export const CONFIRMATION_WINDOW = 45_000
+import { CONFIRMATION_WINDOW, Minimums } from './minimums.ts'
+import { Uploads } from './uploads.ts'
 
 /** The content of a pin that a client has created. Times are in virtual milliseconds. */
 export interface Content {
   readonly pin: number
   readonly root: CID
   readonly blocks: readonly string[]
-  /** Lost disks that the weakest of its requested forms tolerates. */
+  /** Lost disks that the weakest of its requested forms tolerates. {@link Minimums} checks the current one. */
   tolerance: number
-  /** Disks that were lost since it first had that redundancy; undefined before. */
+  /** Disks that were lost since it last had that redundancy. Undefined before it has, and Infinity after an unpin. */
   losses?: number
   lastLossAt: number
   /** True if the disks have it, including those of nodes that are down. */
@@ -43,6 +39,10 @@ export class Durability {
   readonly repairTimes: number[] = []
   /** The CIDs that have ever been in the pinset of a peer, with the machines that have seen them allocated to themselves. */
   readonly everPinned = new Map<string, Set<Machine>>()
+  readonly uploads: Uploads
+  readonly #minimums: Minimums
+  /** The first time at which an IPFS node pinned each CID. */
+  readonly storedAt = new Map<string, number>()
   readonly #world: World
   readonly #changes: ChangeLog
   readonly #byBlock = new Map<string, Content>()
@@ -54,9 +54,11 @@ export class Durability {
   constructor(world: World, changes: ChangeLog) {
     this.#world = world
     this.#changes = changes
+    this.uploads = new Uploads(world)
+    this.#minimums = new Minimums(world)
     world.events.on('added', (machine) => {
       machine.node.events.on('stored', (block) => this.index.learn(block))
-      machine.node.events.on('pinned', (pin) => this.#contentsOf([pin]).forEach((each) => this.#update(each)))
+      machine.node.events.on('pinned', (pin) => this.#onPinned(machine, pin))
       machine.node.events.on('unpinned', (pin) => this.#onUnpinned(machine, pin))
     })
     world.events.on('node:changed', ({ node }) => {
@@ -70,6 +72,9 @@ export class Durability {
       if (pin !== undefined && operationFor(pin, machine.id) === 'pin') holders.add(machine)
       this.everPinned.set(cid, holders)
       if (pin?.type === 'clusterdag-pin' && pin.reference !== null) this.#clusterDags.set(cid, blockKey(pin.reference))
+      // An update copies the replication factors that its peer has for the source.
+      const updated = pin?.type === 'pin' && pin.pinUpdate && this.#byBlock.get(blockKey(pin.cid))
+      if (updated) this.limitTolerance(updated, Math.max(0, pin.replicationFactorMin - 1))
     })
   }
 
@@ -114,9 +119,17 @@ export class Durability {
     return content
   }
 
+  /** Records a request for a form that tolerates this number of lost disks. */
+  limitTolerance(content: Content, tolerance: number): void {
+    if (tolerance >= content.tolerance) return
+    content.tolerance = tolerance
+    this.#update(content)
+  }
+
   /** True if the content must be readable: it has had its redundancy, and has not lost more disks than that tolerates. */
-  isGuaranteed({ pin, losses = Infinity, tolerance }: Content): boolean {
-    return losses <= tolerance && this.#changes.isWanted(pin)
+  isGuaranteed(content: Content): boolean {
+    this.#forgetLosses(content)
+    return (content.losses ?? Infinity) <= content.tolerance && this.#changes.isWanted(content.pin)
   }
 
   #contentsOf(pins: Iterable<NodePin>): Set<Content> {
@@ -124,42 +137,85 @@ export class Durability {
     return new Set(blocks.flatMap((key) => this.#byBlock.get(key) ?? []))
   }
 
-  #onUnpinned({ name }: Machine, pin: NodePin): void {
+  #onPinned(machine: Machine, pin: NodePin): void {
+    if (!this.storedAt.has(pin.cid)) this.storedAt.set(pin.cid, this.#world.scheduler.now)
+    const contents = [...this.#contentsOf([pin])]
+    this.uploads.onPinned(
+      machine,
+      pin.cid,
+      contents.map((each) => each.pin)
+    )
+    for (const content of contents) this.#update(content)
+  }
+
+  #onUnpinned(machine: Machine, pin: NodePin): void {
+    const { scheduler, checks, timeline } = this.#world
     for (const content of this.#contentsOf([pin])) {
       const wasStored = content.isStored
+      const isWanted = this.#changes.isWanted(content.pin)
+      const isUnpinned = !isWanted || this.#followsUnpin(content, pin.cid)
       this.#update(content)
-      if (!wasStored || content.isStored || !this.#changes.isWanted(content.pin)) continue
-      if (!this.isGuaranteed(content) && this.#world.scheduler.now - content.lastLossAt < CONFIRMATION_WINDOW) continue
-      this.#world.timeline.fail(
-        'durability',
-        `${name} released the last replica of pin${content.pin} by unpinning ${pin.cid}`
-      )
+      if (isUnpinned && content.degradedSince !== undefined) content.losses = Infinity
+      if (!wasStored || !isWanted) continue
+      const isChecked = checks.applies('durability', {
+        'concurrent-unpin': isUnpinned,
+        'recent-disk-loss': !this.isGuaranteed(content) && scheduler.now - content.lastLossAt < CONFIRMATION_WINDOW
+      })
+      if (isChecked && !content.isStored)
+        timeline.fail(
+          'durability',
+          `${machine.name} released the last replica of pin${content.pin} by unpinning ${pin.cid}`
+        )
     }
+    this.#minimums.checkRelease(machine, pin.cid)
+  }
+
+  /** True if the release of a CID can be the late effect of a removal, although the content was pinned again. */
+  #followsUnpin({ pin, root }: Content, cid: string): boolean {
+    const repinnedAt = this.#changes.repinnedAt(pin)
+    if (repinnedAt === undefined) return false
+    const isOldShard = this.#minimums.isRemoved(cid) && (this.storedAt.get(cid) ?? 0) <= repinnedAt
+    return isOldShard || this.#minimums.isRemoved(cidToText(root))
+  }
+
+  /** Restarts the guarantee of content that has regained its redundancy, once no release can rely on a lost disk. */
+  #forgetLosses(content: Content): void {
+    if (!content.losses || content.degradedSince !== undefined) return
+    if (this.#world.scheduler.now - content.lastLossAt < CONFIRMATION_WINDOW) return
+    if (!this.#withoutShardList(this.repositories).includes(content)) content.losses = 0
+  }
+
+  /** The sharded content whose list of shards is on none of these disks. */
+  #withoutShardList(disks: readonly Repository[]): Content[] {
+    return [...this.#clusterDags]
+      .filter(([cid]) => this.#minimums.isPinned(cid) && !disks.some(({ pins }) => pins.has(cid)))
+      .flatMap(([, root]) => this.#byBlock.get(root) ?? [])
   }
 
   #countLoss(repository: Repository): Set<Content> {
     const affected = this.#contentsOf(repository.pins.values())
     for (const content of affected) {
+      this.#forgetLosses(content)
       content.lastLossAt = this.#world.scheduler.now
       if (content.losses !== undefined) content.losses += this.index.lossesOf(content.blocks, repository)
     }
     // Sharded content has no redundancy until another node has the list of its shards.
-    for (const [cid, root] of this.#clusterDags) {
-      const content = this.#byBlock.get(root)
-      if (content && this.repositories.every((each) => each === repository || !each.pins.has(cid)))
-        content.losses = Infinity
-    }
+    for (const content of this.#withoutShardList(this.repositories.filter((each) => each !== repository)))
+      content.losses = Infinity
     return affected
   }
 
   #checkLoss(content: Content, { name }: Machine): void {
     this.#update(content)
-    if (content.isStored || !this.isGuaranteed(content)) return
+    if (!this.#changes.isWanted(content.pin)) return
+    if (!this.#world.checks.applies('durability', { 'no-redundancy': !this.isGuaranteed(content) }) || content.isStored)
+      return
     const message = `pin${content.pin} was lost with the disk of ${name}, although it must survive ${content.tolerance} lost disks`
     this.#world.timeline.fail('durability', message)
   }
 
   #update(content: Content): void {
+    this.#forgetLosses(content)
     const { blocks, tolerance } = content
     const { scheduler, machines, externalBlocks } = this.#world
     const { now } = scheduler
@@ -168,6 +224,8 @@ export class Durability {
     const isAvailable = isRedundant || this.index.isReadable(blocks, running)
     content.isStored = isAvailable || this.index.isReadable(blocks, this.repositories)
     if (content.isStored) content.storedAt ??= now
+    if (content.losses === undefined && (isRedundant || this.index.tolerates(blocks, this.repositories, tolerance)))
+      this.#changes.confirm(cidToText(content.root))
     if (isRedundant && content.losses === undefined) {
       content.losses = 0
       // From here on, the cluster is the only source of the content.

@@ -32,7 +32,9 @@ export class Followers {
     for (const follower of this.#world.followers.filter(({ isDestroyed }) => !isDestroyed)) {
       if (!follower.isUp) return `${follower.name} is down`
       const problem = await checkConvergence([trusted, follower], pinset)
-      if (problem !== undefined && !(this.#hasLostDisk && (await this.#isAhead(follower, trusted)))) return problem
+      const isAhead = problem !== undefined && this.#hasLostDisk && (await this.#isAhead(follower, trusted))
+      if (this.#world.finalChecks.applies('convergence', { 'lost-change': isAhead }) && problem !== undefined)
+        return problem
     }
     return undefined
   }

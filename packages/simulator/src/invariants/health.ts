@@ -43,7 +43,8 @@ export class Health {
     const { now } = this.#world.scheduler
     const [safety, pinset] = await machine.call((cluster) => Promise.all([safetyOf(cluster), pinsetOf(cluster)]))
     // The report and the listing may describe different pinsets.
-    if ((this.#pinsetChangedAt.get(machine) ?? 0) >= now) return undefined
+    const hasChanged = (this.#pinsetChangedAt.get(machine) ?? 0) >= now
+    if (!this.#world.checks.applies('health', { 'changing-state': hasChanged })) return undefined
     const since = now - HEALTH_DELAY
     const deficient = this.#deficient(pinset, since)
     if (unhealthyCount(safety) < deficient.length) {
@@ -62,6 +63,7 @@ export class Health {
     const { length } = this.#deficient(pinset, this.#world.scheduler.now)
     for (const machine of this.#world.members) {
       const safety = await machine.call(safetyOf)
+      this.#world.finalChecks.applies('health')
       if (unhealthyCount(safety) <= length) continue
       const { underReplicated, unavailable, uncertain } = safety.pins
       const report = `${underReplicated} under-replicated, ${unavailable} unavailable and ${uncertain} uncertain pins`

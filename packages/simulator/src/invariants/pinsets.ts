@@ -57,18 +57,20 @@ export async function checkConvergence(
 /** Checks that the IPFS nodes have each pin that can still be fetched or rebuilt, and nothing else. */
 export function checkReplication(
   world: World,
-  { index, repositories, everPinned }: Durability,
+  { index, repositories, everPinned, uploads }: Durability,
   pinset: Pinset,
   isEligible: (pin: Pin, machine: Machine) => boolean
 ): string | undefined {
-  const { members, externalBlocks, config } = world
-  // Peers keep the uploads of a destroyed peer for 30 days, in case it returns with their pins.
+  const { members, externalBlocks, config, finalChecks } = world
   const mayKeepUpload = (machine: Machine, cid: string): boolean =>
-    members.length < world.machines.length && everPinned.get(cid)?.has(machine) !== true
+    uploads.isOrphaned(machine, cid) && everPinned.get(cid)?.has(machine) !== true
   for (const machine of members) {
     const { name, node } = machine
     const isDue = (cid: string): boolean =>
-      !mayKeepUpload(machine, cid) && (world.scenario.uploadCleanup === 'await' || everPinned.has(cid))
+      finalChecks.applies('replication', {
+        'orphaned-upload': mayKeepUpload(machine, cid),
+        'upload-cleanup': world.scenario.uploadCleanup === 'skip' && !everPinned.has(cid)
+      })
     const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && isDue(cid))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
   }
@@ -76,13 +78,20 @@ export function checkReplication(
     const [key, min] = [blockKey(pin.cid), pin.replicationFactorMin]
     const holders = members.filter(({ node }) => node.repository.pins.has(cid))
     const hasSource = holders.length > 0 || externalBlocks.has(key) || index.isRebuildable(key, repositories)
-    if (pin.type === 'meta-pin' || !hasSource) continue
+    if (pin.type === 'meta-pin' || !finalChecks.applies('replication', { 'lost-content': !hasSource })) continue
     const usable = members.filter((each) => holders.includes(each) || each.node.freeSpace >= world.scenario.pinSize)
     const allocated = usable.filter(({ id }) => min < 0 || pin.allocations?.includes(id))
     const lacking = allocated.find((machine) => !holders.includes(machine))
-    const surplus = holders.find((machine) => !allocated.includes(machine) && !mayKeepUpload(machine, cid))
+    const surplus = holders.find(
+      (machine) =>
+        !allocated.includes(machine) &&
+        finalChecks.applies('replication', {
+          'orphaned-upload': mayKeepUpload(machine, cid),
+          'missing-replicas': allocated.length < min
+        })
+    )
     if (lacking !== undefined) return `${cid} ${describePin(pin)} is missing on the IPFS node of ${lacking.name}`
-    if (allocated.length >= min && surplus) return `${cid} ${describePin(pin)} is still retained by ${surplus.name}`
+    if (surplus) return `${cid} ${describePin(pin)} is still retained by ${surplus.name}`
     const { length } = usable.filter((each) => allocated.includes(each) || isEligible(pin, each))
     if (allocated.length < min && length >= min && !config.cluster.disableRepinning) {
       return `${cid} ${describePin(pin)} was not reallocated, although ${length} peers remain`
@@ -92,11 +101,15 @@ export function checkReplication(
 }
 
 /** Reads uploaded content through a peer, which shows that the pinset leads to its blocks. */
-export async function checkReadable({ members }: World, durability: Durability): Promise<string | undefined> {
+export async function checkReadable(
+  { members, finalChecks }: World,
+  durability: Durability
+): Promise<string | undefined> {
   for (const content of durability.wanted) {
     const { pin, root, blocks } = content
     const machine = members[pin % members.length]
-    if (machine === undefined || blocks.length === 1 || !durability.isGuaranteed(content)) continue
+    if (machine === undefined || blocks.length === 1) continue
+    if (!finalChecks.applies('durability', { 'no-redundancy': !durability.isGuaranteed(content) })) continue
     const error = await tryRead(machine, root)
     if (error !== undefined) return `${machine.name} cannot read pin${pin}: ${error}`
   }

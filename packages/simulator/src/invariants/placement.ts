@@ -6,7 +6,6 @@ import type { Machine } from '../cluster/machine.ts'
 import { describePin } from '../cluster/world.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
 import { tagsOf } from '../scenario/scenario.ts'
-import { CONFIRMATION_WINDOW } from './durability.ts'
 import type { Durability } from './durability.ts'
 import type { Pinset } from './pinsets.ts'
 import { allows, fitsCode, satisfies, stayingPeers, successorOf } from './policy-model.ts'
@@ -27,8 +26,6 @@ interface PinHistory {
   readonly latest: Map<Machine, Pin>
   /** The timestamp and allocations of each version. */
   readonly placements: Set<string>
-  /** The lowest minimum of replicas. 0 once the pin was removed or converted. */
-  minimum: number
 }
 
 /** Checks allocations and the content of the IPFS nodes against the placement policies. */
@@ -41,10 +38,6 @@ export class Placement {
   /** All versions by their text, with the last time at which a peer had them. */
   readonly #versions = new Map<string, { policy: Policy; seenAt: number }>()
   readonly #pins = new Map<string, PinHistory>()
-  /** The last time at which each CID lost a replica with a disk. */
-  readonly #lostAt = new Map<string, number>()
-  /** The first time at which an IPFS node pinned each CID. */
-  readonly #storedAt = new Map<string, number>()
   #changedAt = 0
   #hasRebalanced = false
   #hasRetried = false
@@ -55,15 +48,6 @@ export class Placement {
     this.transitions = new TransitionBudget(world)
     world.events.on('policy', (policy) => this.#recordVersion(policy))
     world.events.on('pinset', (change) => this.#onPinsetChange(change))
-    world.events.on('added', (machine) => {
-      machine.node.events.on('unpinned', ({ cid }) => this.#onUnpinned(machine, cid))
-      machine.node.events.on('pinned', ({ cid }) => {
-        if (!this.#storedAt.has(cid)) this.#storedAt.set(cid, world.scheduler.now)
-      })
-    })
-    world.events.on('node:erasing', ({ node }) => {
-      for (const cid of node.repository.pins.keys()) this.#lostAt.set(cid, world.scheduler.now)
-    })
     world.events.on('placed', (pin) => {
       if (pin.type === 'pin')
         this.#require(pin, 'was accepted', (policy) => satisfies(policy, stayingPeers(pin).map(this.#tagsOf)))
@@ -123,6 +107,7 @@ export class Placement {
     // A move fails if repair changes its pin concurrently. The operator then rebalances again.
     if (move !== undefined && !this.#hasRetried && reasons.some((reason) => /the pin (has|was) changed/.test(reason))) {
       this.#hasRetried = true
+      this.#world.checks.applies('placement', { 'concurrent-repair': true })
       this.#hasRebalanced = false
       return reasons.join('; ')
     }
@@ -172,43 +157,31 @@ export class Placement {
     const { timeline } = this.#world
     const name = pin.metadata?.policy
     const recent = this.#versions.values().filter(({ seenAt }) => seenAt >= since - COMMIT_WINDOW)
-    if (name === undefined || recent.some(({ policy }) => policy.name === name && test(policy))) return
+    if (name === undefined) return
+    this.#world.checks.applies('placement')
+    if (recent.some(({ policy }) => policy.name === name && test(policy))) return
     timeline.fail('placement', `${cidToText(pin.cid)} ${describePin(pin)} ${event} against its policy`)
   }
 
   #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
-    const history: PinHistory = this.#pins.get(cid) ?? { latest: new Map(), placements: new Set(), minimum: Infinity }
+    const history: PinHistory = this.#pins.get(cid) ?? { latest: new Map(), placements: new Set() }
     this.#pins.set(cid, history)
     this.#changedAt = this.#world.scheduler.now
     // The late removal of unused shards changes the balance, and so does a late transition.
     const before = history.latest.get(machine)
     if (pin === undefined || (before !== undefined && before.metadata?.policy !== pin.metadata?.policy))
       this.#hasRebalanced = false
-    if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') {
-      history.minimum = 0
-      return void history.latest.delete(machine)
-    }
-    if (pin.replicationFactorMin > 0) history.minimum = Math.min(history.minimum, pin.replicationFactorMin)
+    if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') return void history.latest.delete(machine)
     const placement = [pin.timestamp.seconds, pin.allocations].join()
     // An upload chooses the peers of its shards at its start, and can then wait for a peer that has failed.
-    const since = pin.type === 'shard-pin' && history.placements.size === 0 ? this.#storedAt.get(cid) : undefined
+    const since =
+      pin.type === 'shard-pin' && history.placements.size === 0 ? this.#durability.storedAt.get(cid) : undefined
     for (const peer of history.placements.has(placement) ? [] : stayingPeers(pin)) {
       if (history.latest.values().some(({ allocations }) => allocations?.includes(peer))) continue
       this.#require(pin, `was allocated to ${peer}`, (policy) => allows(policy, this.#tagsOf(peer)), since)
     }
     history.placements.add(placement)
     history.latest.set(machine, pin)
-  }
-
-  #onUnpinned(machine: Machine, cid: string): void {
-    if (this.#world.scheduler.now - (this.#lostAt.get(cid) ?? -Infinity) < CONFIRMATION_WINDOW) return
-    const history = this.#pins.get(cid)
-    const { length } = this.#holdersOf(cid)
-    if (history?.latest.get(machine)?.metadata?.policy === undefined || length !== history.minimum - 1) return
-    this.#world.timeline.fail(
-      'placement',
-      `${machine.name} unpinned ${cid}, which leaves ${length} of ${history.minimum} replicas`
-    )
   }
 
   #holdersOf(cid: string): string[] {
@@ -219,8 +192,8 @@ export class Placement {
     return this.#world.members.flatMap(({ id }) => (allows(policy, this.#tagsOf(id)) ? id : []))
   }
 
-  #isSatisfiable(policy: Policy | undefined): policy is Policy {
-    return policy !== undefined && satisfies(policy, this.#eligiblePeers(policy).map(this.#tagsOf))
+  #isSatisfiable(policy: Policy): boolean {
+    return satisfies(policy, this.#eligiblePeers(policy).map(this.#tagsOf))
   }
 
   /** Checks the pins whose content exists, and whose policy the members can satisfy. */
@@ -229,7 +202,9 @@ export class Placement {
     for (const [cid, pin] of pinset) {
       const policy = policies.get(pin.metadata?.policy ?? '')
       const exists = pin.type === 'meta-pin' ? this.#isStoredUpload(pin) : this.#holdersOf(cid).length > 0
-      const problem = exists && pin.type !== 'clusterdag-pin' && this.#isSatisfiable(policy) && check(pin, policy)
+      if (policy === undefined || pin.type === 'clusterdag-pin') continue
+      const reasons = { 'lost-content': !exists, 'unsatisfiable-policy': !this.#isSatisfiable(policy) }
+      const problem = this.#world.finalChecks.applies('placement', reasons) && check(pin, policy)
       if (problem) return `${cid} ${describePin(pin)} ${problem}`
     }
     return undefined

@@ -30,6 +30,8 @@ export class RaftSafety {
     const records = await machine.call(async () =>
       isSynced(DIRECTORY) && isSynced(PATH) ? readRecords(PATH) : undefined
     )
+    if (this.#world.scenario.consensus === 'raft')
+      this.#world.checks.applies('raft', { 'changing-state': records === undefined })
     if (records === undefined) return
     const { ballot, commit, base } = records.header
     if (ballot.vote !== undefined)

@@ -4,6 +4,9 @@ import type { World } from '../cluster/world.ts'
 const HOUR = 3_600_000
 const DEFAULT_CHANGES_PER_HOUR = 1000
 
+/** Milliseconds within which separated peers have each other's metrics again. */
+const REJOIN_TIME = 60_000
+
 /** Checks that the transitions in every period of time are within the `changes_per_hour` of their policy. */
 export class TransitionBudget {
   count = 0
@@ -14,7 +17,8 @@ export class TransitionBudget {
   readonly #times = new Map<string, number[]>()
   /** The highest budget that each policy has had. */
   readonly #budgets = new Map<string, number>()
-  #wasPartitioned = false
+  /** The time of the last transition during a partition. */
+  #partitionedAt = -Infinity
 
   constructor(world: World) {
     this.#world = world
@@ -39,10 +43,12 @@ export class TransitionBudget {
     const times = [...(this.#times.get(policy) ?? []), scheduler.now]
     this.#times.set(policy, times)
     this.count++
-    // Each side of a partition has the whole budget.
-    this.#wasPartitioned ||= fabric.cuts.size > 0
-    const rate = ((this.#budgets.get(policy) ?? 0) / HOUR) * (this.#wasPartitioned ? machines.length : 1)
+    if (fabric.cuts.size > 0) this.#partitionedAt = scheduler.now
+    const rejoinedAt = this.#partitionedAt + config.cluster.stateSyncInterval + REJOIN_TIME
+    this.#world.checks.applies('placement', { partition: scheduler.now <= rejoinedAt })
     for (const [i, since] of times.entries()) {
+      // Each side of a partition has the whole budget.
+      const rate = ((this.#budgets.get(policy) ?? 0) / HOUR) * (since <= rejoinedAt ? machines.length : 1)
       // A scan spends the budget of the interval before it, and each peer can save up for one change.
       const limit = Math.floor(rate * (scheduler.now - since + config.cluster.stateSyncInterval)) + machines.length
       if (times.length - i > limit)

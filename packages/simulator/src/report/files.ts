@@ -9,7 +9,7 @@ import { SERIES } from '../result.ts'
 import type { PlotSpec, Settings } from '../scenario/file.ts'
 import { commandOf, formatTimeline } from './failure.ts'
 import { renderPage } from './html.ts'
-import { MEASUREMENT_KEYS } from './summary.ts'
+import { MEASUREMENT_KEYS, totalOf } from './summary.ts'
 
 const REPORT_FILE = /^(report\.html|results\.json|(runs|samples)\.csv|plot-\d+\.svg|run-\d+-seed-\d+\.txt)$/
 
@@ -104,7 +104,7 @@ function resultsJson(plan: Plan, outcomes: readonly Outcome[]): string {
   return `${JSON.stringify({ description, hash: batchHash(outcomes), planned: plan.runs.length, runs }, null, 2)}\n`
 }
 
-function rowOf({ index, run, hash, violation, virtualSeconds, measurements }: Outcome): Settings {
+function rowOf({ index, run, hash, violation, virtualSeconds, measurements, checks }: Outcome): Settings {
   const { seed, network, consensus, peers } = run.scenario
   return {
     run: index + 1,
@@ -117,6 +117,8 @@ function rowOf({ index, run, hash, violation, virtualSeconds, measurements }: Ou
     hash,
     violation: violation?.invariant,
     virtualSeconds,
+    checks: totalOf(checks.made),
+    exempted: totalOf(checks.exempted),
     ...Object.fromEntries(MEASUREMENT_KEYS.map((key) => [key, measurements[key]]))
   }
 }

@@ -4,7 +4,7 @@ import type { Outcome } from '../batch/batch.ts'
 import { labelOf } from '../batch/plan.ts'
 import type { Plan } from '../batch/plan.ts'
 import { commandOf } from './failure.ts'
-import { formatNumber, tableOfMeans, tally } from './summary.ts'
+import { formatNumber, tableOfChecks, tableOfMeans, tally } from './summary.ts'
 
 /** Most runs in a table of the page. */
 const MAX_ROWS = 200
@@ -43,6 +43,7 @@ export function renderPage(plan: Plan, outcomes: readonly Outcome[], plots: read
 ${section('Failures', [['Invariant', 'Violation', 'Command'], ...failures])}
 ${plots.length > 0 ? `<h2>Plots</h2><div class="plots">${plots.join('\n')}</div>` : ''}
 ${section('Measurements of the runs that passed', tableOfMeans(outcomes))}
+${section('Checks', tableOfChecks(outcomes))}
 ${section('Runs', [['Seed', 'Settings', 'Result', 'Virtual time (s)', 'History hash'], ...runs])}
 </main>
 </html>

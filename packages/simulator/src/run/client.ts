@@ -1,5 +1,5 @@
 import { createCipheriv, hash } from 'node:crypto'
-import { ClusterError, defaultAddParams, defaultPinOptions, REDUNDANCY_CODES } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, REDUNDANCY_CODES } from '@ipfs-cluster/api'
 import type { AddParams, PinOptions } from '@ipfs-cluster/api'
 import type { AddEntry, Cluster } from '@ipfs-cluster/core/peer'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
@@ -24,6 +24,7 @@ const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_NOT_ENOUGH_PEERS'])
 const KINDS: Record<Request['do'], Change['kind']> = {
   pin: 'pin',
   update: 'pin',
+  replace: 'pin',
   'select-policy': 'update',
   add: 'pin',
   'add-sharded': 'pin',
@@ -66,26 +67,37 @@ export class Client {
     let content = this.#durability.contents.get(pin)
     if (KINDS[request.do] === 'pin' && !this.#uploads.has(pin)) content ??= await this.#provide(pin, tolerance)
     if (content === undefined && !isUpload) return
-    if (content !== undefined) content.tolerance = Math.min(content.tolerance, tolerance)
+    if (content !== undefined) this.#durability.limitTolerance(content, tolerance)
     this.requests++
     const machine = this.#world.runningFrom(request.peer)
     if (machine === undefined) return
     const change = this.#changes.begin(pin, KINDS[request.do], machine)
+    const changes = new Map([[pin, change]])
+    if (isUpload || request.do === 'convert') this.#durability.uploads.begin(pin, change)
+    const source = 'from' in request && request.from !== pin ? this.#durability.contents.get(request.from) : undefined
+    if (request.do === 'replace' && source !== undefined && content !== undefined) {
+      const replacement = this.#changes.begin(source.pin, 'replacement', machine)
+      replacement.successor = cidToText(content.root)
+      changes.set(source.pin, replacement)
+    }
     const perform = (cluster: Cluster, options: AbortOptions): Promise<CID> =>
       content === undefined || isUpload
         ? this.#upload(cluster, request, change.name, options)
-        : this.#change(cluster, request, { root: content.root, change }, options).then(() => content.root)
+        : this.#change(cluster, request, { root: content.root, change, source: source?.root }, options).then(
+            () => content.root
+          )
     this.pending++
     try {
       const root = await machine.call((cluster) =>
         withDeadline(REQUEST_TIMEOUT, undefined, (signal) => perform(cluster, { signal }))
       )
-      this.#changes.acknowledge(pin, change)
+      for (const entry of changes) this.#changes.acknowledge(...entry)
       this.latencies.push(scheduler.now - change.startedAt)
       timeline.record(machine.name, 'response', `${request.do} ${change.name}: ok`)
       if (content === undefined) await this.#durability.track(pin, root, tolerance)
     } catch (error) {
-      if (error instanceof ClusterError && REJECTIONS.has(error.code)) this.#changes.reject(pin, change)
+      const isRejected = error instanceof ClusterError && REJECTIONS.has(error.code)
+      for (const entry of changes) this.#changes[isRejected ? 'reject' : 'fail'](...entry)
       timeline.record(machine.name, 'response', `${request.do} ${change.name} failed: ${messageOf(error)}`)
     }
     this.pending--
@@ -94,7 +106,7 @@ export class Client {
   async #change(
     cluster: Cluster,
     request: Request,
-    { root, change }: { root: CID; change: Change },
+    { root, change, source }: { root: CID; change: Change; source: CID | undefined },
     options: AbortOptions
   ): Promise<unknown> {
     const { name } = change
@@ -115,15 +127,14 @@ export class Client {
       case 'convert':
         return Array.fromAsync(cluster.convert(root, request.to, options))
       default: {
-        const pinUpdate = ('from' in request && this.#durability.contents.get(request.from)?.root) || null
         const pin = await cluster.pin(
           root,
-          { ...defaultPinOptions(), name, pinUpdate, ...this.#placementOf(request) },
-          options
+          { ...defaultPinOptions(), name, pinUpdate: source ?? null, ...this.#placementOf(request) },
+          { ...options, ...(request.do === 'replace' && { supersedes: source }) }
         )
         this.#world.events.emit('placed', pin)
         // Pinning an erasure-coded item again only relabels it, because a concurrent unpin deletes its shards.
-        if (pin.type === 'meta-pin') change.kind = 'update'
+        if (pin.type === 'meta-pin') Object.assign(change, { kind: 'update', isRepin: true })
         return pin
       }
     }

@@ -89,6 +89,7 @@ export class Runner implements AsyncDisposable {
         events: 0,
         virtualSeconds: time / 1000,
         measurements: {},
+        checks: { made: {}, exempted: {} },
         samples: [],
         timeline: []
       }

@@ -1,5 +1,6 @@
 import { loadPlugins } from '@ipfs-cluster/core/peer'
 import { World } from '../cluster/world.ts'
+import { sumOfChecks } from '../invariants/checks.ts'
 import type { Platform } from '../platform/platform.ts'
 import type { RunResult } from '../result.ts'
 import { serviceConfigOf } from '../scenario/service-config.ts'
@@ -43,6 +44,7 @@ export async function simulate(
     events: scheduler.events,
     virtualSeconds: scheduler.now / 1000,
     measurements: simulation.measurements(),
+    checks: sumOfChecks([world.checks.counts, world.finalChecks.counts]),
     samples: simulation.samples,
     timeline: keepsTimeline || violation !== undefined ? timeline.entries() : []
   }

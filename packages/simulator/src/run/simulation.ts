@@ -4,8 +4,10 @@ import { Faults } from '../cluster/faults.ts'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 import { ChangeLog } from '../invariants/change-log.ts'
+import { Checks } from '../invariants/checks.ts'
 import { Durability } from '../invariants/durability.ts'
 import { Followers } from '../invariants/followers.ts'
+import { checkAllocations, checkPendingReplacements, checkReplaced } from '../invariants/handovers.ts'
 import { Health, HEALTH_DELAY } from '../invariants/health.ts'
 import {
   checkConvergence,
@@ -240,12 +242,18 @@ export class Simulation {
   /** Returns the first reason why the cluster has not recovered. */
   async #findProblem(): Promise<Problem | undefined> {
     const world = this.#world
+    world.finalChecks = new Checks()
+    world.finalChecks.applies('convergence')
     const of = (invariant: Problem['invariant'], message: string | void): Problem | undefined =>
       message === undefined ? undefined : { invariant, message }
     const [first] = world.members
     const unready = of('convergence', await checkMembership(world))
     if (unready !== undefined || first === undefined) return unready
     const pinset = await first.call(pinsetOf)
+    const replaced = [...this.#changes.byCid].filter(([, changes]) =>
+      changes.some(({ kind }) => kind === 'replacement')
+    )
+    if (replaced.length > 0) this.#measured.replacedPins = replaced.filter(([cid]) => !pinset.has(cid)).length
     return (
       of('convergence', await checkConvergence(world.members, pinset)) ??
       of('convergence', await this.#followers.check(first, pinset)) ??
@@ -253,7 +261,7 @@ export class Simulation {
         'lifecycle',
         this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined
       ) ??
-      of('acknowledged', this.#changes.check(pinset).next().value) ??
+      of('acknowledged', this.#changes.check(pinset, world.finalChecks).next().value) ??
       of('acknowledged', await this.#users?.check(pinset)) ??
       of(
         'replication',
@@ -264,7 +272,10 @@ export class Simulation {
           (pin, machine) => this.#placement?.isEligible(pin, machine) ?? true
         )
       ) ??
+      of('replacement', checkReplaced(world, this.#changes, pinset)) ??
+      of('replacement', await checkPendingReplacements(world, pinset)) ??
       of('placement', await this.#placement?.check(pinset)) ??
+      of('surplus', checkAllocations(world, pinset)) ??
       of('health', await this.#health.checkPessimism(pinset)) ??
       of('durability', await checkReadable(world, this.#durability))
     )
@@ -274,6 +285,7 @@ export class Simulation {
 function describeStep({ do: action, at: _at, peer: _peer, ...details }: Step): string {
   const words = Object.entries(details).map(([key, value]) => {
     if (key === 'pin') return `pin${Number(value)}`
+    if (key === 'from') return `from pin${Number(value)}`
     return `${key} ${key === 'for' || key === 'by' ? formatGoDuration(Number(value)) : JSON.stringify(value)}`
   })
   return [action, ...words].join(' ')

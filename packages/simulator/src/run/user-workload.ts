@@ -64,6 +64,8 @@ export class UserWorkload {
   /** Returns the first difference between a converged pinset and the acknowledged changes. */
   async check(pinset: Pinset): Promise<string | undefined> {
     if (this.#pending > 0) return 'a request of a user has not returned'
+    for (const { removal } of this.#items.flatMap(({ requests }) => requests))
+      this.#world.finalChecks.applies('acknowledged', { 'failed-request': removal === 'attempted' })
     for (const machine of this.#world.members) {
       for (const item of this.#items) {
         const stored = await machine.call(({ access }) =>

@@ -14,6 +14,8 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   rename: 4,
   'set-replicas': 4,
   move: 4,
+  replace: 3,
+  'random-moves': 3,
   partition: 5,
   'one-way-cut': 2,
   kill: 2,
@@ -27,6 +29,8 @@ const METRICS_EXPIRY = 31_000
 
 /** Maximum number of pins that a separated peer changes at once. */
 const MAX_BURST = 8
+
+const EXITS = new Set<Step['do']>(['stop', 'kill', 'power-loss', 'disk-loss', 'destroy'])
 
 const CODES = [
   { data: 2, parity: 1 },
@@ -97,6 +101,8 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
         return { do: kind, ...step, pin: newPin(true), ...factors() }
       case 'add-coded':
         return { do: kind, ...step, pin: newPin(true), code: random.pick(codes.length > 0 ? codes : CODES) }
+      case 'replace':
+        return { do: kind, ...step, pin: newPin(false), from: pin }
       case 'set-replicas':
         return { do: kind, ...step, ...factors() }
       case 'move':
@@ -107,7 +113,11 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
         return { do: kind, ...step }
     }
   }
-  return sortedTimes(scenario.changes, duration, random).map((time) => (previous = changeAt(time)))
+  return sortedTimes(scenario.changes, duration, random).map((time) => {
+    const change = changeAt(time)
+    previous = 'from' in change && random.chance(0.6) ? { at: change.at, pin: change.from } : change
+    return change
+  })
 }
 
 /** Makes separated peers allocate pins without the peers that have the content, which is the most dangerous change. */
@@ -157,17 +167,26 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
   const milliseconds = (min: number, max: number): number => Math.round(random.logUniform(min, max))
   // A Raft cluster cannot recover by itself if it loses the data of half of its members.
   let allowedLosses = Math.floor((scenario.peers - 1) / 2)
-  return Array.from({ length: scenario.faults }, (): Fault => {
-    // Faults do the most damage while a request is in progress.
-    const request = requests.length > 0 && random.chance(0.6) ? random.pick(requests) : undefined
-    const at = request === undefined ? random.below(duration) : Math.min(duration, request.at + milliseconds(1, 1000))
+  const exits = kinds.filter((kind) => EXITS.has(kind))
+  const faultAfter = (previous: Fault | undefined): Fault => {
+    // Faults do the most damage while a request or a move is in progress.
+    const interrupts = (previous?.do === 'rebalance' || previous?.do === 'random-moves') && exits.length > 0
+    const request = interrupts
+      ? previous
+      : requests.length > 0 && random.chance(0.6)
+        ? random.pick(requests)
+        : undefined
+    const at =
+      request === undefined
+        ? random.below(duration)
+        : Math.min(duration, request.at + milliseconds(interrupts ? 20 : 1, 1000))
     const peer = request !== undefined && random.chance(0.6) ? request.peer : random.below(peers)
     const fault = {
       at,
       peer,
       for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, Math.max(150_000, duration))
     }
-    const kind = random.pick(kinds)
+    const kind = random.pick(interrupts ? exits : kinds)
     if ((kind === 'destroy' || kind === 'disk-loss') && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
     switch (kind) {
       case 'partition':
@@ -189,9 +208,12 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
       case 'destroy':
       case 'join':
       case 'rebalance':
+      case 'random-moves':
         return { do: kind, at, peer }
       default:
         return { do: kind, ...fault }
     }
-  })
+  }
+  let last: Fault | undefined
+  return Array.from({ length: scenario.faults }, () => (last = faultAfter(last)))
 }

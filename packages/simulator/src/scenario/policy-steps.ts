@@ -44,7 +44,7 @@ export function policySteps(
       () => ({ do: 'pin', ...step, pin }),
       () => ({ do: 'pin', ...step, pin, ...random.pick([{ policy }, { policy }, { target }, { rmin: -1 }]) }),
       () => ({ do: 'add', ...step, pin: uploads.at(-1) ?? newUpload(), ...(random.chance(0.5) && { policy }) }),
-      () => ({ do: 'update', ...step, pin: next++, from: pin }),
+      () => ({ do: random.pick(['update', 'replace', 'replace']), ...step, pin: next++, from: pin }),
       () => (random.chance(0.5) ? { do: 'move', ...step, pin, target } : { do: 'rename', ...step, pin }),
       () => ({ do: random.pick(['rebalance', 'random-plan']), ...step })
     ]

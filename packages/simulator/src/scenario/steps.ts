@@ -21,6 +21,7 @@ const REQUEST = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('add-coded'), ...change, code: erasureCode }),
   z.strictObject({ do: z.literal(['unpin', 'rename']), ...change }),
   z.strictObject({ do: z.literal('move'), ...change, target: index }),
+  z.strictObject({ do: z.literal('replace'), ...change, from: index }),
   z.strictObject({ do: z.literal('convert'), ...change, to: z.enum(['standard', 'none']) })
 ])
 
@@ -32,7 +33,7 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('clock-skew'), ...fault, by: duration('-365d') }),
   z.strictObject({ do: z.literal(['stop', 'kill', 'power-loss', 'silent-power-loss', 'disk-loss']), ...fault }),
   z.strictObject({ do: z.literal(['disk-full', 'ipfs-full', 'ipfs-down', 'drain']), ...fault }),
-  z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance']), ...step })
+  z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance', 'random-moves']), ...step })
 ])
 
 /** Random steps of the following kinds come only from `policyChanges`. */

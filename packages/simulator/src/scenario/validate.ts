@@ -92,7 +92,9 @@ function* stepProblems({ steps, duration, ...scenario }: Scenario): Generator<st
       const { rmin = scenario.rmin, rmax = rmin } = step
       yield* factorProblems(prefix, rmin, rmax, peers - scenario.followers)
     }
-    if (step.do === 'pin' || step.do === 'update' || step.do.startsWith('add')) created.add(step.pin)
+    if ('from' in step && (step.from === step.pin || (step.from >= scenario.pins && !created.has(step.from))))
+      yield `${prefix}from: expected another pin that an earlier step has created`
+    if (step.do === 'pin' || 'from' in step || step.do.startsWith('add')) created.add(step.pin)
     if (step.pin >= scenario.pins && !created.has(step.pin))
       yield `${prefix}pin: pin ${step.pin} does not exist; create it in an earlier step`
   }

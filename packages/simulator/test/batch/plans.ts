@@ -26,6 +26,7 @@ export function outcomeOf(run: Run, result: Partial<RunResult>): Outcome {
     events: 1,
     virtualSeconds: 1,
     measurements: {},
+    checks: { made: {}, exempted: {} },
     samples: [],
     timeline: [],
     ...result

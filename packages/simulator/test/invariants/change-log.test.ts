@@ -1,15 +1,23 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import type { Machine } from '../../src/cluster/machine.ts'
 import { checkPin } from '../../src/invariants/change-log.ts'
 import type { Change } from '../../src/invariants/change-log.ts'
 
 /** An acknowledged change that is named after its time, such as `v1`. */
 function change(kind: Change['kind'], time: number, ...overrides: Change[]): Change {
-  const times = { startedAt: time, acknowledgedAt: time + 0.5 }
-  return { kind, name: `v${time}`, ...times, overrides: new Set(overrides), appliedOn: new Set() }
+  const times = { startedAt: time, acknowledgedAt: time + 0.5, endedAt: time + 0.5 }
+  return {
+    kind,
+    name: `v${time}`,
+    origin: {} as Machine,
+    ...times,
+    overrides: new Set(overrides),
+    appliedOn: new Set()
+  }
 }
 
-function failed(original: Change): Change {
+function failed({ endedAt: _endedAt, ...original }: Change): Change {
   return { ...original, acknowledgedAt: undefined }
 }
 
@@ -51,6 +59,12 @@ it('allows an unpin to defeat a concurrent update, even if another pin request s
   expect(allowedStates([pin, rival, update, failed(change('unpin', 3, pin, rival))])).not.toContain('v1')
   const repin = change('pin', 1, pin)
   expect(allowedStates([pin, repin, change('update', 2, pin, repin), change('unpin', 3, pin)])).not.toContain('v1')
+})
+
+it.each(['unpin', 'update'] as const)('lets a conversion undo only a concurrent %s', (kind) => {
+  const conversion = change('conversion', 1, pin)
+  expect(allowedStates([pin, conversion, change(kind, 2, pin)])).toContain('v0')
+  expect(allowedStates([pin, conversion, change(kind, 2, pin, conversion)])).not.toContain('v0')
 })
 
 it('allows only the result of the last of sequential changes', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { describeFailure } from '../../src/report/failure.ts'
 import { renderPage } from '../../src/report/html.ts'
-import { tableOfMeans } from '../../src/report/summary.ts'
+import { tableOfChecks, tableOfMeans } from '../../src/report/summary.ts'
 import type { TimelineEntry, Violation } from '../../src/result.ts'
 import { outcomeOf, planOf } from '../batch/plans.ts'
 
@@ -30,6 +30,16 @@ it('leaves failed runs and missing measurements out of means', async () => {
     ['peers=3', '1.5'],
     ['peers=4', '-']
   ])
+})
+
+it('sums the checks and exemptions of all runs', async () => {
+  const { runs } = await planOf('seeds: 2')
+  const checks = { made: { health: 1, surplus: 4 }, exempted: { partition: 3 } }
+  expect(
+    tableOfChecks(runs.map((run) => outcomeOf(run, { checks })))
+      .slice(1)
+      .map((row) => row.join(' '))
+  ).toEqual(['made: total 10', 'made: surplus 8', 'made: health 2', 'exempted: total 6', 'exempted: partition 6'])
 })
 
 it('escapes text in the page, and counts the runs that are missing', async () => {

@@ -53,6 +53,16 @@ it('makes a separated peer reallocate pins after the metrics of the others have 
   expect(changes.length).toBeGreaterThan(5)
 })
 
+it('ends a peer within a second after the start of a rebalancing', () => {
+  const steps = stepsOf(SCENARIO.parse({ pins: 0, duration: '10h', faults: 40, faultKinds: ['random-moves', 'kill'] }))
+  const interrupted = steps.filter(
+    ({ do: kind, at, peer }) =>
+      kind === 'random-moves' &&
+      steps.some((each) => each.do === 'kill' && each.peer === peer && each.at > at && each.at <= at + 1000)
+  )
+  expect(interrupted.length).toBeGreaterThan(3)
+})
+
 it('generates churn at the given rate, and replaces each destroyed peer once', () => {
   const steps = stepsOf(SCENARIO.parse({ peers: 100, pins: 0, duration: '10h', churn: 0.05, permanent: 0.5 }))
   const { destroy = [], join = [], 'power-loss': outages = [] } = Object.groupBy(steps, (step) => step.do)
