@@ -116,6 +116,12 @@ const RULES = [
   'typescript/unbound-method'
 ]
 
+/** The methods of the consensus that change the pinset. */
+const NO_PINSET_WRITES = ['logPin', 'swapPin', 'logUnpin'].map((property) => ({
+  property,
+  message: 'Change the pinset through the PinWriter (docs/architecture.md#the-pin-writer).'
+}))
+
 export default defineConfig({
   plugins: ['typescript', 'import'],
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
@@ -134,6 +140,11 @@ export default defineConfig({
     'eslint-js/no-restricted-syntax': ['error', ...NO_COINED_WORDS]
   },
   overrides: [
+    {
+      files: ['packages/*/src/**'],
+      excludeFiles: ['packages/core/src/consensus/pin-writer.ts', 'packages/core/src/peer/pin-traces.ts'],
+      rules: { 'eslint-js/no-restricted-properties': ['error', ...NO_PINSET_WRITES] }
+    },
     {
       // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.
       files: ['packages/api/src/**'],

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { decodeManifest, ErasureEncoder, readIndex, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
-import type { ErasureCode, ItemBlock } from '@ipfs-cluster/erasure'
+import type { ErasureCode, CodedBlock } from '@ipfs-cluster/erasure'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
@@ -34,7 +34,7 @@ function encode(code: ErasureCode, size: number): Figure[] {
   const [atFirst, start] = [memory(process.pid), cpuSeconds(process.pid)]
   let most = atFirst
   let stored = 0
-  const store = ({ shard, block }: ItemBlock): void => {
+  const store = ({ shard, block }: CodedBlock): void => {
     const replicas = shard < code.data + code.parity ? 1 : code.parity + 1
     stored += replicas * block.data.length
   }

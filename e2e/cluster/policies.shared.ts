@@ -1,7 +1,9 @@
 import { join } from 'node:path'
+import { rawBlock } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
 import type { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
+import { pin } from '../harness/pins.ts'
 import { addRandomFile } from '../harness/replicas.ts'
 import { until } from '../harness/until.ts'
 
@@ -80,5 +82,39 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
     expect(await holdersOf(cid)).toEqual([1])
     await ctl(at(2), 'rebalance --apply')
     await until(async () => (await holdersOf(cid)).join() === '0')
+  })
+
+  it('finishes a replacement without the peer that accepted it, but not for a copy or a re-pin', async () => {
+    const store = async (text: string): Promise<string> => {
+      const body = new FormData()
+      body.append('file', new Blob([text]))
+      const response = await fetch(`${rpcOf(at(0))}/block/put`, { method: 'POST', body })
+      return ((await response.json()) as { Key: string }).Key
+    }
+    const pinOf = async (cid: string): Promise<{ metadata: Record<string, string>; timestamp: string }> =>
+      JSON.parse(await read(at(1), `/allocations/${cid}`))
+    const [old, repinned, copy] = [await store('old'), await store('repinned'), await store('copy')]
+    const successor = String(rawBlock(Buffer.from('successor')).cid)
+    const placement = { 'replication-min': '1', 'replication-max': '1', 'user-allocations': at(0).id }
+    for (const cid of [old, repinned]) {
+      await pin(at(2), cid, placement)
+      await ctl(at(2), `pin update --unpin --no-status ${cid} ${successor}`)
+      await until(async () => (await read(at(1), `/allocations/${cid}`)).includes('replaced-by'))
+    }
+    await pin(at(1), copy, { 'pin-update': old })
+    const { metadata, timestamp } = await pinOf(repinned)
+    // Pins have their time in seconds.
+    await until(async () => Date.now() > Date.parse(timestamp) + 1000)
+    const sentBack = Object.fromEntries(Object.entries(metadata).map(([key, value]) => [`meta-${key}`, value]))
+    await pin(at(1), repinned, { ...placement, ...sentBack })
+    await until(async () => !(await read(at(0), `/allocations/${repinned}`)).includes('replaced-by'))
+
+    await at(2).daemon.stop('SIGKILL')
+    await store('successor')
+    await until(async () => !(await isPinnedAt(rpcOf(at(0)), old)))
+    expect(JSON.parse(await read(at(0), '/replacements'))).toEqual([])
+    for (const cid of [successor, repinned, copy]) await until(() => isPinnedAt(rpcOf(at(0)), cid))
+    await at(2).start()
+    await untilTagged(clusterOf())
   })
 }

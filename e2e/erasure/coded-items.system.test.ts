@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, defaultPinOptions, PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { AddParams, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { asPending, replacedItemsOf } from '../../packages/core/src/state/child-pin-metadata.ts'
+import { withAddLease, convertedPinsOf } from '../../packages/core/src/state/child-pin-metadata.ts'
 import type { AddEntry } from '../../packages/core/src/content/import/interface.ts'
 import { readIndex, readLists } from '../../packages/lib/erasure/src/index.ts'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -72,7 +72,7 @@ describe('the shards of an erasure-coded pin', () => {
     await peer.add(big(), { redundancy: 'standard' })
     const shards = await peer.pinsOf('shard-pin')
     const index = shards.values().find(({ reference }) => reference === null)!
-    await peer.consensus.logPin(asPending(index, PEER))
+    await peer.consensus.logPin(withAddLease(index, PEER))
     await peer.scanned()
     expect(await peer.pinsOf('shard-pin')).toEqual(shards)
   })
@@ -204,7 +204,7 @@ describe('a conversion', () => {
     await peer.convert(root, 'none')
     await peer.scanned()
     expect((await peer.pinsOf(...PARTS)).size).toBe(8)
-    expect([...(await peer.pinsOf('clusterdag-pin')).values()].flatMap(replacedItemsOf)).toEqual([root])
+    expect([...(await peer.pinsOf('clusterdag-pin')).values()].flatMap(convertedPinsOf)).toEqual([root])
     await peer.cluster.unpin(root)
     await untilPins(0)
   })
@@ -311,7 +311,7 @@ describe('an add of shards that are being removed', () => {
     await peer.add(big(), SHARDED)
     const before = await peer.pinsOf()
     const added = afterSearch(() => peer.add(big(), SHARDED))
-    for (const pin of (await peer.pinsOf(...PARTS)).values()) peer.consensus.state.put(asPending(pin, PEER))
+    for (const pin of (await peer.pinsOf(...PARTS)).values()) peer.consensus.state.put(withAddLease(pin, PEER))
     peer.consensus.state.delete(root)
     await added
     await peer.scanned()
@@ -449,7 +449,7 @@ describe('a peer that is killed', () => {
     }
     consensus.logUnpin = async (pin, options) => {
       moments.push(await peer.pinsOf())
-      await logUnpin.call(consensus, pin, options)
+      return logUnpin.call(consensus, pin, options)
     }
     await work()
     Object.assign(consensus, { logPin, logUnpin })
@@ -475,7 +475,7 @@ describe('a peer that is killed', () => {
       const isWhole = async (): Promise<boolean> => {
         const item = peer.consensus.state.now(root)
         const parts = [...(await peer.pinsOf(...PARTS)).values()]
-        const isSettled = parts.every(({ metadata }) => metadata?.pending === undefined)
+        const isSettled = parts.every(({ metadata }) => metadata?.['ipfs-cluster.adding'] === undefined)
         return isSettled && parts.length === (item?.type === 'meta-pin' ? 8 : 0)
       }
       await until('either all parts are left or none', isWhole)
@@ -488,7 +488,7 @@ describe("orphaned shards from another peer's operation", () => {
   it('are kept while that peer may continue', async () => {
     await peer.add(big(), { redundancy: 'standard' })
     const anchor = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)!
-    const pending = peer.consensus.state.put({ ...anchor, metadata: { pending: HOLDERS[0]! } })
+    const pending = peer.consensus.state.put(withAddLease(anchor, HOLDERS[0]!))
     peer.consensus.state.delete(root)
     await peer.scanned()
     expect(peer.consensus.state.now(anchor.cid)).toEqual(pending)
@@ -498,7 +498,8 @@ describe("orphaned shards from another peer's operation", () => {
     await peer.add(big(), { redundancy: 'standard' })
     peer.consensus.state.delete(root)
     for (const pin of (await peer.pinsOf(...PARTS)).values()) {
-      if (pin.reference === null || pin.type === 'clusterdag-pin') peer.consensus.state.put(asPending(pin, FORGOTTEN))
+      if (pin.reference === null || pin.type === 'clusterdag-pin')
+        peer.consensus.state.put(withAddLease(pin, FORGOTTEN))
     }
     await until('no pins are left', async () => (await peer.pinsOf()).size === 0)
   })
@@ -509,9 +510,9 @@ describe('an unreadable list of shards', () => {
     await peer.add(big(), { redundancy: 'standard' })
     const parts = [...(await peer.pinsOf(...PARTS)).values()]
     const clusterDag = parts.find(({ type }) => type === 'clusterdag-pin')!
-    peer.consensus.state.put(asPending({ ...clusterDag, cid: testCid(1) }, PEER))
-    for (const pin of parts) if (pin.reference === null) peer.consensus.state.put(asPending(pin, PEER))
-    peer.consensus.state.put(asPending(clusterDag, PEER))
+    peer.consensus.state.put(withAddLease({ ...clusterDag, cid: testCid(1) }, PEER))
+    for (const pin of parts) if (pin.reference === null) peer.consensus.state.put(withAddLease(pin, PEER))
+    peer.consensus.state.put(withAddLease(clusterDag, PEER))
     peer.consensus.state.delete(root)
     await until('the others are removed', async () => (await peer.pinsOf()).size === 1)
   })

@@ -23,7 +23,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'the removal of a request releases the concurrent pin of an operator',
-    file: 'core/src/controllers/retention/reconciler.ts',
+    file: 'core/src/controllers/retention/removals.ts',
     from: 'hidden === undefined ||',
     to: 'true ||',
     invariant: 'acknowledged',
@@ -32,7 +32,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'a late request does not restore a pin that has expired',
-    file: 'core/src/controllers/retention/reconciler.ts',
+    file: 'core/src/controllers/retention/pin-requests.ts',
     from: 'pin === undefined ? isReleased :',
     to: 'pin === undefined ? false :',
     invariant: 'acknowledged',

@@ -2,7 +2,7 @@ import { absentable, integer, list, record, text } from './json/codec.ts'
 import { cid, peerId, time, trackerStatus } from './json/kinds.ts'
 import { field, optional, struct } from './json/struct.ts'
 import type { Infer } from './json/struct.ts'
-import { CodedItemInfo } from './pins/erasure.ts'
+import { CodedPinInfo } from './pins/erasure.ts'
 import { HealthCheck } from './peers/health-check.ts'
 
 /** A pin was removed from the pinset. */
@@ -62,13 +62,13 @@ export const PeerEvent = struct('PeerEvent', {
 })
 
 /** An erasure-coded pin lost its last redundant shard, or became healthy again. */
-export interface CodedItemEvent extends Infer<typeof CodedItemEvent> {}
-export const CodedItemEvent = struct('CodedItemEvent', {
+export interface CodedPinEvent extends Infer<typeof CodedPinEvent> {}
+export const CodedPinEvent = struct('CodedPinEvent', {
   /** CID of the pin. */
   cid: field('cid', cid),
   /** Number of additional shards that the pin can lose. */
   margin: field('margin', integer),
-  state: CodedItemInfo.fields.state
+  state: CodedPinInfo.fields.state
 })
 
 /** The client missed events and must reload any state that it has cached. */

@@ -4,7 +4,7 @@ import {
   BandwidthByProtocol,
   BatchResult,
   cidToText,
-  CodedItemInfo,
+  CodedPinInfo,
   CodedStatusInfo,
   ConnectGraph,
   ContentEntry,
@@ -685,8 +685,8 @@ export class ClusterClient {
    *
    * @param options - `atRisk` omits healthy pins
    */
-  codedItems(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedItemInfo> {
-    return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, CodedItemInfo, options)
+  codedItems(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedPinInfo> {
+    return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, CodedPinInfo, options)
   }
 
   /** Returns the location of each shard of an erasure-coded pin, and the failures that the pin tolerates. */

@@ -2,7 +2,7 @@ import {
   Alert,
   AliasEvent,
   CheckEvent,
-  CodedItemEvent,
+  CodedPinEvent,
   parseJSON,
   PeerEvent,
   Pin,
@@ -36,9 +36,9 @@ export interface EventData {
   'alias:changed': AliasEvent
   alert: { alert: Alert }
   /** An erasure-coded pin has lost its last redundant shard. */
-  'erasure:critical': CodedItemEvent
+  'erasure:critical': CodedPinEvent
   /** A pin that was reported by `erasure:critical` has all of its shards again. */
-  'erasure:healthy': CodedItemEvent
+  'erasure:healthy': CodedPinEvent
   /** Events were missed: reload whatever state you keep. */
   reset: ResetEvent
 }
@@ -75,8 +75,8 @@ const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } 
   'peer:left': PeerEvent.fromJSON,
   'alias:changed': AliasEvent.fromJSON,
   alert: (data) => ({ alert: Alert.fromJSON(data) }),
-  'erasure:critical': CodedItemEvent.fromJSON,
-  'erasure:healthy': CodedItemEvent.fromJSON,
+  'erasure:critical': CodedPinEvent.fromJSON,
+  'erasure:healthy': CodedPinEvent.fromJSON,
   reset: ResetEvent.fromJSON
 }
 

@@ -5,8 +5,6 @@ export interface JournalEntry {
     isRemoval: boolean;
     key: string;
     value: Uint8Array;
-    expiredBy?: number;
-    replaces?: Uint8Array;
     isRepin: boolean;
 }
 export declare namespace JournalEntry {
@@ -23,19 +21,11 @@ export declare namespace JournalEntry {
         field: '$.value';
         value: Uint8Array;
     }
-    interface JournalEntryExpiredByFieldEvent {
-        field: '$.expiredBy';
-        value: number;
-    }
-    interface JournalEntryReplacesFieldEvent {
-        field: '$.replaces';
-        value: Uint8Array;
-    }
     interface JournalEntryIsRepinFieldEvent {
         field: '$.isRepin';
         value: boolean;
     }
     function encode(obj: Partial<JournalEntry>): Uint8Array;
     function decode(buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<JournalEntry>): JournalEntry;
-    function stream(buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<JournalEntry>): Generator<JournalEntryIsRemovalFieldEvent | JournalEntryKeyFieldEvent | JournalEntryValueFieldEvent | JournalEntryExpiredByFieldEvent | JournalEntryReplacesFieldEvent | JournalEntryIsRepinFieldEvent>;
+    function stream(buf: Uint8Array | Uint8ArrayList, opts?: DecodeOptions<JournalEntry>): Generator<JournalEntryIsRemovalFieldEvent | JournalEntryKeyFieldEvent | JournalEntryValueFieldEvent | JournalEntryIsRepinFieldEvent>;
 }

@@ -22,16 +22,8 @@ export var JournalEntry;
                     w.uint32(26);
                     w.bytes(obj.value);
                 }
-                if (obj.expiredBy != null) {
-                    w.uint32(32);
-                    w.uint64Number(obj.expiredBy);
-                }
-                if (obj.replaces != null) {
-                    w.uint32(42);
-                    w.bytes(obj.replaces);
-                }
                 if ((obj.isRepin != null && obj.isRepin !== false)) {
-                    w.uint32(48);
+                    w.uint32(32);
                     w.bool(obj.isRepin);
                 }
                 if (opts.lengthDelimited !== false) {
@@ -61,14 +53,6 @@ export var JournalEntry;
                             break;
                         }
                         case 4: {
-                            obj.expiredBy = reader.uint64Number();
-                            break;
-                        }
-                        case 5: {
-                            obj.replaces = reader.bytes();
-                            break;
-                        }
-                        case 6: {
                             obj.isRepin = reader.bool();
                             break;
                         }
@@ -106,20 +90,6 @@ export var JournalEntry;
                             break;
                         }
                         case 4: {
-                            yield {
-                                field: `${prefix}.expiredBy`,
-                                value: reader.uint64Number()
-                            };
-                            break;
-                        }
-                        case 5: {
-                            yield {
-                                field: `${prefix}.replaces`,
-                                value: reader.bytes()
-                            };
-                            break;
-                        }
-                        case 6: {
                             yield {
                                 field: `${prefix}.isRepin`,
                                 value: reader.bool()

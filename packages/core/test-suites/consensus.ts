@@ -81,10 +81,9 @@ export function consensusSuite(name: string, make: (setup: ConsensusSetup) => Co
       await consensus.logPin(pin(2))
       await consensus.logPin(pin(1, { name: 'changed' }))
       await consensus.logUnpin(pin(2))
-      await consensus.logPin(pin(1, { allocations: ['12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'] }), {
-        replaces: pin(1)
-      })
-      await consensus.logPin(pin(2), { replaces: pin(2) })
+      const moved = pin(1, { allocations: ['12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'] })
+      expect(await consensus.swapPin(pin(1), moved, { cause: 'placement' })).toBe(false)
+      expect(await consensus.swapPin(pin(2), pin(2), { cause: 'placement' })).toBe(false)
       expect(await names()).toEqual(['changed'])
     })
 
@@ -97,13 +96,12 @@ export function consensusSuite(name: string, make: (setup: ConsensusSetup) => Co
       expect(await names()).toEqual(['third'])
     })
 
-    it('removes an expired pin only if it still has', async () => {
+    it('removes an expired pin only if it is unchanged', async () => {
       const soon = new Time(2_000_000_000)
       await consensus.logPin(pin(1, { expireAt: soon }))
       await consensus.logPin(pin(2, { expireAt: new Time(2_100_000_000) }))
-      const expiredBy = new Time(2_050_000_000)
-      await consensus.logUnpin(pin(1), { expiredBy })
-      await consensus.logUnpin(pin(2), { expiredBy })
+      for (const n of [1, 2, 3])
+        expect(await consensus.logUnpin(pin(n, { expireAt: soon }), { ifUnchanged: true })).toBe(n === 1)
       expect(await names()).toEqual(['pin 2'])
     })
 

@@ -4,7 +4,7 @@ import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { userDefaults } from './user-defaults.ts'
 
-/** The program. Commands that scripts call in loops are direct: a run takes some ten milliseconds, as long as oclif. */
+/** The program. Commands that scripts call in loops are direct, which saves the time to load oclif. */
 export const program: Program<Globals> = {
   bin: 'ipfs-cluster-ctl',
   version: VERSION,

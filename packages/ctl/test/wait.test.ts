@@ -125,7 +125,7 @@ describe('pin add', () => {
 })
 
 it('does not count leaving peers while it waits for a pin with a policy', async () => {
-  const metadata = { policy: 'eu', 'leaving-peers': PEERS[0] }
+  const metadata = { policy: 'eu', 'ipfs-cluster.cid': CID, 'ipfs-cluster.leaving': PEERS[0] }
   const states = ['remote', 'pinning', 'pinned'].map((status) => ['pinned', status])
   await using peer = await peerWith(states, { metadata, allocations: PEERS.slice(0, 2), replication_factor_min: 1 })
   const { stdout } = await run(['--host', peer.host, 'pin', 'add', '--wait', CID])

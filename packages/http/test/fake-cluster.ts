@@ -51,7 +51,7 @@ import {
   creationTime,
   isPinnedEverywhere,
   isReplicated,
-  ITEM_TYPES,
+  ROOT_TYPES,
   linesOfPins,
   setOfPin,
   shortIdOfPeer,
@@ -147,11 +147,11 @@ export class FakeCluster implements Cluster {
       placesOf: async (keys) => {
         this.calls.push(`placesOf ${keys.length}`)
         return this.#byCreation()
-          .filter(({ key, value }) => keys.includes(key) && hasType(value, ITEM_TYPES))
+          .filter(({ key, value }) => keys.includes(key) && hasType(value, ROOT_TYPES))
           .map(({ created, key }) => ({ created, key }))
       },
       countByCreation: async (range) =>
-        this.#byCreation(range).filter(({ value }) => hasType(value, ITEM_TYPES)).length,
+        this.#byCreation(range).filter(({ value }) => hasType(value, ROOT_TYPES)).length,
       pinsPerPeer: async () => this.#pinsPerPeer(),
       allocationCounts: async () => this.#allocationCounts(),
       count: async () => this.stored.size

@@ -1,4 +1,4 @@
-import type { CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import type { CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ClusterErasure } from '@ipfs-cluster/core/peer'
 import { Holders } from '@ipfs-cluster/core/replicas'
@@ -16,8 +16,8 @@ export class FakeErasure implements ClusterErasure {
     this.#called = called
   }
 
-  async *items(): AsyncGenerator<CodedItemInfo, void, undefined> {
-    this.#called('erasure.items')
+  async *codedPins(): AsyncGenerator<CodedPinInfo, void, undefined> {
+    this.#called('erasure.codedPins')
     yield* this.known
   }
 

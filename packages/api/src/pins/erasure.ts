@@ -4,8 +4,8 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** Health of an erasure-coded pin, based on the shards that the IPFS nodes store. */
-export interface CodedItemInfo extends Infer<typeof CodedItemInfo> {}
-export const CodedItemInfo = struct('CodedItem', {
+export interface CodedPinInfo extends Infer<typeof CodedPinInfo> {}
+export const CodedPinInfo = struct('CodedPin', {
   /** CID of the pin. */
   cid: field('cid', cid),
   /** Name of the pin. */
@@ -86,7 +86,7 @@ export const CodedShardInfo = struct('CodedShard', {
 /** The shards of an erasure-coded pin, and the failures that the pin tolerates. */
 export interface CodedStatusInfo extends Infer<typeof CodedStatusInfo> {}
 export const CodedStatusInfo = struct('CodedStatus', {
-  ...CodedItemInfo.fields,
+  ...CodedPinInfo.fields,
   /** Number of failure domains that can fail at the same time. Omitted if all peers are in the same domain. */
   toleratedDomains: optional('tolerated_domains', absentable(integer)),
   /** All shards of the pin. */

@@ -1,4 +1,4 @@
-import { POLICY_KEY, Time } from '@ipfs-cluster/api'
+import { clientMetadata, POLICY_KEY, Time } from '@ipfs-cluster/api'
 import type { Pin, PinChanges } from '@ipfs-cluster/api'
 
 const FIELDS = ['name', 'min', 'max', 'expiry', 'metadata'] as const
@@ -13,7 +13,7 @@ export function formOfPin({ name, replicationFactorMin, replicationFactorMax, ex
     min: String(replicationFactorMin),
     max: String(replicationFactorMax),
     expiry: expireAt.isZero ? '' : localTime(expireAt.toMilliseconds()),
-    metadata: Object.entries(metadata ?? {})
+    metadata: Object.entries(clientMetadata(metadata) ?? {})
       .map(([key, value]) => `${quoted(key, /^["\s]|\s$|^$|[=\n\r]/)}=${quoted(value, /^"|[\n\r]/)}`)
       .join('\n')
   }

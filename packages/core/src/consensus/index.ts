@@ -6,3 +6,5 @@
  */
 export type * from './interface.ts'
 export { trustAdvice } from './trust-advice.ts'
+export * from './pin-writer.ts'
+export * from './freshness.ts'

@@ -1,4 +1,4 @@
-import type { PeerId, Pin, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { ChangeOptions, HistoryStatus, SyncProgress } from '@ipfs-cluster/merkle-crdt'
 import type { Outage } from '@ipfs-cluster/raft'
@@ -42,14 +42,18 @@ export interface Consensus extends Startable {
    */
   swapPin(before: Pin | undefined, pin: Pin, options?: SwapOptions): Promise<boolean>
 
-  /** Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is no error. */
-  logUnpin(pin: Pin, options?: UnpinOptions): Promise<void>
+  /**
+   * Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is no error.
+   *
+   * @returns false if `ifUnchanged` is set, and the pin has changed or is absent
+   */
+  logUnpin(pin: Pin, options?: UnpinOptions): Promise<boolean>
 
   /**
    * The versions of a pin that no unpin has revoked, latest first, including those that lost to a concurrent change.
    * Absent where all changes are ordered.
    */
-  versions?(cid: CID): Promise<Pin[]>
+  versions?(cid: CID): Promise<PinVersion[]>
 
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>
@@ -136,12 +140,6 @@ export interface Trust {
 
 export interface PutOptions extends ChangeOptions {
   /**
-   * The pin that this one reallocates; both differ only in their allocations. The change is dropped if that pin has
-   * been changed or removed by the time of the commit, and withdrawn if another peer turns out to have done so
-   * concurrently. When absent, the pin is a request of a user, and replaces any other.
-   */
-  replaces?: Pin
-  /**
    * Set if the CID is pinned already. If the pin keeps its placement, a concurrent change of that is kept.
    *
    * @default false
@@ -149,27 +147,34 @@ export interface PutOptions extends ChangeOptions {
   isRepin?: boolean
 }
 
+/**
+ * Why a pin is changed. With CRDT, that decides how the change merges with concurrent ones:
+ *
+ * - `keep`: a client asks to keep the pin, so it survives a concurrent unpin like a new one;
+ * - `edit`: any other change that must outrank an automatic one. A concurrent unpin wins;
+ * - `placement`: an automatic change of the allocations or the policy. Concurrent unpins and edits win.
+ */
+export type Cause = 'keep' | 'edit' | 'placement'
+
 export interface SwapOptions extends ChangeOptions {
-  /**
-   * Set if the user asks to keep the pin, so that it survives a concurrent unpin like a new one.
-   *
-   * @default false
-   */
-  isRequest?: boolean
-  /**
-   * Set for an automatic change of the policy or the placement, so that it does not override a concurrent change by a user.
-   *
-   * @default false
-   */
-  isTransition?: boolean
+  /** @default 'edit' */
+  cause?: Cause
+}
+
+/** A version of a pin that no unpin has revoked. */
+export interface PinVersion {
+  readonly pin: Pin
+  /** True for a new pin, and for a change with the cause `keep`. */
+  readonly survivesUnpin: boolean
 }
 
 export interface UnpinOptions extends ChangeOptions {
   /**
-   * Removes the pin only if it is expired at this time when the change is committed, so that an extension made
-   * meanwhile is kept. When absent, the pin is removed in any case.
+   * Removes the pin only if it has not changed since it was read (compare and swap).
+   *
+   * @default false
    */
-  expiredBy?: Time
+  ifUnchanged?: boolean
 }
 
 /** Notifications of the consensus about its state, in the order of the changes. Must not throw. */

@@ -7,5 +7,5 @@ export const DEFAULT_PIN_RECOVER_INTERVAL = 12 * 60 * 1000
 /** See `repair.releaseAfter`. */
 export const DEFAULT_RELEASE_AFTER = 10 * 60_000
 
-/** Orphaned parts of items that are collected in one scan of the pinset. */
-export const MAX_ORPHANED_PINS = 1000
+/** Time between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
+export const DEFAULT_GRACE_PERIOD = 3_600_000

@@ -1,20 +1,30 @@
+/**
+ * Verifies the pins of this peer slowly in the background, and repairs damage that this or any other check has found.
+ *
+ * States: the `scrub` task reads one pin after the other, in rounds. A *damaged* pin is verified again by the
+ * `block-repair` controller, with backoff, until its blocks are restored.
+ *
+ * Invariant: only the first repair of a pin reads at full speed.
+ *
+ * Restart: the progress of the round and the damaged pins are in ledgers.
+ */
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
-import { backoff, BurstLog, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import { BurstLog, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../state/codec/index.ts'
-import { isNodeUnreachable } from '../ipfs/index.ts'
-import type { IpfsConnector } from '../ipfs/interface.ts'
-import { isRemotePin } from '../tracker/index.ts'
 import { withPause } from '../content/shards/index.ts'
 import type { ReadOptions } from '../content/shards/index.ts'
-import { isCodedShard } from '../state/index.ts'
-import type { PinState } from '../state/interface.ts'
 import { PAGE_SIZE } from '../content/verify/defaults.ts'
 import type { LocalReplicas } from '../content/verify/local-replicas.ts'
+import { isNodeUnreachable } from '../ipfs/index.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
+import { isCodedShard, Ledger } from '../state/index.ts'
+import type { LedgerStore } from '../state/index.ts'
+import type { PinState } from '../state/interface.ts'
+import { isRemotePin } from '../tracker/index.ts'
+import type { Attempt, Controller, Result } from './runtime/index.ts'
 
 const DAY = 24 * 60 * 60_000
 const DEFAULT_INTERVAL = 30 * DAY
@@ -33,8 +43,6 @@ const SELF_SCRUBBING = 'ipfs-cluster-node/'
 
 const STORED_TYPES = PinTypeBits.pin | PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
 
-const PROGRESS_KEY = `${OWN_PREFIX}/scrub`
-
 interface ScrubProgress {
   /** Milliseconds since the Unix epoch. */
   startedAt: number
@@ -49,9 +57,8 @@ export interface ScrubComponents {
   peerId: PeerId
   state: Pick<PinState, 'list'>
   ipfs: Pick<IpfsConnector, 'agentVersion'>
-  replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
-  /** Stores the progress. If absent, a restart starts the scrub again. */
-  datastore?: Pick<Datastore, 'get' | 'put'> | undefined
+  replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
+  datastore: LedgerStore
 }
 
 export interface ScrubInit {
@@ -63,55 +70,55 @@ export interface ScrubInit {
   interval?: number | undefined
 }
 
-/** Verifies the pins of this peer slowly in the background, and repairs damage that this or any other check has found. */
-export class Scrub implements Startable {
+export class Scrub implements Controller, Startable {
+  readonly name = 'block-repair'
+  readonly concurrency = 1
+  readonly isLocal = true
+  readonly resyncInterval: number
+  readonly backoff: { initial: number; max: number }
   readonly #components: ScrubComponents
+  readonly #ledger: Ledger
   readonly #interval: number
-  readonly #checkInterval: number
-  readonly #tasks: RepeatingTask[]
+  readonly #task: RepeatingTask
   readonly #burst: BurstLog
-  /** Repairs of damaged pins, by their keys. */
-  readonly #retries = new Map<string, { attempts: number; dueAt: number }>()
   #progress: ScrubProgress | undefined
   #savedAt = 0
 
   constructor(components: ScrubComponents, { interval = DEFAULT_INTERVAL }: ScrubInit = {}) {
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'scrub')
     this.#interval = interval
-    this.#checkInterval = Math.max(CHECK_INTERVAL.min, Math.min(CHECK_INTERVAL.max, interval || Infinity))
+    this.resyncInterval = Math.max(CHECK_INTERVAL.min, Math.min(CHECK_INTERVAL.max, interval || Infinity))
     this.#burst = new BurstLog({ log: components.log })
-    const task = {
-      interval: this.#checkInterval,
-      delay: this.#checkInterval,
-      onError: (err: unknown) => components.log.warn(`could not verify pins, retrying later: ${messageOf(err)}`)
-    }
-    // Separate tasks, since a round can take days.
-    this.#tasks = [
-      new RepeatingTask({ name: 'block-repair', ...task, run: (signal) => this.repair({ signal }) }),
-      new RepeatingTask({ name: 'scrub', ...task, run: (signal) => this.run({ signal }) })
-    ]
+    this.backoff = { initial: this.resyncInterval, max: DAY }
+    this.#task = new RepeatingTask({
+      name: 'scrub',
+      interval: this.resyncInterval,
+      delay: this.resyncInterval,
+      run: (signal) => this.run({ signal }),
+      onError: (err) => components.log.warn(`could not verify pins, retrying later: ${messageOf(err)}`)
+    })
   }
 
   start(): void {
-    for (const task of this.#tasks) task.start()
+    this.#task.start()
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#tasks.map((task) => task.stop()))
+    await this.#task.stop()
     this.#burst.flush()
   }
 
-  /** Repairs known damage. Each attempt reads the whole pin, so those after the first are paced, and back off. */
-  async repair(options: AbortOptions = {}): Promise<void> {
-    const damaged = new Map((await this.#components.replicas.damaged()).map((cid) => [pinKey(cid), cid]))
-    for (const key of this.#retries.keys()) if (!damaged.has(key)) this.#retries.delete(key)
-    for (const [key, cid] of damaged) {
-      const { attempts = 0, dueAt = 0 } = this.#retries.get(key) ?? {}
-      if (performance.now() < dueAt) continue
-      if (!(await this.#verify(cid, { ...options, share: attempts === 0 ? 1 : READ_SHARE }))) continue
-      const delay = backoff(attempts + 1, { initial: this.#checkInterval, max: DAY }, 0)
-      this.#retries.set(key, { attempts: attempts + 1, dueAt: performance.now() + delay })
-    }
+  async *keys(): AsyncGenerator<string> {
+    yield* (await this.#components.replicas.damaged()).map(pinKey)
+  }
+
+  async reconcile(key: string, { signal, age }: Attempt): Promise<Result> {
+    const { replicas } = this.#components
+    const cid = pinKeyToCid(key)
+    const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE
+    const isVerified = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share }))
+    return isVerified && replicas.isDamaged(cid) ? 'wait' : undefined
   }
 
   /** Continues the current round, or begins one if it is due. */
@@ -165,11 +172,9 @@ export class Scrub implements Startable {
   }
 
   async #load(): Promise<ScrubProgress> {
-    const value = await this.#components.datastore?.get(PROGRESS_KEY)
+    const value = await this.#ledger.get('progress')
     try {
-      const { startedAt, isFirst, after } = JSON.parse(Buffer.from(value ?? []).toString()) as Partial<
-        Record<keyof ScrubProgress, unknown>
-      >
+      const { startedAt, isFirst, after } = JSON.parse(value ?? '') as Partial<Record<keyof ScrubProgress, unknown>>
       if (typeof startedAt === 'number') {
         return { startedAt, isFirst: isFirst === true, ...(typeof after === 'string' && { after }) }
       }
@@ -181,6 +186,6 @@ export class Scrub implements Startable {
 
   async #save(): Promise<void> {
     this.#savedAt = performance.now()
-    await this.#components.datastore?.put(PROGRESS_KEY, Buffer.from(JSON.stringify(this.#progress)))
+    await this.#ledger.put('progress', JSON.stringify(this.#progress))
   }
 }

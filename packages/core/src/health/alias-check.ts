@@ -9,7 +9,7 @@ const STUCK_AFTER = 10
 export const aliasCheck: Check = {
   name: 'aliases',
   ok: 'no alias has a failed or stuck update',
-  find({ aliases = [] }) {
+  find({ aliases }) {
     const [first, ...others] = aliases.filter((alias) => aliasProblem(alias) !== undefined)
     if (first === undefined) return undefined
     const more = others.length > 0 ? ` (and ${counted(others.length, 'other')})` : ''

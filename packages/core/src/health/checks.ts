@@ -1,11 +1,8 @@
 import { Time } from '@ipfs-cluster/api'
-import type { HealthCheck, NextStep } from '@ipfs-cluster/api'
+import type { HealthCheck, NextStep, PeerOverview } from '@ipfs-cluster/api'
 import { clusterChecks, comparisons, drainedPeers } from './cluster-checks.ts'
-import type { Check, ClusterState, Problem } from './interface.ts'
+import type { ClusterState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
-import { failingSince, peerChecks } from './peer-checks.ts'
-
-const CHECKS: readonly Check[] = [...clusterChecks, ...comparisons, ...peerChecks]
 
 /** From the most urgent to the least. */
 const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
@@ -44,7 +41,7 @@ export function nextSteps(state: ClusterState): NextStep[] {
 }
 
 function evaluate(state: ClusterState): Result[] {
-  const results = CHECKS.map((check): Result => {
+  const results = [...clusterChecks, ...comparisons, ...state.peerChecks].map((check): Result => {
     const { name, ok } = check
     const problem = check.find(state)
     const detail = check.detail?.(state.peers)
@@ -55,4 +52,10 @@ function evaluate(state: ClusterState): Result[] {
     return { name, detail, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))
+}
+
+/** Start of a problem as the peers that have it report; undefined if none does. */
+function failingSince(name: string, peers: readonly Pick<PeerOverview, 'problems'>[]): Time | undefined {
+  const times = peers.flatMap(({ problems }) => problems[name] ?? []).filter(({ isZero }) => !isZero)
+  return times.toSorted((a, b) => a.toMilliseconds() - b.toMilliseconds())[0]
 }

@@ -5,7 +5,6 @@ import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { healthChecks } from './checks.ts'
 import { clusterChecks } from './cluster-checks.ts'
 import type { ClusterState } from './interface.ts'
-import { peerChecks } from './peer-checks.ts'
 
 export interface HealthWatchComponents {
   log: Logger
@@ -34,9 +33,6 @@ interface Observation {
 
 /** Checks whose results do not depend on the replies of other peers. */
 const SHARED: ReadonlySet<string> = new Set(clusterChecks.map(({ name }) => name))
-
-/** Checks that a peer watches: the others have log lines of their own, or need replies. */
-const WATCHED: ReadonlySet<string> = new Set([...SHARED, ...peerChecks.map(({ name }) => name)])
 
 /** True for a check that all peers evaluate alike. */
 export function isSharedCheck(name: string): boolean {
@@ -88,7 +84,9 @@ export class HealthWatch implements Startable {
 
   #record(cluster: ClusterState): void {
     this.#components.onState?.(cluster)
-    const known = healthChecks(cluster).filter(({ name, state }) => state !== 'unknown' && WATCHED.has(name))
+    // The comparisons have log lines of their own, or need replies.
+    const watched = new Set([...SHARED, ...cluster.peerChecks.map(({ name }) => name)])
+    const known = healthChecks(cluster).filter(({ name, state }) => state !== 'unknown' && watched.has(name))
     const observed = known.map((check) => this.#observe(check))
     this.#components.onChecks?.(observed)
   }

@@ -1,16 +1,16 @@
-import type { Alias, Overview, PeerId, Time } from '@ipfs-cluster/api'
-import type { IpfsNetworkProblems } from '../ipfs/index.ts'
-import type { RepairProgress } from '../controllers/placement/index.ts'
+import type { Alias, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../allocation/policies/index.ts'
+import type { RepairProgress } from '../controllers/placement/index.ts'
+import type { IpfsNetworkProblems } from '../ipfs/index.ts'
 
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {
   /** True if lost shards are rebuilt automatically. */
   readonly rebuildsShards: boolean
-  /** Absent: the cluster has no aliases. */
-  readonly aliases?: readonly Alias[] | undefined
-  /** Absent: the cluster has no placement policies. */
-  readonly policies?: PolicyReport | undefined
+  readonly aliases: readonly Alias[]
+  readonly policies: PolicyReport
+  /** The checks whose results the peers report in `problems`. */
+  readonly peerChecks: readonly Check[]
   readonly repair: Pick<RepairProgress, 'failed' | 'reasons'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   readonly clocks: ReadonlyMap<PeerId, string>
@@ -20,8 +20,8 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   readonly isSettled: boolean
 }
 
-/** State of a peer that its own checks evaluate. Facts that are not known are absent. */
-export interface PeerState {
+/** Facts that a peer reads once for its report and for all its checks. Those that are not known are absent. */
+export interface PeerFacts {
   /** Why the IPFS node does not respond; empty if it does. */
   readonly ipfsError?: string
   /** Bytes used by the IPFS node, and its limit. */
@@ -32,40 +32,12 @@ export interface PeerState {
   /** See `IpfsBucketStat.bucketFault`. */
   readonly bucketFault?: string | undefined
   readonly ipfsNetwork?: IpfsNetworkProblems | undefined
-  /** True if the IPFS node cannot connect to that of a trusted peer that is online. */
-  readonly hasUnconnectedMembers?: boolean | undefined
-  /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
-  readonly isIsolated?: boolean | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
-  /** True until the tables that a large datastore has skipped at the start are verified. */
-  readonly hasUnverifiedTables?: boolean | undefined
-  /** True if the datastore is corrupt and not rebuilt yet. */
-  readonly isDatastoreDamaged?: boolean | undefined
-  /** Number of failed pins and unpins. */
-  readonly failed?: number | undefined
-  /** Number of pins and shards with corrupt or missing blocks that are not repaired yet. */
-  readonly damaged?: number | undefined
-  /** Time since which the oldest queued pin has been waiting. */
-  readonly queuedSince?: Time | undefined
-  /** True if the peer knows of changes that it has not merged. */
-  readonly lacksChanges?: boolean | undefined
   /** See `PeerOverview.historyFaults`. */
   readonly historyFaults?: readonly string[] | undefined
-  /** True if webhook deliveries keep failing, or events were dropped recently. */
-  readonly hasFailingWebhooks?: boolean | undefined
-  /** True if the peer is a Raft member that does not replicate the log. */
-  readonly isStalled?: boolean | undefined
   /** APIs that should require credentials, but do not. */
   readonly openApis?: readonly string[] | undefined
-  /** True if the cluster has users, and every holder of the cluster secret can change their records. */
-  readonly hasOpenRecords?: boolean | undefined
-  /** True if a denylist file cannot be read or written, or has malformed lines. */
-  readonly hasDenylistProblem?: boolean | undefined
-  /** True if changes to the records can be neither fetched nor stored. */
-  readonly hasStalledRecords?: boolean | undefined
-  /** True if tokens are rejected because the peer has lost records. */
-  readonly hasLostRecords?: boolean | undefined
 }
 
 /** A problem that a check has found. */
@@ -90,3 +62,20 @@ export interface Check {
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */
   find(state: ClusterState): Problem | 'unknown' | undefined
 }
+
+/** A check that each peer makes of itself. */
+export interface PeerCheck extends Omit<Check, 'find'> {
+  readonly severity: Problem['state'] | ((peers: readonly PeerOverview[]) => Problem['state'])
+  /** Milliseconds for which the problem has to last. @default 0 */
+  readonly after?: number
+  /** True if the facts come from the IPFS node, and are unknown while it is down. @default false */
+  readonly needsNode?: boolean
+  /** An error counts as a failure. */
+  readonly isFailing: (facts: PeerFacts) => boolean | Promise<boolean>
+  /** @param names - peers that have the problem */
+  readonly text: (names: string, peers: readonly PeerOverview[]) => string
+  readonly advice: (names: string, peers: readonly PeerOverview[]) => string
+}
+
+/** A check whose condition needs a component, and is added when it is registered. */
+export type CheckTexts = Omit<PeerCheck, 'isFailing'>

@@ -3,9 +3,10 @@ import type { Id, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { API_NAMES, failedChecks, isGoPeer, BUCKET_FAULTS, HISTORY_FAULTS, knownProblems } from './index.ts'
 import type { Member } from '../members/member.ts'
 import type { PeerReport } from '../members/peer-report.ts'
+import { API_NAMES, BUCKET_FAULTS, HISTORY_FAULTS, isGoPeer } from './index.ts'
+import * as checks from './peer-checks.ts'
 
 /** The part of a {@link PeerOverview} that the peer reports itself. */
 export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState'>
@@ -50,8 +51,10 @@ export async function queryMember(
   const up = { ...emptyReport({ id: peer, peername, state: 'up' }), version, ipfsError: ipfs.error }
   const facts: PeerReport = report.status === 'fulfilled' ? report.value : {}
   // Go peers do not report problems.
-  const found = failedChecks({ ipfsError: ipfs.error, ...facts.repoStat })
-  const problems = facts.problems ?? Object.fromEntries(found.map((name) => [name, Time.ZERO]))
+  const found = [checks.ipfs, checks.storage].filter(
+    (check) => check.isFailing({ ipfsError: ipfs.error, ...facts.repoStat }) === true
+  )
+  const problems = facts.problems ?? Object.fromEntries(found.map(({ name }) => [name, Time.ZERO]))
   return {
     peer: withReport(up, { ...facts, problems }),
     stalled: facts.stalled,
@@ -91,7 +94,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     ...facts,
     ...repoStat,
     ipfsAgent,
-    problems: knownProblems(problems),
+    problems,
     ...(BUCKET_FAULTS.has(bucketFault) && { bucketFault }),
     ...(historyFaults && { historyFaults: HISTORY_FAULTS.filter((name) => historyFaults.includes(name)) }),
     ...(openApis && { openApis: API_NAMES.filter((name) => openApis.includes(name)) })

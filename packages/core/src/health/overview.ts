@@ -26,6 +26,7 @@ import {
   withTrustedHeights
 } from './member-replies.ts'
 import type { MemberReply, ReportedPeer } from './member-replies.ts'
+import type { HealthRegistry } from './registry.ts'
 import { assessSafety } from './safety.ts'
 import type { SafetyComponents } from './safety.ts'
 
@@ -35,19 +36,17 @@ export interface OverviewComponents {
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
-  /** Absent: the cluster has no users. */
-  records?: { readonly hasUsers: boolean } | undefined
-  /** Absent: the cluster has no aliases. */
-  aliases?: { describe(): Promise<Alias[]> } | undefined
-  /** Absent: the cluster has no placement policies. */
-  policySurvey?: Pick<PolicySurvey, 'report'> | undefined
+  records: { readonly hasUsers: boolean }
+  aliases: { describe(): Promise<Alias[]> }
+  policySurvey: Pick<PolicySurvey, 'report'>
+  health: Pick<HealthRegistry, 'checks' | 'known'>
   /** Former members. */
   down: readonly DownMember[]
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: SafetyComponents['holdings']
   repair: Pick<ClusterRepair, 'progress'>
-  /** Peers whose clocks are wrong, each with a sentence about it. Absent: not known. */
-  clocks?: (() => ReadonlyMap<PeerId, string>) | undefined
+  /** Peers whose clocks are wrong, each with a sentence about it. */
+  clocks: () => ReadonlyMap<PeerId, string>
   /** False until this peer knows which others are online. */
   isSettled: () => boolean
 }
@@ -79,7 +78,7 @@ export async function readState(
   const [{ pins, erasure }, replicas, policies, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
-    components.policySurvey?.report(options),
+    components.policySurvey.report(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
   const allocated = new Map(replicas)
@@ -89,11 +88,12 @@ export async function readState(
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
   const shares = reportedShares(metrics)
   const peers = [...online, ...downPeers(down, members, allocated)]
-    .map((peer) => (components.records?.hasUsers === true && isTrusted(peer.id) ? flagGoApis(peer) : peer))
+    .map((peer) => (components.records.hasUsers && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,
       allocated: allocated.get(peer.id) ?? 0,
+      problems: components.health.known(peer.problems),
       share: shares.get(peer.id),
       schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
     }))
@@ -109,9 +109,10 @@ export async function readState(
     volunteers: shares.size === 0 ? undefined : coverageOf(shares),
     peers,
     policies,
-    aliases: await components.aliases?.describe(),
+    aliases: await components.aliases.describe(),
     repair: components.repair.progress(),
-    clocks: components.clocks?.() ?? new Map(),
+    clocks: components.clocks(),
+    peerChecks: components.health.checks,
     isComplete: !isLocal,
     isSettled: components.isSettled()
   }
@@ -122,6 +123,7 @@ export function overviewOf(state: ClusterState): Overview {
   const {
     policies: _policies,
     aliases: _aliases,
+    peerChecks: _peerChecks,
     repair: _repair,
     rebuildsShards: _rebuilds,
     clocks: _clocks,

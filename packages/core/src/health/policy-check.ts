@@ -6,7 +6,6 @@ export const policyCheck: Check = {
   name: 'policies',
   ok: 'every pin complies with its placement policy',
   find({ policies: report }) {
-    if (report === undefined) return undefined
     const { policies, unknown } = report
     if (unknown !== undefined && unknown.violations > 0) {
       return {

@@ -29,7 +29,7 @@ export interface SafetyOptions extends AbortOptions {
   isCached?: boolean
 }
 
-/** Counts the pins and erasure-coded items by what the IPFS nodes hold. Every health report is based on this. */
+/** Counts the pins and erasure-coded pins by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
   { peerId, state, consensus, holdings, erasure }: SafetyComponents,
   { without = [], isCached = false, ...options }: SafetyOptions = {}
@@ -45,11 +45,11 @@ export async function assessSafety(
   return {
     peer: peerId,
     without: [...new Set(without)],
-    unavailable: pins.unavailable + (coded?.items.lost ?? 0),
+    unavailable: pins.unavailable + (coded?.codedPins.lost ?? 0),
     alreadyUnavailable: replicas.alreadyUnavailable + (coded?.alreadyUnavailable ?? 0),
     possiblyUnavailable: replicas.possiblyUnavailable + (coded?.possiblyUnavailable ?? 0),
-    underReplicated: pins.underReplicated + (coded?.items.critical ?? 0),
+    underReplicated: pins.underReplicated + (coded?.codedPins.critical ?? 0),
     pins,
-    erasure: coded?.items
+    erasure: coded?.codedPins
   }
 }

@@ -1,5 +1,5 @@
 import { cidToText, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
-import type { AliasEvent, CodedItemEvent, HealthCheck, PeerId, PeerOverview, TimelineEntry } from '@ipfs-cluster/api'
+import type { AliasEvent, CodedPinEvent, HealthCheck, PeerId, PeerOverview, TimelineEntry } from '@ipfs-cluster/api'
 import { nameOf } from './names.ts'
 
 export const MAX_TIMELINE_ENTRIES = 200
@@ -28,7 +28,7 @@ export class Timeline {
     this.#add('alias', 'info', `the alias ${name} ${change}`)
   }
 
-  onCodedItem({ cid, state, margin }: CodedItemEvent): void {
+  onCodedPin({ cid, state, margin }: CodedPinEvent): void {
     const pin = `the erasure-coded pin ${cidToText(cid)}`
     if (state === 'healthy') this.#add('erasure', 'ok', `${pin} has all of its shards again`)
     else this.#add('erasure', 'critical', `${pin} ${margin < 0 ? 'cannot be read' : 'has no redundancy left'}`)

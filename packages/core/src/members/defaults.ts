@@ -102,3 +102,6 @@ export const MAX_CLOCK_LEAD = 10 * 60_000
 
 /** Maximum number of warnings per minute about scheduling states of other peers. */
 export const MAX_WARNINGS = 20
+
+/** See `cluster.peer_watch_interval`. */
+export const DEFAULT_PEER_WATCH_INTERVAL = 5000

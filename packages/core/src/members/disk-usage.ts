@@ -28,3 +28,13 @@ export async function diskUsageOf(
   const { bavail, blocks, bsize } = raft.bavail * raft.bsize < own.bavail * own.bsize ? raft : own
   return { datastore: size, free: bavail * bsize, total: blocks * bsize }
 }
+
+/** The state of the files of the datastore. */
+export interface Disk {
+  /** Undefined for a datastore without files. */
+  usage(): Promise<DiskUsage | undefined>
+  /** True until the tables that a large datastore has skipped at the start are verified. */
+  hasUnverifiedTables(): boolean
+  /** True if the datastore is corrupt and not rebuilt yet. */
+  isDamaged(): boolean
+}

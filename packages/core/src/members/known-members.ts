@@ -1,9 +1,9 @@
 import { parsePeerId } from '@ipfs-cluster/api'
 import type { PeerId, Time } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
+import { Ledger } from '../state/index.ts'
+import type { LedgerStore } from '../state/index.ts'
 import { parsePing } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
@@ -28,12 +28,10 @@ export interface KnownMembersComponents {
   log: Logger
   metrics: Pick<ClusterMetrics, 'latest' | 'names'>
   schedulingStates: Pick<SchedulingStates, 'hasLeft'>
-  /** Absent: all peers are trusted. */
-  isTrusted?(peer: PeerId): boolean
+  isTrusted(peer: PeerId): boolean
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
-  /** Has to be open from start to stop. */
-  datastore: Pick<Datastore, 'get' | 'put'>
+  datastore: LedgerStore
   /** Unix milliseconds. */
   now?(): number
 }
@@ -45,8 +43,6 @@ export interface KnownMembersInit {
   /** Lifetime of a ping. By that long after the start of this peer, all online members have sent one. */
   pingTtl: number
 }
-
-const KEY = `${OWN_PREFIX}/members`
 
 /** Maximum number of members. Untrusted ones are dropped first, then those that have been offline for longest. */
 const MAX_MEMBERS = 1000
@@ -70,6 +66,7 @@ const MAX_TAGS_LENGTH = 2048
  */
 export class KnownMembers implements Startable {
   readonly #components: KnownMembersComponents
+  readonly #ledger: Ledger
   readonly #settleTime: number
   readonly #task: RepeatingTask
   readonly #known = new Map<PeerId, KnownMember>()
@@ -81,6 +78,7 @@ export class KnownMembers implements Startable {
 
   constructor(components: KnownMembersComponents, { interval, pingTtl }: KnownMembersInit) {
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'members')
     this.#settleTime = pingTtl
     this.#task = new RepeatingTask({
       name: 'known-members',
@@ -114,7 +112,7 @@ export class KnownMembers implements Startable {
 
   /** True if a trusted member is offline. Unlike {@link down}, it includes those that have sent no ping since the start. */
   lacksTrustedMember(): boolean {
-    return this.#startedAt === Infinity || this.#offline().some(({ id }) => this.#components.isTrusted?.(id) ?? true)
+    return this.#startedAt === Infinity || this.#offline().some(({ id }) => this.#components.isTrusted(id))
   }
 
   #offline(): KnownMember[] {
@@ -197,7 +195,7 @@ export class KnownMembers implements Startable {
   #forget(): boolean {
     const before = this.#known.size
     for (const member of this.#known.values()) if (this.#isForgotten(member)) this.#known.delete(member.id)
-    const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted?.(id) ?? true)
+    const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted(id))
     const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
     return this.#known.size < before
@@ -208,10 +206,9 @@ export class KnownMembers implements Startable {
   }
 
   async #load(): Promise<void> {
-    const { datastore, log } = this.#components
+    const { log } = this.#components
     try {
-      const value = await datastore.get(KEY)
-      const stored: unknown = value === undefined ? [] : JSON.parse(new TextDecoder().decode(value))
+      const stored: unknown = JSON.parse((await this.#ledger.get('all')) ?? '[]')
       if (!Array.isArray(stored)) throw new TypeError('not a list')
       for (const member of stored.slice(0, MAX_MEMBERS).map(readMember)) this.#known.set(member.id, member)
     } catch (err) {
@@ -221,8 +218,7 @@ export class KnownMembers implements Startable {
 
   async #write(): Promise<void> {
     this.#writtenAt = this.#now()
-    const value = new TextEncoder().encode(JSON.stringify([...this.#known.values()]))
-    await this.#components.datastore.put(KEY, value)
+    await this.#ledger.put('all', JSON.stringify([...this.#known.values()]))
   }
 
   #logError(err: unknown): void {

@@ -1,10 +1,10 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
 import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { PubsubMessage, Topic } from '../network/index.ts'
+import { Ledger } from '../state/index.ts'
+import type { LedgerStore } from '../state/index.ts'
 import {
   CLEARED_STATE_TTL,
   MAX_CLOCK_LEAD,
@@ -22,8 +22,6 @@ import {
 } from './scheduling-state.ts'
 import type { SchedulingKind, SchedulingState } from './scheduling-state.ts'
 
-const KEY_PREFIX = `${OWN_PREFIX}/scheduling/`
-
 /** Message that asks the other peers to send their scheduling states. */
 const REQUEST = 'request'
 
@@ -35,8 +33,7 @@ export function schedulingTopic(clusterName: string): string {
 export interface SchedulingStatesComponents {
   logger: ComponentLogger
   isTrusted(peer: PeerId): boolean
-  /** Has to be open from start to stop. Absent: scheduling states are not stored. */
-  datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'>
+  datastore: LedgerStore
   /** Absent: scheduling states are not sent to other peers. */
   topic?: Topic
   /** Unix milliseconds. */
@@ -54,6 +51,7 @@ export interface SchedulingStatesEvents {
  */
 export class SchedulingStates implements Startable, EventSource<SchedulingStatesEvents> {
   readonly #components: SchedulingStatesComponents
+  readonly #ledger: Ledger
   readonly #log: Logger
   /** Limits warnings about scheduling states of other peers, which may send any number of messages. */
   readonly #warnings: Logger
@@ -61,10 +59,10 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
   readonly #states = new Map<PeerId, SchedulingState>()
   #unsubscribe: (() => void)[] = []
   #publishTimer: NodeJS.Timeout | undefined
-  #writing: Promise<void> = Promise.resolve()
 
   constructor(components: SchedulingStatesComponents) {
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'scheduling')
     this.#log = components.logger.forComponent('repair')
     this.#warnings = limitedLogger(this.#log, MAX_WARNINGS, () => performance.now())
     this.#events = new EventBus((err) => this.#log.error(messageOf(err)))
@@ -89,7 +87,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     for (const end of this.#unsubscribe.splice(0)) end()
     clearTimeout(this.#publishTimer)
     this.#publishTimer = undefined
-    await this.#writing
+    await this.#ledger.idle()
   }
 
   /** Scheduling states in effect, sorted by peer ID. */
@@ -195,31 +193,21 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     this.#states.set(state.peer, state)
     this.#log.info(describeSchedulingState(state))
     this.#events.emit('state', state)
-    const write = async (): Promise<void> =>
-      this.#components.datastore?.put(KEY_PREFIX + state.peer, new TextEncoder().encode(encodeSchedulingState(state)), {
-        sync: true
-      })
-    const written = this.#writing.then(write)
-    this.#writing = written.catch(() => {})
-    await written
+    await this.#ledger.put(state.peer, encodeSchedulingState(state))
   }
 
   async #load(): Promise<void> {
-    const { datastore } = this.#components
-    if (datastore === undefined) return
-    for await (const entries of datastore.entries({ prefix: KEY_PREFIX, limit: MAX_SCHEDULING_STATES })) {
-      for (const { key, value } of entries) await this.#loadOne(datastore, key, value)
-    }
+    for await (const [key, value] of this.#ledger.entries()) if (this.#hasCapacity(key)) await this.#loadOne(key, value)
   }
 
-  async #loadOne(datastore: Pick<Datastore, 'delete'>, key: string, value: Uint8Array): Promise<void> {
+  async #loadOne(key: string, value: string): Promise<void> {
     try {
-      const state = this.#decode(new TextDecoder().decode(value))
+      const state = this.#decode(value)
       const isObsolete = kindAt(state, this.#now()) === 'none' && state.at + CLEARED_STATE_TTL < this.#now()
-      if (isObsolete) await datastore.delete(key)
+      if (isObsolete) await this.#ledger.delete(key)
       else if (replaces(state, this.#states.get(state.peer))) this.#states.set(state.peer, state)
     } catch (err) {
-      this.#log.warn(`${key}: ${messageOf(err)}`)
+      this.#log.warn(`ignored the stored scheduling state of ${key}: ${messageOf(err)}`)
     }
   }
 

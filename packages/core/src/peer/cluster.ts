@@ -1,14 +1,15 @@
-import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import { cidToText, defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
+import { readHistories } from '../consensus/histories.ts'
+import { explainStatuses } from '../members/status/explain.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
 import { updatedPin } from '../operations/pin/pinning.ts'
 import { TAKEDOWN } from '../operations/requests/index.ts'
-import { byPlacement } from '../state/index.ts'
-import { explainStatuses } from '../members/status/explain.ts'
+import { byPlacement, withoutControl } from '../state/index.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
 import { accessView } from './views/access-view.ts'
@@ -17,7 +18,6 @@ import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
-import { readHistories } from './histories.ts'
 import { webhooksView } from './views/webhooks-view.ts'
 
 /**
@@ -65,8 +65,12 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
   const { consensus, pinning, replacements, adder, requests } = useCases
   const { call, stream } = gate
   const upload = withAliases(useCases, gate, (...args) => adder.add(...args))
-  async function pin(cid: CID, pinOptions: PinOptions, request: PinCidOptions = {}): Promise<Pin> {
-    const { supersedes, isAdded = false, ...options } = request
+  async function pin(
+    cid: CID,
+    input: PinOptions,
+    { supersedes, isAdded = false, ...options }: PinCidOptions = {}
+  ): Promise<Pin> {
+    const pinOptions = withoutControl(input)
     const { pinUpdate } = pinOptions
     const source =
       pinUpdate === null || pinUpdate.equals(cid) ? undefined : await consensus.state.get(pinUpdate, options)
@@ -79,12 +83,11 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         const old =
           replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
         if (old !== undefined) replacements.checkLimit()
-        await replacements.cancel(cid)
         const isNewContent = isAdded && !(await consensus.state.has(cid, options))
         const pinned = await (isNewContent
           ? adder.pinStored(cid, pinOptions, options)
           : pinning.pin(cid, pinOptions, options))
-        if (old !== undefined) await replacements.add(old, cid)
+        if (old !== undefined) await replacements.start(old.cid, cid)
         return pinned
       }
     )
@@ -92,6 +95,9 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
   const unpin: Cluster['unpin'] = (cid, options) =>
     call({ kind: 'unpin', cid }, options, async () => {
       if (options?.isTakedown !== true) await useCases.aliases.checkUnpin(cid)
+      pinning.checkWritable()
+      for (const pending of replacements.predecessorsOf(cid))
+        await replacements.cancel(pending, `${cidToText(cid)} was unpinned`, options)
       const removed = await pinning.unpin(cid, options)
       await requests.failAll(cid, TAKEDOWN)
       return removed
@@ -101,11 +107,12 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),
     pinProvisionally: (cid, options) =>
       call({ kind: 'pin', cid, options: defaultPinOptions() }, options, () => adder.pinProvisionally(cid, options)),
-    async changePin(cid, changes, options) {
+    async changePin(cid, input, options) {
+      const changes = withoutControl(input)
       const change = (): Promise<Pin> => pinning.change(cid, changes, options)
       if (options?.create !== true) return call({ kind: 'change-pin', cid, changes }, options, change)
       const changed = withPinChanges((await consensus.state.get(cid, options)) ?? emptyPin(cid), changes)
-      return call({ kind: 'pin', cid, options: changed }, options, () => replacements.cancel(cid).then(change))
+      return call({ kind: 'pin', cid, options: changed }, options, change)
     },
     unpin,
     unpinPath: async (path, options) => unpin(await pinning.resolve(path, { ...options, allowDenied: true }), options),
@@ -113,7 +120,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       stream(
         { kind: 'add', params },
         options,
-        () => upload(entries, params, options),
+        () => upload(entries, withoutControl(params), options),
         ({ cid }) => cid?.toString()
       ),
     convert: (cid, redundancy, options) =>
@@ -170,7 +177,7 @@ function membersView({ members, sizes }: UseCases, { call }: Gate): Cluster['mem
   }
 }
 
-function repairView({ repair, sizes, consensus: { state } }: UseCases, { call }: Gate): Cluster['repair'] {
+function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, { call }: Gate): Cluster['repair'] {
   return {
     ...reads(repair, 'schedulingStates', 'progress', 'rebalanceProgress'),
     async drainProgress(peer, options) {
@@ -188,14 +195,18 @@ function repairView({ repair, sizes, consensus: { state } }: UseCases, { call }:
     cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => repair.cordon(peer, options)),
     drain: (peer, options) => call({ kind: 'drain', peer }, options, () => repair.drain(peer, options)),
     uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => repair.uncordon(peer, options)),
-    startRebalance: (plan, options) => call({ kind: 'start-rebalance' }, options, () => repair.startRebalance(plan)),
+    startRebalance: (plan, options) =>
+      call({ kind: 'start-rebalance' }, options, () => {
+        pinning.checkWritable()
+        repair.startRebalance(plan)
+      }),
     stopRebalance: (options) => call({ kind: 'stop-rebalance' }, options, () => repair.stopRebalance(options))
   }
 }
 
 function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'] {
   return {
-    ...reads(erasure, 'items', 'status', 'refresh', 'counts', 'shardsPerPeer'),
+    ...reads(erasure, 'codedPins', 'status', 'refresh', 'counts', 'shardsPerPeer'),
     check: (cid, options) => stream({ kind: 'check-shards', cid }, options, () => erasure.check(cid, options)),
     repair: (cid, options) => stream({ kind: 'repair-shards', cid }, options, () => erasure.repair(cid, options))
   }

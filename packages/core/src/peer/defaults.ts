@@ -81,8 +81,5 @@ export interface ClusterInit extends RepairInit {
   leaveOnShutdown?: boolean
 }
 
-export const DEFAULT_REPLICATION_FACTOR = -1
-export const DEFAULT_PEER_WATCH_INTERVAL = 5000
-
 /** Part of the pubsub topic of the CRDT, which separates clusters with the same secret. */
 export const DEFAULT_CLUSTER_NAME = 'ipfs-cluster'

@@ -18,30 +18,30 @@ import type {
 } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { AddEntry, AddOptions } from '../content/import/interface.ts'
-import type { ClusterAccess } from '../access/index.ts'
-import type { OwnedRequests } from '../operations/requests/index.ts'
 import type { AuditEvent, Caller, Change } from '../access/admission/index.ts'
+import type { ClusterDenylist } from '../access/denylist/index.ts'
+import type { ClusterAccess } from '../access/index.ts'
+import type { ChangePolicyOptions } from '../allocation/policies/index.ts'
 import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
-import type { ListPinsOptions } from '../tracker/interface.ts'
-import type { StatusEntry } from '../tracker/listing/status-entry.ts'
-import type { ClusterRepair } from '../controllers/placement/interface.ts'
+import type { ClusterContent } from '../content/content.ts'
+import type { AddEntry, AddOptions } from '../content/import/interface.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
-import type { PinState } from '../state/interface.ts'
+import type { RebalancePlan } from '../controllers/placement/index.ts'
+import type { ClusterRepair } from '../controllers/placement/interface.ts'
+import type { ClusterSizes } from '../controllers/sizes/index.ts'
+import type { ClusterWebhooks } from '../controllers/webhooks/index.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
-import type { LocalPeer, ClusterMembers } from './members/interface.ts'
-import type { PinCidOptions, ChangePinOptions, ResolveOptions } from '../operations/pin/interface.ts'
-import type { ConfirmedPins } from '../operations/pin/confirmed-pins.ts'
-import type { ClusterContent } from '../operations/add/interface.ts'
-import type { ClusterDenylist } from '../access/denylist/index.ts'
 import type { PinExplanation } from '../members/status/interface.ts'
-import type { ClusterSizes } from '../controllers/sizes/index.ts'
 import type { ClusterAliases } from '../operations/aliases/index.ts'
-import type { ChangePolicyOptions } from '../allocation/policies/index.ts'
-import type { RebalancePlan } from '../controllers/placement/index.ts'
-import type { ClusterWebhooks } from '../controllers/webhooks/index.ts'
+import type { ConfirmedPins } from '../operations/pin/confirmed-pins.ts'
+import type { ChangePinOptions, PinCidOptions, ResolveOptions } from '../operations/pin/interface.ts'
+import type { OwnedRequests } from '../operations/requests/index.ts'
+import type { PinState } from '../state/interface.ts'
+import type { ListPinsOptions } from '../tracker/interface.ts'
+import type { StatusEntry } from '../tracker/listing/status-entry.ts'
+import type { ClusterMembers, LocalPeer } from './members/interface.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -67,7 +67,7 @@ export interface Cluster {
   readonly denylist: ClusterDenylist
   /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few replicas. */
   readonly repair: ClusterRepair
-  /** Status, check and repair of erasure-coded items. */
+  /** Status, check and repair of erasure-coded pins. */
   readonly erasure: ClusterErasure
   /** Synchronization with the changes of other peers. */
   readonly consensus: Pick<Consensus, 'outage' | 'progress' | 'announcedHeights' | 'giveUpUnavailable'> & {
@@ -127,7 +127,7 @@ export interface Cluster {
    */
   unpin(cid: CID, options?: ChangeOptions & { isTakedown?: boolean }): Promise<Pin>
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
-  /** Pins that this peer will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
+  /** Pins that the cluster will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
@@ -135,7 +135,7 @@ export interface Cluster {
   resolve(path: string, options?: ResolveOptions): Promise<CID>
 
   /**
-   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded item is `pinned` while it can be
+   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded pin is `pinned` while it can be
    * read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be read.
    */
   status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
@@ -148,7 +148,7 @@ export interface Cluster {
   /** Retries failed operations of a CID on all peers, and returns the new status. */
   recover(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
   /**
-   * Retries failed operations of a CID on this peer, and of the shards if it is a sharded item.
+   * Retries failed operations of a CID on this peer, and of the shards if it is a sharded pin.
    *
    * @throws ClusterError `ERR_NOT_PINNED` if there is neither a pin nor a failed unpin
    */
@@ -170,10 +170,10 @@ export interface Cluster {
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
   /**
-   * Converts a pinned item to an erasure code, or to replicas with `none`. Its CID stays the same, and the former shards
+   * Converts a pin to an erasure code, or to replicas with `none`. Its CID stays the same, and the former shards
    * or replicas are kept until the new ones are complete.
    *
-   * @yields the progress, and finally the item, whose `redundancy` describes the result
+   * @yields the progress, and finally the pin, whose `redundancy` describes the result
    * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
    */
   convert(root: CID, redundancy: Redundancy, options?: AbortOptions): AsyncIterable<AddedOutput>

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { ClusterInit } from './defaults.ts'
 import type { UseCases } from './use-cases.ts'
@@ -11,11 +11,16 @@ const LEAVE_TIMEOUT = 20_000
 export class Lifecycle implements Startable {
   readonly #useCases: UseCases
   readonly #leavesOnShutdown: boolean
-  readonly #stopping = new AbortController()
+  /** Start with the peer. */
+  readonly #early: readonly Startable[]
+  readonly #whenReady: readonly Startable[]
   #hasLeft = false
 
   constructor(useCases: UseCases, { leaveOnShutdown = false }: Pick<ClusterInit, 'leaveOnShutdown'>) {
+    const { damaged, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members } = useCases
     this.#useCases = useCases
+    this.#early = [damaged, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members]
+    this.#whenReady = [useCases.freshness, useCases.erasure, ...useCases.tasks]
     this.#leavesOnShutdown = leaveOnShutdown
     // The other members have removed it already, so it does not ask them to when it stops.
     useCases.events.on('removed', () => (this.#hasLeft = true))
@@ -27,53 +32,25 @@ export class Lifecycle implements Startable {
   }
 
   async start(): Promise<void> {
-    await this.#useCases.damaged.start()
-    await this.#useCases.policies.start()
-    await this.#useCases.aliasTable.start()
-    await this.#useCases.replacements.start()
-    this.#useCases.sizes.start()
+    for (const part of this.#early) await part.start?.()
   }
 
   /** Does not wait until the peer is READY, since its consensus or IPFS node may be unavailable for long. */
   async afterStart(): Promise<void> {
-    const { consensus, holdings, trust, removal, members, readiness, maintenance, erasure, replacements } =
-      this.#useCases
+    const { holdings, readiness, runtime } = this.#useCases
     await holdings.start()
-    trust.afterStart()
-    removal.afterStart()
-    members.afterStart()
+    for (const part of this.#early) await part.afterStart?.()
     readiness.begin(() => {
-      maintenance.start()
-      erasure.start()
-      this.#useCases.scrub.start()
-      this.#useCases.transitions.start()
-      this.#useCases.aliasController.start()
-      const beginChecks = (): void => replacements.beginChecks()
-      if (consensus.caughtUp === undefined) beginChecks()
-      else consensus.caughtUp(this.#stopping).then(beginChecks, () => {})
+      for (const part of this.#whenReady) void part.start?.()
+      runtime.resume()
     })
   }
 
   async beforeStop(): Promise<void> {
-    const { log, holdings, trust, removal, members, readiness, maintenance, erasure, replacements } = this.#useCases
+    const { log, holdings, readiness } = this.#useCases
     log.info('shutting down Cluster')
-    this.#stopping.abort()
-    this.#useCases.aliasTable.stop()
     await readiness.end()
-    await Promise.all([
-      trust.stop(),
-      removal.beforeStop(),
-      members.stop(),
-      maintenance.stop(),
-      replacements.stop(),
-      holdings.stop(),
-      erasure.stop(),
-      this.#useCases.scrub.stop(),
-      this.#useCases.transitions.stop(),
-      this.#useCases.aliasController.stop(),
-      this.#useCases.policySurvey.stop(),
-      this.#useCases.sizes.stop()
-    ])
+    await Promise.all([holdings, ...this.#early, ...this.#whenReady].map((part) => stopAll([part])))
     if (this.#leavesOnShutdown && readiness.isReady && !this.#hasLeft) await this.#leave()
   }
 

@@ -6,7 +6,7 @@ import type { PinTracker } from '../tracker/index.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
 import { aliasProblem } from '../health/alias-check.ts'
 import { findHistoryFaults, HISTORY_FAULTS } from '../health/index.ts'
-import { readHistories } from './histories.ts'
+import { readHistories } from '../consensus/histories.ts'
 import type { UseCases } from './use-cases.ts'
 import { parsePing, peernameOf } from '../members/metrics.ts'
 

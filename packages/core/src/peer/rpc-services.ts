@@ -4,21 +4,23 @@ import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { msgpack } from '../state/codec/index.ts'
+import type { PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import type { Block } from '../ipfs/interface.ts'
 import type { PeerHoldings } from '../content/replicas/index.ts'
-import { SERVICES } from '../network/rpc/services.ts'
-import { EXTENSIONS } from '../members/rpc/extensions.ts'
-import type { ClusterMembers } from './members/interface.ts'
-import { encodeListing } from '../members/rpc/listing-messages.ts'
+import type { Block } from '../ipfs/interface.ts'
 import type { Member } from '../members/member.ts'
+import { EXTENSIONS } from '../members/rpc/extensions.ts'
+import { encodeListing } from '../members/rpc/listing-messages.ts'
+import { SERVICES } from '../network/rpc/services.ts'
+import type { msgpack } from '../state/codec/index.ts'
+import type { ClusterMembers } from './members/interface.ts'
 
 /** The components of a peer that other peers call. */
 export interface RpcServicesComponents {
   local: Member
   members: Pick<ClusterMembers, 'add' | 'remove'>
-  consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'logPin' | 'logUnpin' | 'isTrusted'>
+  consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'isTrusted'>
+  writer: PinWriter
   recoverLocal: (cid: CID, options: AbortOptions) => Promise<PinInfo>
 }
 
@@ -35,12 +37,12 @@ const ALL_STATUSES: StatusFilter = 0
  * other peers do not need them.
  */
 export function rpcServices(components: RpcServicesComponents): ServedService[] {
-  const { local, consensus } = components
+  const { local } = components
   return [
     clusterService(components),
     trackerService(local),
     ipfsService(local),
-    consensusService(consensus),
+    consensusService(components),
     serve(SERVICES.PeerMonitor, {})
   ]
 }
@@ -138,11 +140,11 @@ function ipfsService(local: Member): ServedService {
   })
 }
 
-function consensusService(consensus: RpcServicesComponents['consensus']): ServedService {
+function consensusService({ consensus, writer }: RpcServicesComponents): ServedService {
   return serve(SERVICES.Consensus, {
     AddPeer: (peer, { signal }) => emptyReply(consensus.addPeer(peer, { signal })),
-    LogPin: (pin, { signal }) => emptyReply(consensus.logPin(pin, { signal })),
-    LogUnpin: (pin, { signal }) => emptyReply(consensus.logUnpin(pin, { signal })),
+    LogPin: (pin, { signal }) => emptyReply(writer.put(pin, { signal })),
+    LogUnpin: (pin, { signal }) => emptyReply(writer.remove(pin, { signal })),
     RmPeer: (peer, { signal }) => emptyReply(consensus.removePeer(peer, { signal }))
   })
 }
@@ -156,7 +158,7 @@ async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   return undefined
 }
 
-async function emptyReply(done: Promise<void>): Promise<Record<never, never>> {
+async function emptyReply(done: Promise<unknown>): Promise<Record<never, never>> {
   await done
   return {}
 }

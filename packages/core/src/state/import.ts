@@ -1,8 +1,8 @@
-import { ClusterError, isDefined, parseJSON, Pin } from '@ipfs-cluster/api'
+import { ClusterError, controlOf, isDefined, parseJSON, Pin, withControl } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
+import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { peerIdToBytes, pinFields, pinKey, writePin } from './codec/index.ts'
 import type { PinFields } from './codec/index.ts'
 import type { StoredPin } from './interface.ts'
@@ -108,7 +108,9 @@ function writeDocument(
 function pinOf(json: JsonValue): ImportedPin {
   const pin = Pin.fromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
-  return { key: pinKey(pin.cid), fields: pinFields(pin) }
+  // The file can be older than the re-pin that has canceled a replacement.
+  const kept = controlOf(pin).replacedBy === undefined ? pin : withControl(pin, { replacedBy: undefined })
+  return { key: pinKey(pin.cid), fields: pinFields(kept) }
 }
 
 function overridesOf(options: ImportOptions): Partial<PinFields> {

@@ -35,7 +35,7 @@ export { byPlacement } from './by-placement.ts'
 export type { Placement } from './by-placement.ts'
 export { isPinnedEverywhere } from './pinned-everywhere.ts'
 export * from './policy-pins.ts'
-export * from './requested-pins.ts'
+export * from './control.ts'
 export { storedPinTypeBit } from './stored-pin.ts'
 export { notPinned, unreadablePin } from './errors.ts'
 
@@ -43,3 +43,4 @@ export { notPinned, unreadablePin } from './errors.ts'
 export function datastorePinState(init: DatastorePinStateInit): (components: DatastorePinStateComponents) => PinState {
   return (components) => new DatastorePinState(components, init)
 }
+export * from './ledger.ts'

@@ -19,7 +19,7 @@ export interface PinView {
   readonly expires: boolean
   /** A JSON object or `null`, with one character per UTF-8 byte. */
   readonly metadata: string
-  /** True if the IPFS node of that peer should pin it. False for a sharded item, whose shards are separate pins. */
+  /** True if the IPFS node of that peer should pin it. False for a sharded pin, whose shards are separate pins. */
   isAllocatedTo(peer: PeerId): boolean
   /** Replication factors and allocations. Read them with `byPlacement`. */
   placementJson(): string
@@ -120,7 +120,7 @@ export interface CreationRange extends AbortOptions {
 
 export interface CreationListOptions extends CreationRange {
   /**
-   * Bitwise or of `PinTypeBits`, or `ITEM_TYPES`.
+   * Bitwise or of `PinTypeBits`, or `ROOT_TYPES`.
    *
    * @default all types
    */
@@ -167,9 +167,9 @@ export interface PinState {
    * only. Skips damaged pins, and those that change meanwhile.
    */
   listByCreation(options?: CreationListOptions): AsyncIterable<readonly (StoredPin & CreationPlace)[]>
-  /** Positions of `ITEM_TYPES` in a listing by time. Skips keys of other, damaged and absent pins. */
+  /** Positions of `ROOT_TYPES` in a listing by time. Skips keys of other, damaged and absent pins. */
   placesOf(keys: readonly string[], options?: AbortOptions): Promise<CreationPlace[]>
-  /** Number of `ITEM_TYPES` in a time range, from an index. */
+  /** Number of `ROOT_TYPES` in a time range, from an index. */
   countByCreation(range?: Pick<CreationRange, 'before' | 'after' | 'signal'>): Promise<number>
   /** Number of replicated pins allocated to each peer, without pins for all peers. */
   pinsPerPeer(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>

@@ -5,14 +5,14 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodePin, readPinPlacement } from './codec/index.ts'
 import type { PinPlacement } from './codec/index.ts'
 import { AllocationSets, setOf } from './allocation-sets.ts'
-import { isReplicated, ITEM_TYPES, typeBitsOf } from './coded-pins.ts'
+import { isReplicated, ROOT_TYPES, typeBitsOf } from './coded-pins.ts'
 import { creationTime, TIME_DIGITS, timeDigits } from './creation-time.ts'
 import type { AllocationCounts, CreationRange } from './interface.ts'
 import { PinPages } from './pages/pin-pages.ts'
 import { addTo, readCount, writeCount } from './stored-count.ts'
 
 /**
- * Items are counted by the first digits of their creation time: per interval of 4.7 hours, and of 65 seconds. A
+ * Pins are counted by the first digits of their creation time: per interval of 4.7 hours, and of 65 seconds. A
  * count up to some time adds up earlier intervals, and reads the pins of at most one short interval.
  */
 const INTERVALS = [6, 8] as const
@@ -118,7 +118,7 @@ export class PinIndex {
     }
   }
 
-  /** Number of items of a range. */
+  /** Number of pins of a range. */
   async count(store: Pick<DatastoreReader, 'entries'>, range: CreationRange): Promise<number> {
     const { from, to } = digitsOf(range)
     const end = await this.#countBefore(to, store, range)
@@ -138,7 +138,7 @@ export class PinIndex {
     return this.#sets.read(store, options)
   }
 
-  /** Number of items created before a time; undefined counts all. */
+  /** Number of pins created before a time; undefined counts all. */
   async #countBefore(
     digits: string | undefined,
     store: Pick<DatastoreReader, 'entries'>,
@@ -159,7 +159,7 @@ export class PinIndex {
     }
     const rest: KeyRange = { prefix: this.#pins, gte: this.#pins + done, lt: this.#pins + (digits ?? '') }
     for await (const chunk of store.entries(rest, options)) {
-      for (const { value } of chunk) count += Number(((value[0] ?? 0) & ITEM_TYPES) !== 0)
+      for (const { value } of chunk) count += Number(((value[0] ?? 0) & ROOT_TYPES) !== 0)
     }
     return count
   }
@@ -216,7 +216,7 @@ export class IndexGrowth {
   }
 
   add(place: StoredPlace, by: number): void {
-    if ((place.type & ITEM_TYPES) !== 0) addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
+    if ((place.type & ROOT_TYPES) !== 0) addTo(this.intervals, place.digits.slice(0, MAX_INTERVAL_DIGITS), by)
     if (!place.isReplicated) return
     const ids = place.allocations.map((bytes) => bytes.toString('hex'))
     const peers = ids.length < 2 ? ids : [...new Set(ids)].sort()

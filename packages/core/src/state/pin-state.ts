@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import { decodePin, isPinKey, pinKey, pinKeyToCid } from './codec/index.ts'
 import { splitPinLines } from './pages/pin-line.ts'
 import type { CreationEntry, PinIndex } from './pin-index.ts'
-import { ITEM_TYPES } from './coded-pins.ts'
+import { ROOT_TYPES } from './coded-pins.ts'
 import { placeOf } from './pin-index.ts'
 import { timeOfDigits } from './creation-time.ts'
 import type {
@@ -97,7 +97,7 @@ export class DatastorePinState implements PinState {
   }
 
   async *list(options: DecodeOptions = {}): AsyncGenerator<Pin> {
-    // Only some items have other pins than data pins. Searching the pages for them takes a tenth of the time.
+    // Only some pins have other pins than data pins. Searching the pages for them takes a tenth of the time.
     const isSearch = options.keys === undefined && !isOfType(PinTypeBits.pin, options.types ?? 0)
     if (isSearch || options.skips !== undefined) {
       yield* this.#listFromLines(options)
@@ -158,7 +158,7 @@ export class DatastorePinState implements PinState {
   async placesOf(keys: readonly string[], options: AbortOptions = {}): Promise<CreationPlace[]> {
     return (await this.getStored(keys, options)).flatMap(({ key, value }) => {
       const place = placeOf(key, value)
-      return place !== undefined && (place.type & ITEM_TYPES) !== 0
+      return place !== undefined && (place.type & ROOT_TYPES) !== 0
         ? [{ created: timeOfDigits(place.digits), key }]
         : []
     })

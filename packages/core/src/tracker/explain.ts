@@ -36,7 +36,7 @@ export function operationDetail(operation: Operation, circumstances: OperationCo
   }
 }
 
-/** Explains the state of an item without an operation. */
+/** Explains the state of a pin without an operation. */
 export function settledDetail(status: TrackerStatus, error: string): PinDetail {
   return {
     reason: SETTLED_REASONS[status] ?? 'the status is unknown',

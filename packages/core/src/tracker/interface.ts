@@ -6,13 +6,13 @@ import type { PinChange } from '../state/index.ts'
 import type { Holdings } from './holdings.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 
-/** Number of items with each status on this peer. */
+/** Number of pins with each status on this peer. */
 export interface StatusCounts {
   /** Without statuses that do not occur. */
   statuses: Partial<Record<TrackerStatus, number>>
   /**
    * Time of the last comparison of the pinset with the IPFS node. Active operations are counted as of now; settled
-   * items as of then, with the changes since. Zero while the node has not been available.
+   * pins as of then, with the changes since. Zero while the node has not been available.
    */
   comparedAt: Time
 }

@@ -17,7 +17,7 @@ export function exclusionOf(pin: Pin, share: PinShare | undefined): string | und
 }
 
 /**
- * The operation that the pinset requires of that peer; undefined for a sharded item, whose shards are pins of their
+ * The operation that the pinset requires of that peer; undefined for a sharded pin, whose shards are pins of their
  * own.
  */
 export function operationFor(pin: Pin | undefined, peer: PeerId, share?: PinShare): OperationKind | undefined {

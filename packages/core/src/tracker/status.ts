@@ -8,7 +8,7 @@ import type { OperationView } from './queue/operations.ts'
 
 /** Statuses that depend on the IPFS node's pinset, which has to be listed for them. */
 export const IPFS_STATUSES: StatusFilter = TrackerStatusBits.pinned | TrackerStatusBits.unexpectedly_unpinned
-/** Statuses that an item can have without an operation. */
+/** Statuses that a pin can have without an operation. */
 const SETTLED_STATUSES: StatusFilter = IPFS_STATUSES | TrackerStatusBits.sharded | TrackerStatusBits.remote
 
 /** True if a listing with that filter covers the pinset, not only the operations. */
@@ -30,12 +30,12 @@ export interface StatusSource {
 /** Same text as in the Go release, which clients may match. */
 export const NOT_PINNED_IN_IPFS = 'the item should be pinned but it is not'
 
-/** Status of an item without an operation that is allocated to this peer. */
+/** Status of a pin without an operation that is allocated to this peer. */
 export function ipfsInfo(pin: Pin, source: StatusSource, held: IpfsPinStatus): PinInfo {
   return settledInfo(pin, source, isPinnedAs(held, pin.maxDepth) ? 'pinned' : 'unexpectedly_unpinned')
 }
 
-/** Status of an item without an operation. */
+/** Status of a pin without an operation. */
 export function settledInfo(pin: Pin, source: StatusSource, status: TrackerStatus): PinInfo {
   const info = pinInfo(pin, source, status)
   if (status === 'unexpectedly_unpinned') info.error = NOT_PINNED_IN_IPFS
@@ -49,7 +49,7 @@ export function withMissingQueued(filter: StatusFilter): StatusFilter {
   return (filter & queued) === 0 ? filter & ~lacking : filter | lacking
 }
 
-/** Status of an item with the fields and the timestamp of its pin. */
+/** Status of a pin with the fields and the timestamp of its pin. */
 export function pinInfo(pin: Pin, source: StatusSource, status: TrackerStatus): PinInfo {
   return {
     cid: pin.cid,
@@ -94,7 +94,7 @@ export function unpinnedInfo(cid: CID, source: StatusSource, now: Time): PinInfo
 /**
  * Status of a CID with an operation.
  *
- * @param pin - the item of the pinset; undefined while it is being unpinned
+ * @param pin - the pin of the pinset; undefined while it is being unpinned
  */
 export function operationInfo(
   cid: CID,

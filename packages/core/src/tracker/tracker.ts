@@ -174,7 +174,7 @@ export class StatelessTracker implements PinTracker {
     const { peerId, share } = this.#components
     const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(pin.cid))
     const isRemoved = this.#retryStore?.acknowledge(pin.cid) === true
-    // An item that is sharded now may have been pinned here as a whole.
+    // A pin that is sharded now may have been pinned here as a whole.
     const kind = operationFor(pin, peerId, share) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
     if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
     this.#hasReceivedPins = false
@@ -584,7 +584,7 @@ export class StatelessTracker implements PinTracker {
     }
   }
 
-  /** Status of an item that does not depend on the IPFS node of this peer. */
+  /** Status of a pin that does not depend on the IPFS node of this peer. */
   #infoWithoutIpfs(pin: Pin): PinInfo | undefined {
     if (pin.type === 'meta-pin') return this.#info(pin, 'sharded')
     const reason = exclusionOf(pin, this.#components.share)

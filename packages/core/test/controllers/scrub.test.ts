@@ -3,11 +3,14 @@ import { blockKey } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { beforeEach, expect, it } from '@jest/globals'
+import type { CID } from 'multiformats/cid'
 import type { LocalReplicas } from '../../src/content/verify/index.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { Scrub } from '../../src/controllers/scrub.ts'
 import { CodedCluster } from '../content/shards/support.ts'
 import { holderOf, LEAF, replicate, TOP } from '../content/verify/support.ts'
 import type { Holder } from '../content/verify/support.ts'
+import { TestRuntime } from '../helpers/controllers.ts'
 
 let cluster: CodedCluster
 let holder: Holder
@@ -34,6 +37,7 @@ function scrubOf({ agent = 'kubo/0.44.0', interval }: { agent?: string; interval
         read.push(args[0].toString())
         return holder.replicas.verify(...args)
       },
+      isDamaged: (cid: CID) => holder.replicas.isDamaged(cid),
       damaged: () => holder.replicas.damaged()
     },
     datastore
@@ -88,10 +92,12 @@ it.each([[{ interval: 0 }], [{ agent: 'ipfs-cluster-node/0.1.0' }]])(
   async (init) => {
     const isBack = loseBlock()
     const scrub = scrubOf(init)
-    await Promise.all([scrub.run(), scrub.repair()])
+    const runtime = new TestRuntime().run(scrub)
+    await Promise.all([scrub.run(), runtime.resync()])
     expect({ read, isBack: isBack() }).toEqual({ read: [], isBack: false })
     await holder.shards.check(cluster.shards[1]!)
-    await Promise.all([scrub.run(), scrub.repair()])
+    await Promise.all([scrub.run(), runtime.resync(), until(isBack)])
+    await runtime.stop()
     expect({ read, isBack: isBack() }).toEqual({ read: [cluster.shards[1]!.toString()], isBack: true })
   }
 )
@@ -100,8 +106,9 @@ it('backs off from damage that cannot be repaired', async () => {
   replicate(cluster, ['b'])
   loseBlock(blockKey(LEAF.cid))
   await holder.replicas.verify(TOP.cid)
-  const scrub = scrubOf()
-  await scrub.repair()
-  await scrub.repair()
+  const runtime = new TestRuntime().run(scrubOf())
+  await until(() => read.length > 0)
+  await runtime.resync()
+  await runtime.stop()
   expect(read).toHaveLength(1)
 })

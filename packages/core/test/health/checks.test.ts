@@ -1,9 +1,9 @@
-import { describe, expect, it } from '@jest/globals'
 import { HistoryInfo, Time } from '@ipfs-cluster/api'
 import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
+import { describe, expect, it } from '@jest/globals'
 import { findHistoryFaults, healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
-import { PEER_CHECKS } from '../../src/health/peer-checks.ts'
+import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
 
 const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const LIST_AT_RISK =
@@ -36,6 +36,9 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
   return {
     peer: '12D3KooWnode1',
     cluster: 'films',
+    aliases: [],
+    policies: EMPTY_POLICY_REPORT,
+    peerChecks: testHealth().checks,
     repinning,
     rebuildsShards: true,
     pins: {
@@ -333,7 +336,7 @@ describe('healthChecks', () => {
 })
 
 it('names the checks with at most 9 characters, the column width of ctl and doctor', () => {
-  expect(Object.keys(PEER_CHECKS).filter((name) => name.length > 9)).toEqual([])
+  expect(testHealth().checks.filter(({ name }) => name.length > 9)).toEqual([])
 })
 
 describe('the history check', () => {

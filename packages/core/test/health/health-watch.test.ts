@@ -1,9 +1,10 @@
-import { afterEach, describe, expect, it } from '@jest/globals'
 import type { Time } from '@ipfs-cluster/api'
+import { afterEach, describe, expect, it } from '@jest/globals'
 import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
+import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
 
 const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
 const pins = {
@@ -17,6 +18,9 @@ const pins = {
 const healthy: ClusterState = {
   peer: 'a',
   cluster: '',
+  aliases: [],
+  policies: EMPTY_POLICY_REPORT,
+  peerChecks: testHealth().checks,
   repinning: false,
   rebuildsShards: true,
   pins: { ...pins, byReplicas: { 2: 3 } },

@@ -1,14 +1,15 @@
-import { describe, expect, it } from '@jest/globals'
 import { ClusterError, Id, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
+import { describe, expect, it } from '@jest/globals'
 import { drainedPeers } from '../../src/health/cluster-checks.ts'
 import { groupsOf, overviewOf, readState } from '../../src/health/overview.ts'
 import type { OverviewComponents } from '../../src/health/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
 import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
-import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
 import { healthyHolders } from '../peer/holders.ts'
 import { pingFrom } from '../peer/ping.ts'
+import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
+import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
 
 interface Replies {
   id?: Partial<Id> & { distrusts?: PeerId[] }
@@ -52,6 +53,11 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
     holdings: { latest: () => holders },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
+    records: { hasUsers: false },
+    aliases: { describe: async () => [] },
+    policySurvey: { report: async () => EMPTY_POLICY_REPORT },
+    health: testHealth(),
+    clocks: () => new Map(),
     isSettled: () => true
   }
 }

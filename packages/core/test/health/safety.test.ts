@@ -29,7 +29,7 @@ const components: SafetyComponents = {
   erasure: {
     refresh: async () => healthyHolders([SELF, B, C]),
     counts: async (_, without = []) => ({
-      items: without.length === 0 ? items : { ...items, critical: 2, lost: Number(without.includes(C)) },
+      codedPins: without.length === 0 ? items : { ...items, critical: 2, lost: Number(without.includes(C)) },
       alreadyUnavailable: 0,
       possiblyUnavailable: without.length
     })

@@ -58,7 +58,7 @@ async function store(): Promise<Datastore> {
 }
 
 const isStored = (datastore: Datastore, text: string) => async (): Promise<boolean> =>
-  new TextDecoder().decode(await datastore.get('/ts/members')).includes(text)
+  new TextDecoder().decode(await datastore.get('/ts/members/all')).includes(text)
 
 describe('KnownMembers', () => {
   it('remembers a tag across restarts, until the member has been online without it for a minute', async () => {
@@ -172,7 +172,7 @@ describe('KnownMembers', () => {
   it('lists no members until all online ones can have sent a ping', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     const stored = [{ id: OTHER_PEER, peername: 'node2', lastSeen: cluster.time }]
-    await datastore.put('/ts/members', new TextEncoder().encode(JSON.stringify(stored)))
+    await datastore.put('/ts/members/all', new TextEncoder().encode(JSON.stringify(stored)))
     const members = await cluster.start(datastore, 1000)
     expect(members.down()).toEqual([])
     cluster.time += 1000
@@ -184,7 +184,7 @@ describe('KnownMembers', () => {
     'starts without known members if the datastore contains %s',
     async (text) => {
       const [cluster, datastore] = [new Cluster(), await store()]
-      await datastore.put('/ts/members', new TextEncoder().encode(text))
+      await datastore.put('/ts/members/all', new TextEncoder().encode(text))
       const members = await cluster.start(datastore)
       expect(members.down()).toEqual([])
       expect(cluster.warnings).toHaveLength(1)

@@ -8,6 +8,7 @@ import { encodeSchedulingState, parseSchedulingState, replaces } from '../../src
 import type { SchedulingState } from '../../src/members/scheduling-state.ts'
 import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import type { PubsubMessage, Topic } from '../../src/network/index.ts'
+import { scratchDatastore } from '../helpers/datastore.ts'
 import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 /** A pubsub topic in memory. */
@@ -55,7 +56,7 @@ async function start(
     logger: nullLogger,
     isTrusted,
     topic: pubsub.topic(self),
-    ...(datastore && { datastore }),
+    datastore: datastore ?? scratchDatastore(),
     ...(now && { now })
   })
   running.push(schedulingStates)

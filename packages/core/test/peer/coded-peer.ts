@@ -15,6 +15,7 @@ import type { ClusterInit } from '../../src/peer/index.ts'
 import { isChildPin } from '../../src/state/child-pin-metadata.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { toAsync } from '../content/import/support.ts'
+import { scratchDatastore } from '../helpers/datastore.ts'
 import { PEER } from '../tracker/fakes.ts'
 import { TestPeer } from './fakes.ts'
 
@@ -41,9 +42,12 @@ export class CodedPeer extends TestPeer {
     super({
       adder: adder(),
       init: { stateSyncInterval: 20, repair: { releaseAfter: 20 }, ...init },
-      schedulingStates: Object.assign(new SchedulingStates({ logger: nullLogger, isTrusted: () => true }), {
-        subscribers: () => HOLDERS
-      }),
+      schedulingStates: Object.assign(
+        new SchedulingStates({ datastore: scratchDatastore(), logger: nullLogger, isTrusted: () => true }),
+        {
+          subscribers: () => HOLDERS
+        }
+      ),
       known: {
         down: () => [],
         lacksTrustedMember: () => false,

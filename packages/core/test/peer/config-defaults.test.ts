@@ -8,8 +8,9 @@ import * as crdt from '../../src/consensus/crdt/defaults.ts'
 import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_STATE_SYNC_INTERVAL } from '../../src/controllers/defaults.ts'
 import * as repair from '../../src/controllers/placement/defaults.ts'
 import { IPFS_HTTP_DEFAULTS } from '../../src/ipfs/defaults.ts'
+import { DEFAULT_PEER_WATCH_INTERVAL } from '../../src/members/defaults.ts'
 import * as network from '../../src/network/defaults.ts'
-import * as cluster from '../../src/peer/defaults.ts'
+import { DEFAULT_REPLICATION_FACTOR } from '../../src/operations/pin/defaults.ts'
 import * as pintracker from '../../src/tracker/defaults.ts'
 
 const made = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
@@ -17,12 +18,12 @@ const made = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
 /** Components can be used without a service.json, so some defaults are declared twice, see docs/decisions/0010. */
 describe('defaults of components match those of their configuration sections', () => {
   it.each([
-    [made.cluster.replicationFactorMin, cluster.DEFAULT_REPLICATION_FACTOR],
-    [made.cluster.replicationFactorMax, cluster.DEFAULT_REPLICATION_FACTOR],
+    [made.cluster.replicationFactorMin, DEFAULT_REPLICATION_FACTOR],
+    [made.cluster.replicationFactorMax, DEFAULT_REPLICATION_FACTOR],
     [made.cluster.stateSyncInterval, DEFAULT_STATE_SYNC_INTERVAL],
     [made.cluster.pinRecoverInterval, DEFAULT_PIN_RECOVER_INTERVAL],
     [made.cluster.pinRecoverInterval, pintracker.DEFAULT_RECOVER_INTERVAL],
-    [made.cluster.peerWatchInterval, cluster.DEFAULT_PEER_WATCH_INTERVAL],
+    [made.cluster.peerWatchInterval, DEFAULT_PEER_WATCH_INTERVAL],
     [made.cluster.monitorPingInterval, monitor.DEFAULT_PING_INTERVAL],
     [made.cluster.dialPeerTimeout, network.DEFAULT_DIAL_TIMEOUT],
     [made.cluster.connectionManager, network.DEFAULT_WATERMARKS],

@@ -9,9 +9,12 @@ import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts
 import { metricsAllocator } from '../../src/allocation/allocator/index.ts'
 import { informersOf } from '../../src/allocation/informer/informers.ts'
 import { monitor } from '../../src/allocation/monitor/index.ts'
-import type { Consensus, ConsensusHooks, PutOptions, UnpinOptions } from '../../src/consensus/interface.ts'
+import { Freshness, PinWriter } from '../../src/consensus/index.ts'
+import type { PutOptions } from '../../src/consensus/index.ts'
+import type { Consensus, ConsensusHooks, UnpinOptions } from '../../src/consensus/interface.ts'
 import { Records } from '../../src/consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../../src/content/import/interface.ts'
+import { ProvisionalPins } from '../../src/controllers/retention/provisional-pins.ts'
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
 import { formatPing } from '../../src/members/metrics.ts'
@@ -23,7 +26,7 @@ import type { Cluster, ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwor
 import { Lifecycle } from '../../src/peer/lifecycle.ts'
 import { createUseCases } from '../../src/peer/use-cases.ts'
 import type { UseCases } from '../../src/peer/use-cases.ts'
-import { isExpired } from '../../src/state/index.ts'
+import { isSamePin } from '../../src/state/codec/pin.ts'
 import { pinTracker } from '../../src/tracker/index.ts'
 import type { PinTracker, PinTrackerInit } from '../../src/tracker/index.ts'
 import { FakeIpfs, FakeState, IPFS_ID, PEER } from '../tracker/fakes.ts'
@@ -44,8 +47,7 @@ export class FakeConsensus implements Consensus {
   }
 
   /** Normalizes the pin like its encoding does. */
-  async logPin(pin: Pin, { replaces }: PutOptions = {}): Promise<void> {
-    if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return
+  async logPin(pin: Pin, _options?: PutOptions): Promise<void> {
     const { metadata, origins, timestamp, expireAt } = pin
     const stored: Pin = {
       ...pin,
@@ -67,11 +69,11 @@ export class FakeConsensus implements Consensus {
     return true
   }
 
-  async logUnpin({ cid }: Pin, { expiredBy }: UnpinOptions = {}): Promise<void> {
-    const pin = await this.state.get(cid)
-    if (expiredBy !== undefined && (pin === undefined || !isExpired(pin, expiredBy))) return
-    this.state.delete(cid)
-    this.hooks.onDelete(cid)
+  async logUnpin(pin: Pin, { ifUnchanged = false }: UnpinOptions = {}): Promise<boolean> {
+    if (ifUnchanged && !isSamePin(this.state.now(pin.cid), pin)) return false
+    this.state.delete(pin.cid)
+    this.hooks.onDelete(pin.cid)
+    return true
   }
 
   async peers(): Promise<PeerId[]> {
@@ -243,18 +245,29 @@ export class TestPeer {
     const init = { peername, ...options.init }
     const datastore = memoryDatastore()
     const records = new Records({ datastore, logger })
+    const freshness = new Freshness({ consensus, records })
+    const shared = { peerId: PEER, datastore, events, consensus: consensus as Consensus, freshness, ipfs }
+    const blockWriter = new ProvisionalPins({
+      ...shared,
+      log: logger.forComponent('adder'),
+      state: consensus.state,
+      isDown: () => false,
+      release: (pin) => tracker.track(pin, true)
+    })
     const components = {
-      datastore,
+      ...shared,
       records,
       logger,
-      peerId: PEER,
-      events,
-      consensus,
-      ipfs,
+      writer: new PinWriter(consensus),
+      swarm: { hasUnconnectedMembers: false },
+      capacity: { fullReason: undefined, isLimited: false },
+      clocks: () => new Map(),
+      disk: { usage: async () => undefined, hasUnverifiedTables: () => false, isDamaged: () => false },
+      extensionRpc: undefined,
       tracker,
       allocator: metricsAllocator()({ metrics }),
       adder,
-      blockWriter: ipfs,
+      blockWriter,
       workers: new WorkerRegistry(),
       known: options.known ?? {
         down: () => [],
@@ -262,14 +275,14 @@ export class TestPeer {
         tags: () => new Map(),
         isForgotten: () => false
       },
-      schedulingStates: options.schedulingStates ?? new SchedulingStates({ logger, isTrusted: () => true }),
+      schedulingStates: options.schedulingStates ?? new SchedulingStates({ datastore, logger, isTrusted: () => true }),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
     }
     this.useCases = createUseCases(components, init)
     this.lifecycle = new Lifecycle(this.useCases, init)
     this.cluster = clusterFor(this.useCases, { checks: [] }, { api: 'library' })
-    this.#components = [datastore, records, local, tracker, this.lifecycle]
+    this.#components = [datastore, records, local, tracker, blockWriter, this.lifecycle]
   }
 
   /** Emits an event for each change of the pinset, as a real peer does. */

@@ -1,22 +1,23 @@
 import { cidToText, defaultAddParams } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { cborBlock } from '@ipfs-cluster/dag'
 import { cidOfBlockId } from '@ipfs-cluster/merkle-crdt'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { encodeBroadcast } from '../../../lib/merkle-crdt/src/sync/broadcast.ts'
-import { ItemPins } from '../../src/content/import/sharding/item-pins.ts'
-import { isChildPin, pendingOn } from '../../src/state/child-pin-metadata.ts'
-import { ChildPins } from '../../src/operations/pin/sharded/child-pins.ts'
-import { Pinning } from '../../src/operations/pin/pinning.ts'
 import type { CrdtConsensus } from '../../src/consensus/crdt/index.ts'
-import { cborBlock } from '@ipfs-cluster/dag'
+import { PinWriter } from '../../src/consensus/index.ts'
+import { ShardedPins } from '../../src/content/import/sharding/sharded-pins.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
-import type { TestBlocks, TestReplica } from '../consensus/crdt/helpers.ts'
-import { dump, testReplica, TestTopic } from '../consensus/crdt/helpers.ts'
-import { testCid } from '../tracker/fakes.ts'
-import { FakeIpfsNode } from './fakes.ts'
-import { HOLDERS } from './coded-peer.ts'
+import { Pinning } from '../../src/operations/pin/pinning.ts'
+import { ChildPins } from '../../src/operations/pin/sharded/child-pins.ts'
+import { isChildPin, leaseHolderOf } from '../../src/state/child-pin-metadata.ts'
 import { NO_POLICIES } from '../allocation/policies/no-policies.ts'
+import { dump, testReplica, TestTopic } from '../consensus/crdt/helpers.ts'
+import type { TestBlocks, TestReplica } from '../consensus/crdt/helpers.ts'
+import { testCid } from '../tracker/fakes.ts'
+import { HOLDERS } from './coded-peer.ts'
+import { FakeIpfsNode } from './fakes.ts'
 
 /** Shards of a group, the index shard first. */
 const SHARDS = 3
@@ -55,10 +56,14 @@ export class ItemPeer {
     deltas.peers.push(consensus.set)
     this.ipfs.up()
     const log = nullLogger.forComponent('cluster')
-    this.#childPins = new ChildPins({ peerId, consensus, ipfs: this.ipfs, log })
+    const writer = new PinWriter(consensus)
+    this.#childPins = new ChildPins({ writer, peerId, consensus, ipfs: this.ipfs, log })
     this.#pinning = new Pinning(
       {
         policies: NO_POLICIES,
+        denials: { check: async () => {}, checkPath: async () => {} },
+        writer,
+        schedulingStates: { list: () => [] },
         goPeers: () => [],
         consensus,
         ipfs: this.ipfs,
@@ -68,7 +73,7 @@ export class ItemPeer {
         untilPinned: async () => {},
         log
       },
-      { followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
+      { disableRepinning: true, followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
     )
   }
 
@@ -82,11 +87,11 @@ export class ItemPeer {
 
   async add(groups: readonly number[]): Promise<void> {
     const pinning = this.#pinning
-    const pins = new ItemPins(
+    const pins = new ShardedPins(
       {
         putLocal: (blocks) => this.ipfs.putBlocks(blocks),
         pinChild: (pin, options) => pinning.pinChild(pin, options),
-        pinItems: (items, childPins, options) => pinning.pinItems(items, childPins, options),
+        pinRootPins: (items, childPins, options) => pinning.pinRootPins(items, childPins, options),
         unpinChildren: (created, anchors) => this.#childPins.rollBack(created, anchors)
       },
       defaultAddParams()
@@ -95,7 +100,7 @@ export class ItemPeer {
     try {
       for (const group of groups) {
         const [reference = null, ...others] = shardsOf(group)
-        await pins.pinShard({ ...shard, cid: reference!, reference: null }, { isAnchor: true })
+        await pins.pinShard({ ...shard, cid: reference!, reference: null }, { isIndexPin: true })
         for (const cid of others) await pins.pinShard({ ...shard, cid, reference }, {})
       }
       await pins.complete(clusterDagOf(groups), [itemOf(groups)], {})
@@ -119,9 +124,10 @@ export class ItemPeer {
   /** Does with items what a walk over the pinset does. */
   async walk(): Promise<void> {
     const pins = await this.pins()
-    const left = pins.filter((pin) => pendingOn(pin) === this.peerId && !this.#childPins.isActive(pin.cid))
+    const left = pins.filter((pin) => leaseHolderOf(pin) === this.peerId && !this.#childPins.isActive(pin.cid))
     await this.#childPins.sweep(left, {})
-    await this.#pinning.restoreChildPins({})
+    const { recentShards } = this.#pinning
+    for (const key of recentShards.keys()) await recentShards.restore(key, {})
   }
 
   pins(): Promise<Pin[]> {

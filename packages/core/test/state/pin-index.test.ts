@@ -1,12 +1,12 @@
-import { describe, expect, it, jest } from '@jest/globals'
-import { REPLICATION_STATES, peerIdFromBytes, peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
+import { controlKey, peerIdFromBytes, peerIdToBytes, PinTypeBits, REPLICATION_STATES, Time } from '@ipfs-cluster/api'
 import type { Pin, PinsOverview, PinType } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
-import { codedShardMetadata, creationTime, datastorePinState, ITEM_TYPES, PinIndex } from '@ipfs-cluster/core/state'
+import { creationTime, datastorePinState, PinIndex, ROOT_TYPES } from '@ipfs-cluster/core/state'
 import type { CreationListOptions, PinState } from '@ipfs-cluster/core/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
 import { countReplicas, Holders, listByReplicas } from '../../src/content/replicas/index.ts'
@@ -20,7 +20,7 @@ const KINDS = {
   codedItem: { type: 'meta-pin' },
   dag: { type: 'clusterdag-pin' },
   shard: { type: 'shard-pin' },
-  codedShard: { type: 'shard-pin', metadata: codedShardMetadata(1) }
+  codedShard: { type: 'shard-pin', metadata: { [controlKey('tolerance')]: '1' } }
 } as const satisfies Record<string, Partial<Pin>>
 
 type Counts = Omit<PinsOverview, 'total' | 'retained' | 'allocatedEverywhere' | 'untrusted'>
@@ -81,7 +81,7 @@ class IndexedPins {
   expected({ types = 0, before = Infinity, after = -Infinity, order, behind }: CreationListOptions): string[] {
     const all = [...this.pins]
       .filter(
-        ([, each]) => types === 0 || (PinTypeBits[each.type] & types) !== 0 || (types === ITEM_TYPES && isCoded(each))
+        ([, each]) => types === 0 || (PinTypeBits[each.type] & types) !== 0 || (types === ROOT_TYPES && isCoded(each))
       )
       .map(([key, { timestamp }]) => ({ key, created: creationTime(key, timestamp).toMilliseconds() }))
       .filter(({ created }) => created < before && created > after)
@@ -284,7 +284,7 @@ describe('the index of a pinset', () => {
         fc.array(fc.array(change, { maxLength: 8 }), { maxLength: 12 }),
         fc.array(fc.record({ before: bound, after: bound }), { minLength: 1, maxLength: 4 }),
         fc.constantFrom('newest' as const, 'oldest' as const),
-        fc.constantFrom(0, PinTypeBits.pin, ITEM_TYPES, PinTypeBits['meta-pin'] | PinTypeBits['shard-pin']),
+        fc.constantFrom(0, PinTypeBits.pin, ROOT_TYPES, PinTypeBits['meta-pin'] | PinTypeBits['shard-pin']),
         async (batches, ranges, order, types) => {
           const pins = new IndexedPins()
           await pins.datastore.open()
@@ -300,10 +300,10 @@ describe('the index of a pinset', () => {
             const range = { ...(before !== undefined && { before }), ...(after !== undefined && { after }) }
             const wanted = pins.expected({ ...range, order, types })
             expect(await pins.listed({ ...range, order, types })).toEqual(wanted)
-            expect(await pins.state.countByCreation(range)).toBe(pins.expected({ ...range, types: ITEM_TYPES }).length)
+            expect(await pins.state.countByCreation(range)).toBe(pins.expected({ ...range, types: ROOT_TYPES }).length)
           }
           const places = await pins.state.placesOf([...pins.pins.keys(), 'NONE'])
-          const listed = (await Array.fromAsync(pins.state.listByCreation({ types: ITEM_TYPES }))).flat()
+          const listed = (await Array.fromAsync(pins.state.listByCreation({ types: ROOT_TYPES }))).flat()
           expect(new Map(places.map(({ key, created }) => [key, created]))).toEqual(
             new Map(listed.map(({ key, created }) => [key, created]))
           )

@@ -1,19 +1,20 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
-import { encodePin, pinKey } from '../../src/state/codec/index.ts'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { DamagedPins } from '../../src/content/verify/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
+import { encodePin, pinKey } from '../../src/state/codec/index.ts'
 import { AUDIT_SIZE, DEFAULT_CONCURRENT_PINS, MAX_LISTED_HOLDINGS, MAX_OVERCOMMIT } from '../../src/tracker/defaults.ts'
 import { NOT_PINNED_IN_IPFS } from '../../src/tracker/index.ts'
 import type { PinTrackerComponents, PinTrackerEvents, PinTrackerInit } from '../../src/tracker/index.ts'
 import { infoOf } from '../../src/tracker/listing/status-entry.ts'
 import { FULL_QUEUE } from '../../src/tracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/tracker/tracker.ts'
-import { DamagedPins } from '../../src/content/verify/index.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { scratchDatastore } from '../helpers/datastore.ts'
 import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 const DOWN = 'Post "http://127.0.0.1:5001/api/v0/pin/ls": dial tcp 127.0.0.1:5001: connect: connection refused'
@@ -1157,7 +1158,7 @@ describe('a listing with a damaged replica', () => {
   ])('shows it as failed, with the filter %d and the pins %j', async (filter, numbers, expected) => {
     for (const n of [1, 2]) pin(n)
     await until('both are pinned', async () => Object.keys(await list('pinned')).length === 2)
-    const damaged = new DamagedPins({ logger: nullLogger, peerId: PEER, state })
+    const damaged = new DamagedPins({ datastore: scratchDatastore(), logger: nullLogger, peerId: PEER, state })
     await damaged.add(testCid(2))
     const keys = numbers?.map((n) => pinKey(testCid(n)))
     const infos = (await collect(damaged.correctListing(tracker, filter, { keys }))).flat().map(infoOf)

@@ -1,5 +1,5 @@
 /** The metadata through which imports recognize their pins (docs/reference/pin-import.md#metadata). */
-import { CHOSEN_PEERS_KEY, cidToText, LEAVING_KEY, POLICY_KEY, RESERVED_METADATA, Time } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, controlOf, POLICY_KEY, Time } from '@ipfs-cluster/api'
 import type { Pin, PinChanges, PinMode } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { SourcePin } from './sources/interface.ts'
@@ -16,11 +16,13 @@ const VIA = 'imported-via'
 export const UPLOADED: Readonly<Record<string, string>> = { [VIA]: 'gateway' }
 
 /** Keys that control a cluster, and that a source therefore must not set. */
-const NOT_COPIED = new Set([...RESERVED_METADATA, POLICY_KEY, LEAVING_KEY, CHOSEN_PEERS_KEY, OWNED, PRUNED, VIA, ''])
+const NOT_COPIED = new Set([POLICY_KEY, OWNED, PRUNED, VIA, ''])
 
 /** The metadata of a new pin. */
 export function metadataFor({ cid, metadata }: SourcePin, label: string): Record<string, string> {
-  const copied = Object.entries(metadata ?? {}).filter(([key]) => !NOT_COPIED.has(key) && !key.startsWith(SOURCE))
+  const copied = Object.entries(clientMetadata(metadata) ?? {}).filter(
+    ([key]) => !NOT_COPIED.has(key) && !key.startsWith(SOURCE)
+  )
   return { ...Object.fromEntries(copied), [OWNED]: suffixOf(cid), [SOURCE + label]: 'listed' }
 }
 
@@ -66,7 +68,7 @@ export function changesIfRemoved(pin: Pin, label: string, expireAt: Time): PinCh
 
 /** True if another owner's pin can disappear without the action of an operator. */
 export function isTemporary(pin: Pin): boolean {
-  return !isImported(pin) && (expires(pin) || pin.metadata?.['requested'] === 'true')
+  return !isImported(pin) && (expires(pin) || controlOf(pin).isRequested === true)
 }
 
 function expires({ expireAt }: Pin): boolean {

@@ -1,4 +1,4 @@
-import { cidToText, CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import { cidToText, CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
 import type { Cell, Columns, Printer } from './printer.ts'
 import { countOf, sizeOf } from './text/humanize.ts'
@@ -37,8 +37,8 @@ const REPAIR_COLUMNS: Columns = {
 }
 
 /** Prints an erasure-coded pin as a row. */
-export const codedItemPrinter: Printer<CodedItemInfo> = {
-  json: CodedItemInfo.toJSON,
+export const codedItemPrinter: Printer<CodedPinInfo> = {
+  json: CodedPinInfo.toJSON,
   view: (item) => {
     const { cid, state, size, name } = item
     const row = [cidToText(cid), stateCell(state), spareOf(item), codeOf(item), sizeOf(size), name, noteOf(item)]
@@ -118,7 +118,7 @@ export function checkTotals(checks: { count: number; size: number; damaged: numb
   return `${countOf(count, 'shard')} read, ${sizeOf(size)}: ${found}${rest}`
 }
 
-function noteOf({ data, state, margin, toleratedPeers, promisedPeers }: CodedItemInfo): string {
+function noteOf({ data, state, margin, toleratedPeers, promisedPeers }: CodedPinInfo): string {
   if (data === 0) return 'the shard list cannot be read'
   if (state === 'unknown') return 'some peers do not report their shards'
   if (state === 'crowded') return `tolerates the loss of ${countOf(toleratedPeers, 'peer')} instead of ${promisedPeers}`
@@ -155,11 +155,11 @@ function nameOf({ peer, peername }: { peer: PeerId; peername: string }): string 
   return peername || peer
 }
 
-function codeOf({ data, parity }: CodedItemInfo): string {
+function codeOf({ data, parity }: CodedPinInfo): string {
   return data === 0 ? '' : `${data}+${parity}`
 }
 
-function spareOf({ state, margin }: CodedItemInfo): string {
+function spareOf({ state, margin }: CodedPinInfo): string {
   return state === 'unknown' || margin < 0 ? '' : String(margin)
 }
 

@@ -1,4 +1,4 @@
-import { AddedOutput, cidToText, compareText, escapeControls, Pin, SizedPin } from '@ipfs-cluster/api'
+import { AddedOutput, cidToText, clientMetadata, compareText, escapeControls, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
@@ -62,7 +62,7 @@ function pinText(pin: Pin): string {
     typeOf(pin),
     placement(pin),
     depth(pin.maxDepth),
-    `Metadata: ${Object.keys(pin.metadata ?? {}).length > 0 ? 'yes' : 'no'}`,
+    `Metadata: ${Object.keys(clientMetadata(pin.metadata) ?? {}).length > 0 ? 'yes' : 'no'}`,
     `Exp: ${clock(pin.expireAt) ?? '∞'}`,
     `Added: ${clock(pin.timestamp) ?? 'unknown'}`
   ]

@@ -1,4 +1,4 @@
-import { cidToText, escapeControls, LEAVING_KEY, parseIpfsPath } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, escapeControls, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -46,8 +46,8 @@ export async function pinAt(client: ClusterClient, path: string): Promise<Pin | 
 function lostBetween(before: Pin, after: Pin): string[] {
   const lost: string[] = []
   if (before.name !== '' && before.name !== after.name) lost.push(`the name ${quoted(before.name)}`)
-  const entries = Object.entries(before.metadata ?? {}).filter(
-    ([key, value]) => key !== LEAVING_KEY && after.metadata?.[key] !== value
+  const entries = Object.entries(clientMetadata(before.metadata) ?? {}).filter(
+    ([key, value]) => after.metadata?.[key] !== value
   )
   if (entries.length > 0)
     lost.push(`the metadata ${entries.map(([key, value]) => quoted(`${key}=${value}`)).join(' ')}`)

@@ -49,7 +49,7 @@ const reply =
 describe('import', () => {
   it('copies names, modes and metadata, without shards and reserved metadata', async () => {
     const [named, direct, both, sharded, shard] = [newCid(), newCid(), newCid(), newCid(), newCid()]
-    const metadata = { app: 'x', requested: 'true', policy: 'gold', 'imported-from:old': 'listed' }
+    const metadata = { app: 'x', 'ipfs-cluster.requested': 'true', policy: 'gold', 'imported-from:old': 'listed' }
     const lines = [
       `${named} two words`,
       `${direct} direct`,

@@ -1,6 +1,6 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
-import { Ledger, undoPin } from '@ipfs-cluster/core/volunteer'
+import { ShareLedger, undoPin } from '@ipfs-cluster/core/volunteer'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
@@ -51,7 +51,7 @@ export async function unpinShare(
   await datastore.open(options)
   try {
     let count = 0
-    for await (const entry of new Ledger(datastore, peerId).entries(options)) {
+    for await (const entry of new ShareLedger(datastore, peerId).entries(options)) {
       await undoPin(ipfs, entry, options)
       count++
     }

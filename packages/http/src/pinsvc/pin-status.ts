@@ -1,4 +1,4 @@
-import { cidToText, newJsonMap, stringify } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, newJsonMap, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, Multiaddr, Pin, Time } from '@ipfs-cluster/api'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 
@@ -37,7 +37,7 @@ export function encodePinResults({ count, results }: PinResults): string {
 function pinStatusToJSON({ status, created, pin, delegates, request }: PinStatus): JsonObject {
   const cid = cidToText(pin.cid)
   const origins = pin.origins ?? []
-  const meta = Object.assign(newJsonMap(), pin.metadata)
+  const meta = Object.assign(newJsonMap(), clientMetadata(pin.metadata))
   return {
     requestid: request?.id ?? cid,
     status,

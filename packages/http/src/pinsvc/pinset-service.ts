@@ -2,7 +2,7 @@ import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
-import { creationTime, ITEM_TYPES, typeBitsOf, notPinned } from '@ipfs-cluster/core/state'
+import { creationTime, ROOT_TYPES, typeBitsOf, notPinned } from '@ipfs-cluster/core/state'
 import type { CreationPlace } from '@ipfs-cluster/core/state'
 import type { AbortOptions, KeyedQueue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -169,7 +169,7 @@ export class PinsetService implements PinningService {
   /** Shards, and sharded items without an erasure code, are not pins of the service. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const pin = await this.#cluster.state.get(cid, options)
-    return pin !== undefined && (typeBitsOf(pin) & ITEM_TYPES) !== 0 ? pin : undefined
+    return pin !== undefined && (typeBitsOf(pin) & ROOT_TYPES) !== 0 ? pin : undefined
   }
 }
 

@@ -1,4 +1,4 @@
-import { ITEM_TYPES } from '@ipfs-cluster/core/state'
+import { ROOT_TYPES } from '@ipfs-cluster/core/state'
 import type { CreationPlace, PinState } from '@ipfs-cluster/core/state'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { compareNewest, TopK } from '../pinset/creation-order.ts'
@@ -40,7 +40,7 @@ export function search(state: PinState, options: SearchOptions): Promise<Found> 
 async function searchAll(state: PinState, { filter, status, size, behind, signal }: SearchOptions): Promise<Found> {
   const newest = new TopK(size, compareNewest)
   let count = 0
-  for await (const pins of scan(state, filter, { types: ITEM_TYPES, ...(signal && { signal }) })) {
+  for await (const pins of scan(state, filter, { types: ROOT_TYPES, ...(signal && { signal }) })) {
     for (const { created, key, allocations } of pins) {
       if (status?.matches(key, allocations) === false) continue
       count++
@@ -78,7 +78,7 @@ async function searchRecent(
   const { before, after } = filter
   const range = { before, after, ...(signal && { signal }) }
   const newest: CreationPlace[] = []
-  const options = { ...range, types: ITEM_TYPES, ...(behind && { behind }) }
+  const options = { ...range, types: ROOT_TYPES, ...(behind && { behind }) }
   for await (const batch of size === 0 ? [] : state.listByCreation(options)) {
     for (const pin of batch) {
       if (newest.length < size && status?.matches(pin.key) !== false)

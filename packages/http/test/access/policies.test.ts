@@ -102,7 +102,10 @@ it('keeps the policy of a replaced pin that a user has requested', async () => {
   const { cid } = (await served.root.add('replaced', 'meta-policy=kept')).lines[0]
   await (await served.user()).rest(`POST /pins/${cid}`)
   await served.root.rest(`POST /pins/bafkqaald?pin-update=${cid}&unpin=true`)
-  await until(async () => (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata.requested === 'true')
+  await until(
+    async () =>
+      (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata['ipfs-cluster.requested'] === 'true'
+  )
   expect(await policyOf(cid)).toBe('kept')
 })
 

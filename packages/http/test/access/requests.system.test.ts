@@ -59,7 +59,7 @@ describe('isolation', () => {
     expect(seen).toContain('event: pin:put')
     expect(seen).not.toMatch(new RegExp(`MARKED|${alice.name}|${foreign}`))
     expect((await bob.rest('GET /allocations?name=MARKED')).status).toBe(204)
-    expect(await sharedPin(common)).toMatchObject({ name: '', metadata: { requested: 'true' } })
+    expect(await sharedPin(common)).toMatchObject({ name: '', metadata: { 'ipfs-cluster.requested': 'true' } })
   })
 
   it.each([
@@ -100,7 +100,7 @@ describe('isolation', () => {
     'replication=1',
     'replication-min=-1',
     `user-allocations=${PEER}`,
-    'meta-requested=true',
+
     'shard=true',
     'no-pin=true',
     'redundancy=standard'
@@ -159,7 +159,7 @@ describe('the shared pin', () => {
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`POST /pins/${cid}?expire-in=2s`)
     await until(async () => !(await expires(cid)))
-    expect(await sharedPin(cid)).toMatchObject({ metadata: { requested: 'true' } })
+    expect(await sharedPin(cid)).toMatchObject({ metadata: { 'ipfs-cluster.requested': 'true' } })
   })
 
   it('fails its requests when an operator removes it', async () => {
@@ -277,12 +277,28 @@ describe('a replacement', () => {
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`POST /pins/${available()}?pin-update=${cid}&unpin=true`)
     await until(async () => (await sharedPin(cid))?.name !== 'site')
-    expect(await sharedPin(cid)).toMatchObject({ metadata: { requested: 'true' } })
+    expect(await sharedPin(cid)).toMatchObject({ metadata: { 'ipfs-cluster.requested': 'true' } })
     expect(await expires(cid)).toBe(false)
     await user.rest(`DELETE /pins/${cid}`)
     await until(() => expires(cid))
     unsubscribe()
     expect(expired).toEqual([])
-    expect(await sharedPin(cid)).toMatchObject({ name: '', metadata: { requested: 'true' } })
+    expect(await sharedPin(cid)).toMatchObject({ name: '', metadata: { 'ipfs-cluster.requested': 'true' } })
   })
+})
+
+it.each(['an operator', 'a user'])('%s cannot set control state', async (role) => {
+  const [client, cid] = [role === 'a user' ? await served.user() : served.root, available()]
+  const [query, metadata] = ['meta-ipfs-cluster.replicas=1', { 'ipfs-cluster.replicas': '1' }]
+  await client.rest(`POST /pins/${cid}`)
+  const replies = {
+    pin: await client.rest(`POST /pins/${cid}?${query}`),
+    keep: await client.rest(`POST /pins/${cid}?keep=true&${query}`),
+    batch: await client.rest('POST /pins/batch', { cid, metadata }),
+    change: await client.rest(`PATCH /pins/${cid}`, { metadata }),
+    add: await client.add('reserved', query),
+    alias: await client.rest('PUT /aliases/reserved', { target: cid, metadata }),
+    service: await client.pinsvc('POST /pins', { cid, meta: metadata })
+  }
+  expect(Object.entries(replies).filter(([, { text }]) => !text.includes('is reserved'))).toEqual([])
 })

@@ -7,13 +7,10 @@
  * | `/c` | Go release | CRDT consensus: set, heads, delta blocks (`merkle-crdt/set/keys.ts`); the prefix is configurable |
  * | `/dht` | Go release | DHT records |
  * | `/ts/crdt` | ours | bookkeeping of the CRDT consensus: number of pins, index by creation time and peer, pages of the pinset, missing blocks, history base, journal, reallocations that met concurrent changes |
- * | `/ts/added` | ours | `/ts/added/<CID>`: recently added content, until its pin arrives |
- * | `/ts/scheduling` | ours | `/ts/scheduling/<peer>`: peers that are cordoned, drained, under maintenance or lost |
- * | `/ts/members` | ours | known members, so that missing ones are noticed |
- * | `/ts/index` | ours, reserved | `/ts/index/<field>/<value>/<KEY>`: pins by name, metadata, expiry |
- * | `/ts/status` | ours | `/ts/status/<KEY>`: pending unpins, and failed operations with attempts and retry time |
- * | `/ts/watched` | ours | pins whose completion is awaited, and the last published states of aliases and health checks |
- * | `/ts/webhooks` | ours | `/ts/webhooks/<ID>`: the outbox of a webhook |
+ * | `/ts/staged`, `/ts/replacing`, `/ts/cleaning` | ours | an unfinished import or cleanup of the CRDT |
+ * | `/ts/raft` | ours | the pinset of a Raft peer |
+ * | `/ts/synced` | ours | written by the pin tracker to force a sync |
+ * | other keys in `/ts` | ours | the ledgers that `packages/core/src/state/ledger.ts` lists |
  *
  * A Go peer may replace this one on the same directory, and vice versa: it reads the first two and ignores everything
  * under `/ts`. Therefore our entries must be derivable from Go's keys, with seven exceptions: missing blocks are found

@@ -6,7 +6,7 @@ import type { Block } from '@ipfs-cluster/dag'
 import { checkCode } from './checks.ts'
 import { DEFAULT_SHARD_SIZE, MAX_BLOCK_BYTES, MAX_CHILD_PINS } from './defaults.ts'
 import { GroupEncoder } from './group-encoder.ts'
-import type { ErasureCode, ItemBlock, ShardBlock } from './interface.ts'
+import type { ErasureCode, CodedBlock, ShardBlock } from './interface.ts'
 import { encodeManifest } from './manifest.ts'
 
 export interface ErasureEncoderInit {
@@ -53,7 +53,7 @@ export class ErasureEncoder {
    * @yields the blocks to store, in order
    * @throws ClusterError `ERR_ADD_OPTION` if the block is larger than a shard, or there are too many shards
    */
-  *put(block: Block, isRoot = false): Generator<ItemBlock, void, undefined> {
+  *put(block: Block, isRoot = false): Generator<CodedBlock, void, undefined> {
     const size = sizeOf(block)
     const limit = Math.min(this.#shardSize, MAX_BLOCK_BYTES)
     if (size > limit) {
@@ -77,7 +77,7 @@ export class ErasureEncoder {
    *
    * @yields the last blocks to store
    */
-  finish(): Generator<ItemBlock, void, undefined> {
+  finish(): Generator<CodedBlock, void, undefined> {
     return this.#closeGroup()
   }
 
@@ -86,7 +86,7 @@ export class ErasureEncoder {
     return encodeManifest({ code: this.#code, groups: this.#groups })
   }
 
-  *#closeGroup(): Generator<ItemBlock, void, undefined> {
+  *#closeGroup(): Generator<CodedBlock, void, undefined> {
     const width = this.#code.data + this.#code.parity + 1
     if ((this.#groups.length + 1) * width > MAX_CHILD_PINS) {
       throw new ClusterError('ERR_ADD_OPTION', `more than ${MAX_CHILD_PINS} shards: shard size too small?`)
@@ -97,7 +97,7 @@ export class ErasureEncoder {
     this.#groups.push(next.value)
   }
 
-  #inGroup({ shard, block }: ShardBlock): ItemBlock {
+  #inGroup({ shard, block }: ShardBlock): CodedBlock {
     return { group: this.#groups.length, shard, block }
   }
 }

@@ -11,7 +11,7 @@ export interface ShardBlock {
 }
 
 /** A block of a shard of an item. */
-export interface ItemBlock extends ShardBlock {
+export interface CodedBlock extends ShardBlock {
   /** Index of the group. The blocks of a group precede those of the next one. */
   readonly group: number
 }

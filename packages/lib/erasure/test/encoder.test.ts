@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { decodeManifest, ErasureEncoder, readIndex, readLists } from '@ipfs-cluster/erasure'
-import type { ItemBlock } from '@ipfs-cluster/erasure'
+import type { CodedBlock } from '@ipfs-cluster/erasure'
 import * as dagPb from '@ipld/dag-pb'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
@@ -145,7 +145,7 @@ it('the lists of a group are readable for any number of blocks and roots', async
   const blocks = range(0, 17_000).map((i) => cborBlock(i))
   const encoder = new ErasureEncoder({ code: CODE })
   const nodes = new Map<string, Uint8Array>()
-  const store = ({ block }: ItemBlock): void => void nodes.set(blockKey(block.cid), block.data)
+  const store = ({ block }: CodedBlock): void => void nodes.set(blockKey(block.cid), block.data)
   for (const [i, block] of blocks.entries()) for (const placed of encoder.put(block, i % 2 === 0)) store(placed)
   for (const placed of encoder.finish()) store(placed)
   const { groups } = decodeManifest(encoder.manifest().data)!

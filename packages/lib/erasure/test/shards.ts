@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { decodeManifest, ErasureEncoder, readIndex, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
-import type { ErasureCode, ItemBlock, Manifest, RebuildRequest, ShardList } from '@ipfs-cluster/erasure'
+import type { ErasureCode, CodedBlock, Manifest, RebuildRequest, ShardList } from '@ipfs-cluster/erasure'
 import type { CID } from 'multiformats/cid'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
@@ -22,7 +22,7 @@ export type Holder = Map<string, Uint8Array>
 /** An erasure-coded item in memory. */
 export class StoredItem {
   readonly manifest: Manifest
-  readonly placed: ItemBlock[]
+  readonly placed: CodedBlock[]
   /** Holders of the shards, by group. */
   readonly groups: Holder[][]
 

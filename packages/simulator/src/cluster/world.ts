@@ -1,4 +1,4 @@
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, controlKey } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
@@ -253,6 +253,8 @@ export function describePin({
   metadata
 }: Pin): string {
   const link = reference === null ? '' : ` -> ${cidToText(reference)}`
-  const entries = ['policy', 'leaving-peers'].map((key) => (metadata?.[key] ? `, ${key}=${metadata[key]}` : ''))
+  const entries = ['policy', ...(['leaving', 'replicas', 'rebalance', 'replacedBy'] as const).map(controlKey)].map(
+    (key) => (metadata?.[key] ? `, ${key}=${metadata[key]}` : '')
+  )
   return `(${type} "${name}", ${min}..${max} replicas on [${allocations?.join(' ') ?? ''}]${link}${entries.join('')})`
 }

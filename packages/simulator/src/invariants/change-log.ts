@@ -1,3 +1,4 @@
+import { controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
@@ -197,8 +198,8 @@ export class ChangeLog {
       const clusterDags = this.#clusterDags.get(changes) ?? new Map<Machine, string | undefined>()
       this.#clusterDags.set(changes, clusterDags.set(machine, pin.reference?.toString()))
     }
-    const replacedBy = pin.metadata?.['ipfs-cluster.replaced-by']
-    const replacement = changes.findLast(({ successor }) => successor !== undefined && replacedBy?.includes(successor))
+    const replacedBy = controlOf(pin).replacedBy?.cid.toString()
+    const replacement = changes.findLast(({ successor }) => successor !== undefined && successor === replacedBy)
     for (const change of [this.#byName.get(pin.name), replacement]) if (change) this.#onApplied(machine, change)
   }
 

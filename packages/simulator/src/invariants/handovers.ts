@@ -1,5 +1,5 @@
 /** Checks that a recovered cluster has finished its moves and replacements. Each returns the first problem, or undefined. */
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { describePin } from '../cluster/world.ts'
 import type { World } from '../cluster/world.ts'
@@ -19,7 +19,7 @@ export function checkAllocations(world: World, pinset: Pinset): string | undefin
     if (staying.length < (pin.allocations?.length ?? 0)) return `${cid} ${describePin(pin)} still has leaving peers`
     if (staying.length > pin.replicationFactorMax) return `${cid} ${describePin(pin)} has surplus allocations`
     // A move within the replication factors leaves no other trace.
-    const isMoving = pin.metadata?.['ipfs-cluster.cid'] === cid && 'ipfs-cluster.rebalance' in pin.metadata
+    const isMoving = controlOf(pin).rebalance !== undefined
     if (isMoving) return `${cid} ${describePin(pin)} has an unfinished move`
   }
   return undefined

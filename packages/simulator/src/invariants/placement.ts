@@ -1,6 +1,6 @@
-import { cidToText, Policy } from '@ipfs-cluster/api'
+import { cidToText, controlOf, Policy } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { isCodedItem, isCodedShard } from '@ipfs-cluster/core/state'
+import { isCodedPin, isCodedShard } from '@ipfs-cluster/core/state'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Machine } from '../cluster/machine.ts'
 import { describePin } from '../cluster/world.ts'
@@ -218,14 +218,14 @@ export class Placement {
 
   /** Describes a change that the peers must make without an operator. */
   #pendingWork(pin: Pin, policy: Policy): string | undefined {
-    if (pin.metadata?.['leaving-peers'] !== undefined) return 'still has leaving peers'
+    if (controlOf(pin).leaving !== undefined) return 'still has leaving peers'
     if (pin.type === 'shard-pin') return undefined
     const successor = successorOf(policy, this.#policies)
     if (successor !== undefined && (policy.after?.age ?? 0) < this.#world.scenario.recovery)
       return this.#isSatisfiable(successor) ? 'has not transitioned' : undefined
     const needsCode = policy.redundancy !== undefined
     if (needsCode && !fitsCode(policy, this.#eligiblePeers(policy).map(this.#tagsOf))) return undefined
-    return this.#isStoredUpload(pin) && isCodedItem(pin) !== needsCode ? 'was not converted' : undefined
+    return this.#isStoredUpload(pin) && isCodedPin(pin) !== needsCode ? 'was not converted' : undefined
   }
 
   async #checkShards(pinset: Pinset): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 /** The meaning of a policy. It shares no code with the peers, so that it does not repeat their mistakes. */
-import { REDUNDANCY_CODES } from '@ipfs-cluster/api'
+import { controlKey, REDUNDANCY_CODES } from '@ipfs-cluster/api'
 import type { Pin, Policy } from '@ipfs-cluster/api'
 
 /** The tags of a peer. */
@@ -44,5 +44,5 @@ export function successorOf(policy: Policy, policies: ReadonlyMap<string, Policy
 
 /** The allocations without those that only hand over their content. */
 export function stayingPeers({ allocations, metadata }: Pin): string[] {
-  return (allocations ?? []).filter((peer) => metadata?.['leaving-peers']?.includes(peer) !== true)
+  return (allocations ?? []).filter((peer) => metadata?.[controlKey('leaving')]?.includes(peer) !== true)
 }

@@ -55,6 +55,9 @@ export class UserWorkload {
       const item = { cid: await addSharded(cluster), isSharded: true, requests: [] }
       this.#items.push(item)
       await addRequest(cluster, item, this.#random.pick(USERS))
+      // At its expiry, the pin of the operator becomes that of the user.
+      await cluster.changePin(item.cid, { expireAt: new Time(Time.now().seconds + 2) })
+      while (!isRequested(await cluster.pinGet(item.cid))) await new Promise((resolve) => setTimeout(resolve, 500))
     })
     for (const [i, { cid }] of this.#items.entries()) timeline.names.set(cidToText(cid), `shared${i}`)
     for (let i = 0; i < scenario.userChanges; i++)
@@ -148,10 +151,10 @@ function requestsOf(cluster: Cluster, user: string): OwnedRequests {
   return requests
 }
 
-/** Users cannot choose sharding, so the operator adds the item and marks it as requested. */
+/** Users cannot choose sharding, so the operator adds the content. */
 async function addSharded(cluster: Cluster): Promise<CID> {
   const sharding = { shard: true, shardSize: 2500, chunker: 'size-1000' }
-  const params = { ...defaultAddParams(), ...sharding, name: SHARDED, metadata: { requested: 'true' } }
+  const params = { ...defaultAddParams(), ...sharding, name: SHARDED }
   const file = { kind: 'file', path: 'file', content: Readable.from([randomBytes(3000)]) }
   const outputs = await Array.fromAsync(cluster.add(Readable.from([file]), params))
   const root = outputs.findLast(({ name }) => name === file.path)?.cid

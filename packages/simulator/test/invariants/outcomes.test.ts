@@ -1,4 +1,4 @@
-import { emptyPin, LEAVING_KEY } from '@ipfs-cluster/api'
+import { controlKey, emptyPin, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
@@ -37,7 +37,7 @@ async function setup() {
       change.successor = String(cidOf(NEW))
       Object.assign(pin, {
         name: [...change.overrides].at(-1)!.name,
-        metadata: { 'ipfs-cluster.replaced-by': change.successor }
+        metadata: withControl(pin, { replacedBy: { cid: cidOf(NEW), timesPinned: 0 } }).metadata
       })
     }
     if (kind === 'unpin') pinset.delete(cid)
@@ -126,7 +126,7 @@ describe('surplus', () => {
 
   it('rejects a leaving peer once the destination has the content', async () => {
     const { world, pinset, a, b, request, store } = await setup()
-    request('update', OLD, { allocations: [a.id, b.id], metadata: { [LEAVING_KEY]: a.id } })
+    request('update', OLD, { allocations: [a.id, b.id], metadata: { [controlKey('leaving')]: a.id } })
     expect(checkAllocations(world, pinset)).toBeUndefined()
     store(OLD, b)
     expect(checkAllocations(world, pinset)).toContain('leaving peers')

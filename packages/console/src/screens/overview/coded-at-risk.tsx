@@ -1,5 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
-import type { CodedItemInfo } from '@ipfs-cluster/api'
+import type { CodedPinInfo } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Card, Table } from '../../components/layout.tsx'
@@ -15,7 +15,7 @@ const MAX_SHOWN = 100
 /** Erasure-coded items that have lost shards. @param count - when it changes, they are listed again */
 export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const t = texts.value
-  const load = (signal: AbortSignal): Promise<CodedItemInfo[]> =>
+  const load = (signal: AbortSignal): Promise<CodedPinInfo[]> =>
     take(client.value.codedItems({ signal, atRisk: true }), MAX_SHOWN)
   const loaded = useLoaded(load, [client.value, count], { isRenewed: false })
   return (
@@ -40,7 +40,7 @@ export function CodedAtRisk({ count }: { count: number }): JSX.Element {
 export function CodedState({
   item: { state, margin, toleratedPeers, promisedPeers }
 }: {
-  item: CodedItemInfo
+  item: CodedPinInfo
 }): JSX.Element {
   const t = texts.value
   if (state === 'unknown') return <State tone="unknown">{t.losses.unknown}</State>

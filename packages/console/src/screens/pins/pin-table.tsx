@@ -1,4 +1,4 @@
-import { cidToText, POLICY_KEY } from '@ipfs-cluster/api'
+import { cidToText, controlKey, POLICY_KEY } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin, PinRequest, SizedPin } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { peerLabel } from '../../components/peer-name.tsx'
@@ -140,7 +140,7 @@ export function ownersOf(requests: readonly PinRequest[]): string {
 }
 
 function isRequested({ metadata }: Labeled): boolean {
-  return metadata?.['requested'] === 'true'
+  return metadata?.[controlKey('isRequested')] === 'true'
 }
 
 function policyOf({ metadata }: Labeled): string {

@@ -22,7 +22,7 @@ export interface Gate {
     action: () => Promise<T> | T,
     targetOf?: (result: T) => string
   ) => Promise<T>
-  /** Like `call`. `targetOf` finds the target of the change in the last item. */
+  /** Like `call`. `targetOf` finds the target of the change in the last pin. */
   readonly stream: <T>(
     change: Change,
     options: AbortOptions | undefined,

@@ -36,10 +36,8 @@ export class Mirror implements Startable {
     this.#task = new RepeatingTask({
       name: 'denylist-mirror',
       interval: INTERVAL,
-      run: async (signal) => {
-        do await this.flush()
-        while (this.#pending.size > 0 && !this.#isFailing && !signal.aborted)
-      },
+      queue: () => ({ queued: this.#pending.size, failing: Number(this.#isFailing) }),
+      run: () => this.flush(),
       onError: (err) => this.#onFailure(err)
     })
   }

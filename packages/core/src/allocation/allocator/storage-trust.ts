@@ -1,5 +1,5 @@
-import { CHOSEN_PEERS_KEY } from '@ipfs-cluster/api'
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { controlOf, withControl } from '@ipfs-cluster/api'
+import type { ControlledPin, PeerId, Pin } from '@ipfs-cluster/api'
 
 /**
  * Returns true if the claim of a peer to hold content counts as a replica
@@ -7,15 +7,14 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
  *
  * @param pin - absent: content that is about to be added
  */
-export type StorageTrust = (peer: PeerId, pin?: Partial<Pick<Pin, 'metadata'>>) => boolean
+export type StorageTrust = (peer: PeerId, pin?: ControlledPin) => boolean
 
 /** Trusts the storage of trusted peers, and of the untrusted ones that an operator has chosen. */
 export function storageTrust(
   isTrusted: (peer: PeerId) => boolean,
   { pinOnlyOnUntrustedPeers = false }: { pinOnlyOnUntrustedPeers?: boolean | undefined } = {}
 ): StorageTrust {
-  return (peer, pin) =>
-    pinOnlyOnUntrustedPeers || isTrusted(peer) || pin?.metadata?.[CHOSEN_PEERS_KEY]?.split(' ').includes(peer) === true
+  return (peer, pin) => pinOnlyOnUntrustedPeers || isTrusted(peer) || controlOf(pin).chosen?.includes(peer) === true
 }
 
 /** Records in an allocated pin that the user has chosen all of its peers, if none of them is trusted. */
@@ -23,5 +22,5 @@ export function withChosenPeers(pin: Pin, isTrustedToStore: StorageTrust): Pin {
   const { allocations, userAllocations } = pin
   const isChosen = (peer: PeerId): boolean => userAllocations?.includes(peer) === true && !isTrustedToStore(peer)
   if (allocations === null || allocations.length === 0 || !allocations.every(isChosen)) return pin
-  return { ...pin, metadata: { ...pin.metadata, [CHOSEN_PEERS_KEY]: allocations.join(' ') } }
+  return withControl(pin, { chosen: allocations })
 }

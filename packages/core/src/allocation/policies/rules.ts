@@ -1,14 +1,14 @@
-import { quote, REDUNDANCY_CODES } from '@ipfs-cluster/api'
-import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { quote, REDUNDANCY_CODES, stayingPeersOf } from '@ipfs-cluster/api'
+import type { ControlledPin, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { planRedundancy, whyReplicas } from '@ipfs-cluster/erasure'
 import { plainLine } from '@ipfs-cluster/runtime'
-import { isReplicated, stayingPeersOf } from '../../state/index.ts'
+import { isReplicated } from '../../state/index.ts'
 import type { PeerProfile, PeerProfiles } from './interface.ts'
 
 type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /** The fields of a pin that a policy constrains. */
-export type PlacedPin = Factors & Pick<Pin, 'type' | 'allocations' | 'metadata'>
+export type PlacedPin = Factors & ControlledPin & Pick<Pin, 'type' | 'allocations'>
 
 /**
  * Decides whether a peer can store the pins of a policy. Every allocation under a policy depends on this function.

@@ -1,9 +1,9 @@
-import { BoundedCache, POLICY_KEY, PolicyUsage, quote } from '@ipfs-cluster/api'
+import { BoundedCache, leavingPeersOf, POLICY_KEY, PolicyUsage, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy, PolicyCompliance, PolicyInfo } from '@ipfs-cluster/api'
 import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { byPlacement, leavingPeersOf, listViews, policyNameOf } from '../../state/index.ts'
-import type { ListOptions, PinState, PinView } from '../../state/index.ts'
+import { byPlacement, listViews, mayBeMoving, policyNameOf } from '../../state/index.ts'
+import type { PinState, PinView } from '../../state/index.ts'
 import type { PeerProfiles } from './interface.ts'
 import type { Policies } from './policies.ts'
 import { isUnchecked, violationOf, whyUnsatisfiable } from './rules.ts'
@@ -26,29 +26,27 @@ const SMALL_PINSET = 2000
 /** Milliseconds after the timestamp of a pin from which an unfinished move counts as a violation. */
 const MOVE_TIMEOUT = 60 * 60_000
 
-/** A pin that names a policy. */
+/** A pin that names a policy. Read its CID from the view. */
 export interface PolicyPin extends PlacedPin {
   readonly policy: string
   readonly view: PinView
 }
 
-/** Lists the pins and shards that name a policy, in batches, without decoding them fully. */
-export async function* policyPins(
-  state: Pick<PinState, 'listLines'>,
-  options: ListOptions
-): AsyncGenerator<PolicyPin[]> {
+/** Returns a function that selects the pins and shards that name a policy. It decodes only those that are moving. */
+export function policyPins(): (views: readonly PinView[]) => PolicyPin[] {
   const placementOf = byPlacement((placement) => placement)
   const decoded = new BoundedCache<string, Record<string, string>>(MAX_CACHED)
-  for await (const views of listViews(state, options)) {
-    yield views.flatMap((view) => {
+  return (views) =>
+    views.flatMap((view) => {
       if (view.type === 'clusterdag-pin' || !view.metadata.includes(`"${POLICY_KEY}":`)) return []
       let metadata = decoded.get(view.metadata)
       if (metadata === undefined)
         decoded.set(view.metadata, (metadata = JSON.parse(view.metadata) as Record<string, string>))
       const policy = policyNameOf({ metadata })
-      return policy === undefined ? [] : { ...placementOf(view), type: view.type, metadata, policy, view }
+      if (policy === undefined) return []
+      if (mayBeMoving(view)) return { ...view.decode(), policy, view }
+      return { ...placementOf(view), cid: UNDEFINED_CID, pinUpdate: null, type: view.type, metadata, policy, view }
     })
-  }
 }
 
 /** True if a pin with this timestamp in Unix seconds is old enough for the next policy. */
@@ -99,7 +97,8 @@ async function surveyPins(
       usage.examples.push(`${pin.view.cid}: ${reason}`)
     }
   }
-  for await (const pins of policyPins(state, options)) for (const pin of pins) count(pin, find(pin.policy))
+  const select = policyPins()
+  for await (const views of listViews(state, options)) for (const pin of select(views)) count(pin, find(pin.policy))
   return usages
 }
 
@@ -113,8 +112,8 @@ export interface PolicyReport {
 interface PolicySurveyComponents extends Pick<SurveySources, 'nameOf'> {
   policies: Policies
   state: Pick<PinState, 'listLines' | 'count'>
-  /** The shards of an item; empty for any other pin. */
-  shardsOf: (item: Pin, options: AbortOptions) => AsyncIterable<Pin>
+  /** The shards of a pin; empty for any other pin. */
+  shardsOf: (rootPin: Pin, options: AbortOptions) => AsyncIterable<Pin>
 }
 
 /** Counts the pins and violations of each policy on demand. Concurrent callers share one scan. */

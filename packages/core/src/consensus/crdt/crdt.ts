@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, withControl } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import { CrdtKeys, DEFAULT_NAMESPACE, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
@@ -24,9 +24,18 @@ import {
   pinKey,
   pinKeyToCid
 } from '../../state/codec/index.ts'
-import { datastorePinState, isExpired, pageCompaction, PinIndex } from '../../state/index.ts'
+import { isSamePin } from '../../state/codec/pin.ts'
+import { datastorePinState, pageCompaction, PinIndex, withLabels } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
-import type { ChangeOptions, Consensus, PutOptions, SwapOptions, Trust, UnpinOptions } from '../interface.ts'
+import type {
+  ChangeOptions,
+  Consensus,
+  PinVersion,
+  PutOptions,
+  SwapOptions,
+  Trust,
+  UnpinOptions
+} from '../interface.ts'
 import { Batcher } from './batcher.ts'
 import { ContestedKeys } from './contested-keys.ts'
 import { DEFAULT_MAX_QUEUE_SIZE, DEFAULT_PEERSET_METRIC, EVERYBODY, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
@@ -38,7 +47,7 @@ import type { LocalChange } from './local-changes.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
 import { liveValues, Reconciler } from './reconciler.ts'
-import { asRequest, haveSamePlacement, isRevision, withLabels } from './revision.ts'
+import { asKept, haveSamePlacement, isRevision, revisionOf } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
@@ -217,11 +226,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.caughtUp(options)
   }
 
-  async logPin(pin: Pin, { replaces, isRepin = false, ...options }: PutOptions = {}): Promise<void> {
+  async logPin(pin: Pin, { isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
     const value = encodePin(isRepin ? await this.#afterConflict(pin) : pin)
-    const condition = replaces === undefined ? { isRepin } : { replaces: encodePin(replaces) }
-    await this.#change({ type: 'add', key: pinKey(pin.cid), value, ...condition }, options)
+    await this.#change({ type: 'add', key: pinKey(pin.cid), value, isRepin }, options)
   }
 
   /** Resolves a pending conflict before a re-pin. If the re-pin keeps the placement, it gets the one that has won. */
@@ -232,52 +240,57 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     await this.#reconciler?.reconcileKey(key)
     const after = await this.state.get(pin.cid)
     if (before === undefined || after === undefined || !haveSamePlacement(before, pin)) return pin
-    return { ...withLabels(after, pin), timestamp: pin.timestamp }
+    return withControl({ ...withLabels(after, pin), timestamp: pin.timestamp }, { replacedBy: undefined })
   }
 
-  async swapPin(
-    before: Pin | undefined,
-    pin: Pin,
-    { isRequest = false, isTransition = false, ...options }: SwapOptions = {}
-  ): Promise<boolean> {
+  async swapPin(before: Pin | undefined, pin: Pin, options: SwapOptions = {}): Promise<boolean> {
     this.#firstSync?.requireDone()
+    return this.#swap(pinKey(pin.cid), before, pin, options)
+  }
+
+  async logUnpin(pin: Pin, { ifUnchanged = false, ...options }: UnpinOptions = {}): Promise<boolean> {
+    this.#firstSync?.requireDone()
+    const key = pinKey(pin.cid)
+    if (!this.set.isComplete) await this.#markRemoved(pin, ifUnchanged)
+    if (ifUnchanged) return this.#swap(key, pin, undefined, options)
+    await this.#change({ type: 'remove', key }, options)
+    return true
+  }
+
+  async #swap(
+    key: string,
+    before: Pin | undefined,
+    after: Pin | undefined,
+    { cause, ...options }: SwapOptions
+  ): Promise<boolean> {
     // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
-    if (before !== undefined) await this.#reconciler?.reconcileKey(pinKey(pin.cid))
+    if (before !== undefined) await this.#reconciler?.reconcileKey(key)
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
-    const swap = { before: before && encodePin(before), value: encodePin(pin), isRequest, isTransition, onChanged }
-    await this.#change({ type: 'swap', key: pinKey(pin.cid), ...swap }, options)
+    const values = { before: before && encodePin(before), value: after && encodePin(after) }
+    await this.#change({ type: 'swap', key, ...values, cause, onChanged }, options)
     return isSwapped
   }
 
-  async logUnpin(pin: Pin, { expiredBy, ...options }: UnpinOptions = {}): Promise<void> {
-    this.#firstSync?.requireDone()
-    const key = pinKey(pin.cid)
-    if (!this.set.isComplete) await this.#markRemoved(pin.cid, expiredBy)
-    await this.#change({ type: 'remove', key, ...(expiredBy && { expiredBy }) }, options)
-  }
-
   /** The commit of the removal syncs the mark as well. */
-  async #markRemoved(cid: CID, expiredBy: UnpinOptions['expiredBy']): Promise<void> {
-    const key = pinKey(cid)
+  async #markRemoved(pin: Pin, ifUnchanged: boolean): Promise<void> {
+    const key = pinKey(pin.cid)
     const height = await this.set.heightOf(key)
-    if (height === undefined) return
-    if (expiredBy !== undefined) {
-      // Read after the height, so that the mark never covers an extension of the expiry.
-      const pin = await this.state.get(cid)
-      if (pin === undefined || !isExpired(pin, expiredBy)) return
-    }
+    // Read after the height, so that the mark never covers a later change.
+    if (height === undefined || (ifUnchanged && !isSamePin(await this.state.get(pin.cid), pin))) return
     await this.#components.datastore.batch([this.#contested.markRemoved(key, height)])
   }
 
-  async versions(cid: CID): Promise<Pin[]> {
+  async versions(cid: CID): Promise<PinVersion[]> {
     const key = pinKey(cid)
     let values: Winner[] = []
     await this.set.commit(async (view) => {
       values = (await liveValues([key], view)).get(key) ?? []
       return []
     })
-    return values.sort((a, b) => b.priority - a.priority).map(({ value }) => decodePin(value, cid))
+    return values
+      .sort((a, b) => b.priority - a.priority)
+      .map(({ value }) => ({ pin: decodePin(value, cid), survivesUnpin: revisionOf(value).survivesUnpin }))
   }
 
   /** Sorted by the bytes of the peer IDs. */
@@ -372,7 +385,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
         },
         onJoin: (entries, isPartial) => contested.writesForJoin(entries, isPartial),
         // The reconciler removes a revision that has no original.
-        onRepublish: (value) => (isRevision(value) ? asRequest(value) : value),
+        onRepublish: (value) => (isRevision(value) ? asKept(value) : value),
         onDamage: (reason) => this.#components.onDamage?.(reason),
         onCommit: (effects) => this.#onCommit(effects),
         onHeads: (heads) => this.#firstSync?.onHeads(heads)

@@ -1,4 +1,3 @@
-import { Time } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { MerkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import { JournalEntry } from '../../../proto/journal.js'
@@ -64,12 +63,10 @@ export class Journal {
 
 function encodeChange(change: DeferrableChange): Uint8Array {
   if (change.type === 'add') return JournalEntry.encode(change)
-  const { key, expiredBy } = change
-  return JournalEntry.encode({ isRemoval: true, key, ...(expiredBy && { expiredBy: expiredBy.seconds }) })
+  return JournalEntry.encode({ isRemoval: true, key: change.key })
 }
 
 function decodeChange(bytes: Uint8Array): DeferrableChange {
-  const { isRemoval, key, value, expiredBy, replaces, isRepin } = JournalEntry.decode(bytes)
-  if (!isRemoval) return { type: 'add', key, value, ...(replaces && { replaces }), ...(isRepin && { isRepin }) }
-  return { type: 'remove', key, ...(expiredBy !== undefined && { expiredBy: new Time(expiredBy) }) }
+  const { isRemoval, key, value, isRepin } = JournalEntry.decode(bytes)
+  return isRemoval ? { type: 'remove', key } : { type: 'add', key, value, ...(isRepin && { isRepin }) }
 }

@@ -1,42 +1,31 @@
-import type { Pin, Time } from '@ipfs-cluster/api'
+import { controlOf } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { decodePin, encodePin, pinKeyToCid } from '../../state/codec/index.ts'
-import { isExpired } from '../../state/index.ts'
+import type { Cause } from '../interface.ts'
 import { haveSameLabels, haveSamePlacement, isRevision, revisionOf, withRevision } from './revision.ts'
 import type { Revision } from './revision.ts'
 
 /** A change of the pinset, requested on this peer. */
 export type LocalChange = DeferrableChange | Swap
 
-/** Replaces a pin if the key still has the value `before`; otherwise calls `onChanged`. */
+/** Replaces or removes a pin if the key still has the value `before`; otherwise calls `onChanged`. */
 export interface Swap {
   readonly type: 'swap'
   readonly key: string
-  readonly value: Uint8Array
+  /** Undefined removes the pin. */
+  readonly value: Uint8Array | undefined
   /** Undefined: the key has no pin that can be decoded. */
   readonly before: Uint8Array | undefined
-  /** See `SwapOptions.isRequest`. */
-  readonly isRequest?: boolean
-  /** See `SwapOptions.isTransition`. */
-  readonly isTransition?: boolean
+  /** @default 'edit' */
+  readonly cause?: Cause | undefined
   onChanged(): void
 }
 
-/** A change that can be acknowledged before it is applied. */
+/** A change that can be acknowledged before it is applied. `isRepin`: see `PutOptions.isRepin`. */
 export type DeferrableChange =
-  /**
-   * `replaces` makes it a reallocation of that value, added only if the key still has the same pin. `isRepin`: see
-   * `PutOptions.isRepin`.
-   */
-  | {
-      readonly type: 'add'
-      readonly key: string
-      readonly value: Uint8Array
-      readonly replaces?: Uint8Array
-      readonly isRepin?: boolean
-    }
-  /** `expiredBy` removes the pin only if it is expired at that time. */
-  | { readonly type: 'remove'; readonly key: string; readonly expiredBy?: Time }
+  | { readonly type: 'add'; readonly key: string; readonly value: Uint8Array; readonly isRepin?: boolean }
+  | { readonly type: 'remove'; readonly key: string }
 
 export function isDeferrable(change: LocalChange): change is DeferrableChange {
   return change.type !== 'swap'
@@ -46,19 +35,8 @@ export function isDeferrable(change: LocalChange): change is DeferrableChange {
 export function setChange(change: LocalChange): Change {
   if (change.type === 'swap') return swap(change)
   const { key } = change
-  if (change.type === 'remove') {
-    const { expiredBy } = change
-    if (expiredBy === undefined) return { type: 'delete', key }
-    const isDue = (pin: Pin): boolean => isExpired(pin, expiredBy)
-    return {
-      type: 'conditional',
-      key,
-      size: 0,
-      resolve: (current) => (satisfies(current, isDue) ? { type: 'delete', key } : undefined)
-    }
-  }
-  const { value, replaces } = change
-  if (replaces !== undefined) return reallocation(key, value, replaces)
+  if (change.type === 'remove') return { type: 'delete', key }
+  const { value } = change
   return change.isRepin === true ? repin(key, value) : { type: 'put', key, value }
 }
 
@@ -67,15 +45,15 @@ function swap(change: Swap): Change {
   return {
     type: 'conditional',
     key,
-    size: value.length,
+    size: value?.length ?? 0,
     resolve: (current, isCommitted) => {
       if (!isUnchanged(change, current)) {
         change.onChanged()
         return undefined
       }
+      if (value === undefined) return { type: 'delete', key }
       if (change.before === undefined || current === undefined) return { type: 'put', key, value }
-      const next = change.isTransition === true ? revisionAfterTransition : revisionAfter
-      const revision = { ...next(current, value), isRequest: change.isRequest === true }
+      const revision = revisionAfter(current, value, change.cause ?? 'edit')
       return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
   }
@@ -89,28 +67,30 @@ function repin(key: string, value: Uint8Array): Change {
     size: value.length,
     resolve: (current, isCommitted) => {
       if (!satisfies(current, (pin) => haveSamePlacement(pin, decodePin(value)))) return { type: 'put', key, value }
-      const revision = { ...revisionAfter(current, value), isRequest: true }
+      const revision = revisionAfter(current, value, 'keep')
       return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
   }
 }
 
-/** The revision after a change by a user. Both values must be pins. */
-function revisionAfter(current: Uint8Array, value: Uint8Array): Revision {
+/** The revision after a change. Both values must be pins. */
+function revisionAfter(current: Uint8Array, value: Uint8Array, cause: Cause): Revision {
   const [before, after] = [decodePin(current), decodePin(value)]
-  const revision = revisionOf(current)
+  const isReplaced = controlOf(after).replacedBy !== undefined
+  const revision = { ...revisionOf(current), survivesUnpin: cause === 'keep', isReplaced }
+  if (cause === 'placement') return revisionAfterPlacement(revision, before, after)
+  const isCanceled = !isReplaced && controlOf(before).replacedBy !== undefined
   return {
     ...revision,
-    ...(!haveSamePlacement(before, after) && { forms: revision.forms + 1, moves: 0 }),
+    ...((isCanceled || !haveSamePlacement(before, after)) && { placements: revision.placements + 1, moves: 0 }),
     ...(!haveSameLabels(before, after) && { edits: revision.edits + 1 })
   }
 }
 
-/** A transition counts as a conversion or a move, and never as an edit. */
-function revisionAfterTransition(current: Uint8Array, value: Uint8Array): Revision {
-  const revision = revisionOf(current)
-  const [before, after] = [decodePin(current), decodePin(value)]
-  if (String(before.reference) !== String(after.reference)) return { ...revision, forms: revision.forms + 1, moves: 0 }
+/** An automatic change counts as a conversion or a move, and never as an edit. */
+function revisionAfterPlacement(revision: Revision, before: Pin, after: Pin): Revision {
+  if (String(before.reference) !== String(after.reference))
+    return { ...revision, placements: revision.placements + 1, moves: 0 }
   // New replication factors must outrank a concurrent repair: a lost repair is repeated, but nothing would restore them.
   const hasNewFactors =
     before.replicationFactorMin !== after.replicationFactorMin ||
@@ -118,27 +98,14 @@ function revisionAfterTransition(current: Uint8Array, value: Uint8Array): Revisi
   return { ...revision, moves: revision.moves + (hasNewFactors ? 2 : 1) }
 }
 
-/** A value that is replaced within its commit gets no element of its own, so the new one takes over its request. */
+/** A value that is replaced within its commit gets no element of its own, so the new one inherits `survivesUnpin`. */
 function revise(current: Uint8Array, isCommitted: boolean, value: Uint8Array, revision: Revision): Uint8Array {
   if (isCommitted) return withRevision(value, revision)
   if (!isRevision(current)) return value
-  return withRevision(value, { ...revision, isRequest: revision.isRequest || revisionOf(current).isRequest })
-}
-
-function reallocation(key: string, value: Uint8Array, replaces: Uint8Array): Change {
-  // A Go peer may have encoded the same pin differently.
-  const isSame = (pin: Pin): boolean => Buffer.compare(encodePin(pin), replaces) === 0
-  return {
-    type: 'conditional',
-    key,
-    size: value.length,
-    resolve: (current, isCommitted) => {
-      if (!satisfies(current, isSame)) return undefined
-      const before = revisionOf(current)
-      const revision = { ...before, moves: before.moves + 1, isRequest: false }
-      return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
-    }
-  }
+  return withRevision(value, {
+    ...revision,
+    survivesUnpin: revision.survivesUnpin || revisionOf(current).survivesUnpin
+  })
 }
 
 function isUnchanged({ key, before }: Swap, current: Uint8Array | undefined): boolean {

@@ -5,7 +5,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { ContestedKeys } from './contested-keys.ts'
 import { RECONCILE_DELAY } from './defaults.ts'
-import { asRequest, covers, isRevision, mergeValues, revisionOf } from './revision.ts'
+import { asKept, covers, isRevision, mergeValues, revisionOf } from './revision.ts'
 
 /** Options of a {@link Reconciler}. */
 export interface ReconcilerInit {
@@ -105,7 +105,9 @@ export class Reconciler {
         const values = await view.values(keys)
         return keys.flatMap((key, i): Change | [] => {
           const value = values[i]
-          return value === undefined || revisionOf(value).isRequest ? [] : { type: 'put', key, value: asRequest(value) }
+          return value === undefined || revisionOf(value).survivesUnpin
+            ? []
+            : { type: 'put', key, value: asKept(value) }
         })
       })
     }

@@ -1,10 +1,12 @@
 import { hash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { controlOf, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { beats } from '@ipfs-cluster/merkle-crdt'
 import type { Winner } from '@ipfs-cluster/merkle-crdt'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { decodePin, encodePin } from '../../state/codec/index.ts'
-import { leavingPeersOf, withLeavingPeers } from '../../state/index.ts'
+import { moveOf, withLabels } from '../../state/index.ts'
 
 /**
  * Position of a value in the history of a pin (docs/decisions/0015-conflict-resolution.md).
@@ -16,14 +18,16 @@ import { leavingPeersOf, withLeavingPeers } from '../../state/index.ts'
 export interface Revision {
   /** Short hash of the original, in hex. */
   readonly original: string
-  /** Number of changes of the placement by users: conversions, and new replication factors. */
-  readonly forms: number
+  /** Number of changes of the placement by clients: conversions, new replication factors, and canceled replacements. */
+  readonly placements: number
   /** Number of reallocations since the last of those. */
   readonly moves: number
   /** Number of changes of the name, the metadata, the expiry or the origins. */
   readonly edits: number
   /** True if a user asked to keep the pin, so that it survives a concurrent unpin. Set for every original. */
-  readonly isRequest: boolean
+  readonly survivesUnpin: boolean
+  /** True if the pin has a pending replacement. Starting one changes no counter, so it undoes no concurrent change. */
+  readonly isReplaced: boolean
 }
 
 /** The Go release never writes this field. It stores and forwards it, and ignores it otherwise. */
@@ -31,8 +35,9 @@ const REVISION_FIELD = 1000
 
 /** Bytes of SHA2-256 that identify an original: enough to distinguish the few values that one pin ever had. */
 const HASH_SIZE = 8
-/** The hash, three counters of 32 bits, and a flag. */
+/** The hash, three counters of 32 bits, and a byte of flags. */
 const RECORD_SIZE = HASH_SIZE + 13
+const Flags = { survivesUnpin: 1, isReplaced: 2 }
 const MAX_COUNT = 2 ** 32 - 1
 
 /** Tag and length of the field, which is the last one of a value. */
@@ -47,53 +52,57 @@ export function revisionOf(value: Uint8Array): Revision {
   const record = readRecord(value)
   if (record === undefined) {
     const original = hash('sha256', value, 'buffer').toString('hex', 0, HASH_SIZE)
-    return { original, forms: 0, moves: 0, edits: 0, isRequest: true }
+    return { original, placements: 0, moves: 0, edits: 0, survivesUnpin: true, isReplaced: false }
   }
+  const flags = record.readUInt8(HASH_SIZE + 12)
   return {
     original: record.toString('hex', 0, HASH_SIZE),
-    forms: record.readUInt32BE(HASH_SIZE),
+    placements: record.readUInt32BE(HASH_SIZE),
     moves: record.readUInt32BE(HASH_SIZE + 4),
     edits: record.readUInt32BE(HASH_SIZE + 8),
-    isRequest: record[HASH_SIZE + 12] === 1
+    survivesUnpin: (flags & Flags.survivesUnpin) !== 0,
+    isReplaced: (flags & Flags.isReplaced) !== 0
   }
 }
 
 /** @param pin - an encoded pin without a revision */
-export function withRevision(pin: Uint8Array, { original, forms, moves, edits, isRequest }: Revision): Uint8Array {
+export function withRevision(pin: Uint8Array, revision: Revision): Uint8Array {
+  const { original, placements, moves, edits, survivesUnpin, isReplaced } = revision
   const record = Buffer.alloc(RECORD_SIZE)
   record.write(original, 'hex')
-  for (const [i, count] of [forms, moves, edits].entries()) {
+  for (const [i, count] of [placements, moves, edits].entries()) {
     record.writeUInt32BE(Math.min(count, MAX_COUNT), HASH_SIZE + 4 * i)
   }
-  record[HASH_SIZE + 12] = Number(isRequest)
+  record[HASH_SIZE + 12] = (survivesUnpin ? Flags.survivesUnpin : 0) | (isReplaced ? Flags.isReplaced : 0)
   return Buffer.concat([pin, fieldOf(record)])
 }
 
 /** Returns a revision that stays in the pinset without its original. */
-export function asRequest(revision: Uint8Array): Uint8Array {
-  return withRevision(withoutRecord(revision), { ...revisionOf(revision), isRequest: true })
+export function asKept(revision: Uint8Array): Uint8Array {
+  return withRevision(withoutRecord(revision), { ...revisionOf(revision), survivesUnpin: true })
 }
 
 /** True if `a` has all changes that `b` has, or concurrent ones that are as recent. */
 export function covers(a: Revision, b: Revision): boolean {
-  return a.original === b.original && comparePlacements(a, b) >= 0 && a.edits >= b.edits
+  const lacksReplacement = b.isReplaced && !a.isReplaced && a.placements === b.placements
+  return a.original === b.original && !lacksReplacement && comparePlacements(a, b) >= 0 && a.edits >= b.edits
 }
 
-/** True if two pins are stored in the same form on the same peers. */
+/** True if two pins are stored in the same way on the same peers. */
 export function haveSamePlacement(a: Pin, b: Pin): boolean {
   const placementOf = ({ type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations }: Pin) =>
     [type, maxDepth, reference, replicationFactorMin, replicationFactorMax, allocations?.toSorted()].join()
-  return placementOf(a) === placementOf(b) && leavingPeersOf(a).join() === leavingPeersOf(b).join()
+  return placementOf(a) === placementOf(b) && isDeepStrictEqual(moveOf(a), moveOf(b))
 }
 
 /** True if two pins have the same name, metadata, expiry and origins. */
 export function haveSameLabels(a: Pin, b: Pin): boolean {
-  return Buffer.compare(encodePin(a), encodePin(withLabels(a, b))) === 0
+  return Buffer.compare(encodePin(withLabels(a, a)), encodePin(withLabels(a, b))) === 0
 }
 
 /**
  * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result has
- * the newest placement among these, and the newest name, metadata and expiry.
+ * the newest placement among these, and the newest name, metadata and expiry, and a replacement that was not canceled.
  *
  * @returns a revision; undefined if no user has asked to keep the pin
  */
@@ -101,18 +110,21 @@ export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
   const ranked = values
     .toSorted((a, b) => Number(beats(b, a)) - Number(beats(a, b)))
     .map(({ value }) => ({ value, ...revisionOf(value) }))
-  const request = ranked.find(({ value }) => !isRevision(value)) ?? ranked.find(({ isRequest }) => isRequest)
-  if (request === undefined) return undefined
-  const family = ranked.filter(({ original }) => original === request.original)
+  const kept = ranked.find(({ value }) => !isRevision(value)) ?? ranked.find(({ survivesUnpin }) => survivesUnpin)
+  if (kept === undefined) return undefined
+  const family = ranked.filter(({ original }) => original === kept.original)
   const placed = family.reduce((best, each) => (comparePlacements(each, best) > 0 ? each : best))
   // In a tie, the policy in the metadata stays with the placement that was chosen for it.
   const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best), placed)
-  return withRevision(combine(placed.value, edited.value), { ...placed, edits: edited.edits, isRequest: false })
+  const replaced = family.find(({ isReplaced, placements }) => isReplaced && placements === placed.placements) ?? placed
+  const revision = { ...placed, edits: edited.edits, survivesUnpin: false, isReplaced: replaced.isReplaced }
+  return withRevision(combine(placed.value, edited.value, replaced.value), revision)
 }
 
-function combine(placed: Uint8Array, edited: Uint8Array): Uint8Array {
+function combine(placed: Uint8Array, edited: Uint8Array, replaced: Uint8Array): Uint8Array {
   try {
-    return encodePin(withLabels(decodePin(placed), decodePin(edited)))
+    const { replacedBy } = controlOf(decodePin(replaced))
+    return encodePin(withControl(withLabels(decodePin(placed), decodePin(edited)), { replacedBy }))
   } catch {
     // Another peer may have written a value that is no pin.
     return withoutRecord(placed)
@@ -123,13 +135,8 @@ function withoutRecord(value: Uint8Array): Uint8Array {
   return isRevision(value) ? value.subarray(0, -FIELD_START.length - RECORD_SIZE) : value
 }
 
-/** Gives a pin the name, metadata, expiry and origins of another. Leaving peers are metadata, but belong to the placement. */
-export function withLabels(pin: Pin, { name, metadata, expireAt, origins }: Pin): Pin {
-  return withLeavingPeers({ ...pin, name, metadata, expireAt, origins }, leavingPeersOf(pin))
-}
-
 function comparePlacements(a: Revision, b: Revision): number {
-  return a.forms - b.forms || a.moves - b.moves
+  return a.placements - b.placements || a.moves - b.moves
 }
 
 function fieldOf(record: Uint8Array): Uint8Array {

@@ -1,13 +1,12 @@
-import type { Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin } from '../../state/codec/index.ts'
-import { isExpired } from '../../state/index.ts'
 import type { LogOp } from './log-op.ts'
 
 /** Condition on the stored pin when a change is applied. */
-export type Condition =
+export interface Condition {
   /** The pin has these bytes; undefined: it is absent or cannot be decoded. */
-  { readonly type: 'is'; readonly value: Uint8Array | undefined } | { readonly type: 'expired'; readonly by: Time }
+  readonly value: Uint8Array | undefined
+}
 
 /** A change that is dropped if its condition is not met. */
 export interface ConditionalChange {
@@ -22,21 +21,18 @@ export interface ConditionalChange {
  * @returns `done` if the pin is as requested already: the change was made, and its response was lost
  */
 export function decide({ op, condition }: ConditionalChange, stored: Uint8Array | undefined): 'make' | 'drop' | 'done' {
-  const { cid } = op.pin
-  if (condition.type === 'expired') {
-    return stored !== undefined && isExpired(decodePin(stored, cid), condition.by) ? 'make' : 'drop'
-  }
   const { value } = condition
-  if (value === undefined ? stored === undefined || !isReadable(stored, cid) : isSame(stored, value)) return 'make'
-  return op.type === 'pin' && isSame(stored, encodePin(op.pin)) ? 'done' : 'drop'
+  const current = stored && normalize(stored, op.pin.cid)
+  if (value === undefined ? current === undefined : isSame(current, value)) return 'make'
+  return op.type === 'pin' && isSame(current, encodePin(op.pin)) ? 'done' : 'drop'
 }
 
-function isReadable(stored: Uint8Array, cid: CID): boolean {
+/** A snapshot of a Go peer can encode the same pin differently. @returns undefined if the pin cannot be decoded */
+function normalize(stored: Uint8Array, cid: CID): Uint8Array | undefined {
   try {
-    decodePin(stored, cid)
-    return true
+    return encodePin(decodePin(stored, cid))
   } catch {
-    return false
+    return undefined
   }
 }
 

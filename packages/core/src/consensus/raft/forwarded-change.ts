@@ -1,11 +1,11 @@
-import { ClusterError, Time } from '@ipfs-cluster/api'
+import { ClusterError } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { msgpack } from '../../state/codec/index.ts'
 import type { Condition } from './condition.ts'
-import type { LogOp } from './log-op.ts'
 import { decodeLogOp, encodeLogOp } from './log-op.ts'
+import type { LogOp } from './log-op.ts'
 
-const { boolean, bytes, field, optional, struct, text, time, uint } = msgpack
+const { boolean, bytes, field, optional, struct, text, uint } = msgpack
 
 const NO_VALUE = new Uint8Array(0)
 
@@ -36,7 +36,6 @@ interface ChangeFields {
   term: number
   id: string
   hasCondition: boolean
-  expiredBy: Time
   /** Empty if the pin is absent or cannot be decoded. */
   value: Uint8Array
 }
@@ -46,7 +45,6 @@ const fields = struct<ChangeFields>({
   term: field('Term', uint),
   id: field('ID', text),
   hasCondition: optional('HasCondition', boolean),
-  expiredBy: optional('ExpiredBy', time),
   value: field('Value', bytes)
 })
 
@@ -54,19 +52,17 @@ const MAX_ID_LENGTH = 64
 
 export const forwardedChangeMsgpack: msgpack.MsgpackCodec<ForwardedChange> = {
   write(writer, { op, condition, term, id }) {
-    const expiredBy = condition?.type === 'expired' ? condition.by : Time.ZERO
-    const value = (condition?.type === 'is' ? condition.value : undefined) ?? NO_VALUE
+    const value = condition?.value ?? NO_VALUE
     const hasCondition = condition !== undefined
-    fields.write(writer, { command: encodeLogOp(op), term, id, hasCondition, expiredBy, value })
+    fields.write(writer, { command: encodeLogOp(op), term, id, hasCondition, value })
   },
   read(reader) {
-    const { command, term, id, hasCondition, expiredBy, value } = fields.read(reader)
+    const { command, term, id, hasCondition, value } = fields.read(reader)
     const op = decodeLogOp(command)
     if (op === undefined) throw reader.fail('the change has an unknown type')
     if (id === '' || id.length > MAX_ID_LENGTH) throw reader.fail('the change has no valid ID')
     if (!hasCondition) return { op, term, id }
-    if (!expiredBy.isZero) return { op, term, id, condition: { type: 'expired', by: expiredBy } }
-    return { op, term, id, condition: { type: 'is', value: value.length === 0 ? undefined : value } }
+    return { op, term, id, condition: { value: value.length === 0 ? undefined : value } }
   },
   zero: () => {
     throw new ClusterError('ERR_BAD_ENCODING', 'the change is missing')

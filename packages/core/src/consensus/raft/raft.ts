@@ -182,21 +182,17 @@ export class RaftConsensus implements Consensus, ImportTarget {
     await this.#caughtUp(options.signal)
   }
 
-  async logPin(pin: Pin, { replaces, ...options }: PutOptions = {}): Promise<void> {
-    const condition: Condition | undefined = replaces && { type: 'is', value: encodePin(replaces) }
-    await this.#change({ op: { type: 'pin', pin }, condition }, options)
+  async logPin(pin: Pin, options: PutOptions = {}): Promise<void> {
+    await this.#change({ op: { type: 'pin', pin } }, options)
   }
 
   async swapPin(before: Pin | undefined, pin: Pin, options: AbortOptions = {}): Promise<boolean> {
-    return this.#change(
-      { op: { type: 'pin', pin }, condition: { type: 'is', value: before && encodePin(before) } },
-      options
-    )
+    return this.#change({ op: { type: 'pin', pin }, condition: { value: before && encodePin(before) } }, options)
   }
 
-  async logUnpin(pin: Pin, { expiredBy, ...options }: UnpinOptions = {}): Promise<void> {
-    const condition: Condition | undefined = expiredBy && { type: 'expired', by: expiredBy }
-    await this.#change({ op: { type: 'unpin', pin }, condition }, options)
+  async logUnpin(pin: Pin, { ifUnchanged = false, ...options }: UnpinOptions = {}): Promise<boolean> {
+    const condition = ifUnchanged ? { value: encodePin(pin) } : undefined
+    return this.#change({ op: { type: 'unpin', pin }, condition }, options)
   }
 
   /**

@@ -23,7 +23,7 @@ type Counter = Exclude<keyof Usage, 'removedBytes'>
  * - `added`, `removed`: the subject is a pin key that has gained or lost a request. `added` also follows a release.
  * - `ending`: the subject is the key of a request that expires or awaits its replacement.
  */
-type Cause = 'added' | 'removed' | 'ending'
+type DueCause = 'added' | 'removed' | 'ending'
 
 /** An entry of the durable work queue. */
 export interface DueEntry {
@@ -31,7 +31,7 @@ export interface DueEntry {
   readonly key: string
   /** Unix milliseconds. */
   readonly dueAt: number
-  readonly cause: Cause
+  readonly cause: DueCause
   readonly subject: string
 }
 
@@ -145,11 +145,14 @@ export class RecordIndex {
   async *due(before: number, options: AbortOptions): AsyncGenerator<DueEntry[]> {
     const prefix = this.#key('due', '')
     for await (const keys of this.#datastore.keys({ prefix, lt: prefix + timeDigits(before) }, options)) {
-      yield keys.map((key) => {
-        const [time = '', cause, subject = ''] = key.slice(prefix.length).split('/')
-        return { key, dueAt: timeOfDigits(time), cause: cause as Cause, subject }
-      })
+      yield keys.map((key) => this.dueEntry(key))
     }
+  }
+
+  /** @param key - see {@link DueEntry.key} */
+  dueEntry(key: string): DueEntry {
+    const [time = '', cause, subject = ''] = key.slice(this.#key('due', '').length).split('/')
+    return { key, dueAt: timeOfDigits(time), cause: cause as DueCause, subject }
   }
 
   dequeue({ key }: DueEntry): Promise<void> {
@@ -283,7 +286,7 @@ export class RecordIndex {
   }
 
   /** Each entry has its own key, so that finishing one cannot drop a later entry for the same CID. */
-  #enqueue(cause: Cause, subject: string): Write {
+  #enqueue(cause: DueCause, subject: string): Write {
     return toggle(this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence++)), 1)
   }
 

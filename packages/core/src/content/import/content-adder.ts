@@ -160,7 +160,7 @@ class AddRun {
   }
 }
 
-/** Yields all items of a source, but in place of the last one the items that `end` returns for it. */
+/** Yields all pins of a source, but in place of the last one the pins that `end` returns for it. */
 async function* replaceLast<T extends object>(
   source: AsyncIterable<T>,
   end: (last: T | undefined) => Promise<T[]>

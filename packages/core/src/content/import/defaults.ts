@@ -10,5 +10,5 @@ export const MAX_SHARD_LINKS = 5984
 /** Maximum number of blocks of a shard, whose CIDs are kept in memory while it is filled. */
 export const MAX_SHARD_BLOCKS = 16 * MAX_SHARD_LINKS
 
-/** Maximum number of shards of an item, as many as a block of 2 MiB can list. */
+/** Maximum number of shards of a pin, as many as a block of 2 MiB can list. */
 export const MAX_SHARDS = 40_000

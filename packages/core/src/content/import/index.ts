@@ -10,7 +10,7 @@
  * const add = adder()({
  *   openSink: async () => ipfsSink({ allocations: [peerId] })({ ipfs }),
  *   pin: (root, pinOptions, allocations) => cluster.pin(root, pinOptions),
- *   shards: { openGroup, relocate, putLocal, pinChild, pinItems, unpinChildren }
+ *   shards: { openGroup, relocate, putLocal, pinChild, pinRootPins, unpinChildren }
  * })
  * for await (const { name, cid } of add.add(entries, defaultAddParams())) console.log(name, cid?.toString())
  */

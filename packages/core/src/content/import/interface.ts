@@ -81,7 +81,7 @@ export interface SinkOptions extends AbortOptions {
 
 export interface PinAddedOptions extends AbortOptions {
   /**
-   * Set if the content is pinned in another form, which the new one replaces: the pin keeps its options.
+   * Set if the content is pinned already, and is being converted: the pin keeps its options.
    *
    * @default false
    */
@@ -108,7 +108,7 @@ export interface AdderComponents {
 
 export interface GroupOptions extends SinkOptions {
   code: ErasureCode
-  /** Index of the group in its item. */
+  /** Index of the group in its sharded pin. */
   group: number
 }
 
@@ -132,19 +132,19 @@ export interface RelocateOptions extends AbortOptions {
 
 export interface PinChildOptions extends AbortOptions {
   /**
-   * Set for an anchor, a child pin by which other child pins are found. Until the item is pinned an anchor is marked,
+   * Set for an index pin, a child pin by which other child pins are found. Until the sharded pin is pinned an index pin has a lease,
    * so that its child pins can be removed if this peer stops before.
    *
    * @default false
    */
-  isAnchor?: boolean
+  isIndexPin?: boolean
 }
 
 /** The pin of a child pin, as an add created it. */
 export interface ChildPin {
   readonly pin: Pin
   /** See {@link PinChildOptions}. */
-  readonly isAnchor: boolean
+  readonly isIndexPin: boolean
 }
 
 export interface ShardComponents {
@@ -166,19 +166,19 @@ export interface ShardComponents {
    * Absent: the pin tracker pins it later.
    */
   pinLocal?(pin: Pin, block: Block, options: AbortOptions): Promise<void>
-  /** Pins a shard or a cluster DAG before its item. @returns true if it was not pinned before */
+  /** Pins a shard or a cluster DAG before its sharded pin. @returns true if it was not pinned before */
   pinChild(pin: Pin, options: PinChildOptions): Promise<boolean>
   /**
-   * Pins items whose child pins are all pinned, and replaces any other pins of their CIDs.
+   * Pins sharded pins whose child pins are all pinned, and replaces any other pins of their CIDs.
    *
-   * @throws ClusterError `ERR_SHARDS_LOST` if an anchor is no longer pinned
+   * @throws ClusterError `ERR_SHARDS_LOST` if an index pin is no longer pinned
    */
-  pinItems(items: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void>
+  pinRootPins(rootPins: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void>
   /**
    * Removes the child pins of a failed add.
    *
    * @param pins - child pins that were not pinned before
-   * @param anchors - all anchors of the add, new or not
+   * @param indexPins - all index pins of the add, new or not
    */
-  unpinChildren(pins: readonly Pin[], anchors: readonly CID[]): Promise<void>
+  unpinChildren(pins: readonly Pin[], indexPins: readonly CID[]): Promise<void>
 }

@@ -47,7 +47,7 @@ export class ReplicatedTarget implements AddTarget {
     if (this.#last !== undefined) await this.#sink.put(this.#last)
     await this.#sink.close(options)
     const { partialFailure } = this.#sink
-    // The old form is removed next, so all replicas of the new one must be complete.
+    // The old shards are removed next, so all new replicas must be complete.
     if (options.isConversion === true && partialFailure !== undefined) throw partialFailure
     if (this.#params.noPin) return
     const unique = [...new Map(roots.map((root) => [cidToText(root), root])).values()]

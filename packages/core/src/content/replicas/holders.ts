@@ -112,7 +112,7 @@ export class Holders {
   }
 
   /** @param key - undefined for a pin that is none of the {@link exceptions} */
-  replicasOf(pin: Placement & Partial<Pick<Pin, 'metadata'>>, key?: string): Replicas {
+  replicasOf(pin: Placement | Pin, key?: string): Replicas {
     const allocated = isPinnedEverywhere(pin) ? this.#everywhere : [...new Set(pin.allocations)]
     const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
     const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
@@ -121,7 +121,11 @@ export class Holders {
       const presence = presenceOn(this.peers.get(peer), key ?? '', i < allocated.length)
       const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
       if (isClaim) claimed.push(peer)
-      found[isClaim && this.untrusted?.isTrustedToStore(peer, pin) === false ? 'unknown' : presence].push(peer)
+      found[
+        isClaim && this.untrusted?.isTrustedToStore(peer, 'cid' in pin ? pin : undefined) === false
+          ? 'unknown'
+          : presence
+      ].push(peer)
     }
     const { held, presumed, unknown } = found
     return { held, presumed, unknown, claimed, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }

@@ -1,23 +1,19 @@
 import { isPeerId } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinKey, pinKey } from '../../state/codec/index.ts'
+import { Ledger } from '../../state/index.ts'
+import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
-import type { PinState } from '../../state/index.ts'
 import { MAX_CHANGES, MAX_KEYS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
-import type { HolderState } from './holders.ts'
 import { Holders } from './holders.ts'
+import type { HolderState } from './holders.ts'
 import type { ClusterHoldings, HoldingsSource, PeerLoad } from './interface.ts'
-import type { Report, Stamp } from './peer-poll.ts'
 import { PeerPoll } from './peer-poll.ts'
-
-/** Prefix of the keys of the pins that peers lacked when they went down. */
-const LAST_MISSING_PREFIX = `${OWN_PREFIX}/last-missing/`
+import type { Report, Stamp } from './peer-poll.ts'
 
 const NONE: ReadonlySet<string> = new Set()
 const UNKNOWN: HolderState = { node: 'unknown' }
@@ -27,17 +23,16 @@ export interface HoldingsWatchComponents {
   peerId: PeerId
   state: Pick<PinState, 'count' | 'get' | 'pinsPerPeer'>
   events: EventSource<{ 'pin:put': { pin: Pin } }>
-  /** The CRDT heads of this peer. Absent: none. */
-  heads?(): readonly CID[]
+  /** The CRDT heads of this peer. Empty with Raft. */
+  heads(): readonly CID[]
   /** Peers that are online, this one included. */
   livePeers(): readonly PeerId[]
-  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
-  volunteers?(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. */
+  volunteers(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): HoldingsSource
-  /** Absent: what peers lacked when they went down is forgotten at a restart. */
-  datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
+  datastore: LedgerStore
 }
 
 /** Times in milliseconds. */
@@ -70,6 +65,7 @@ interface Watched {
 /** Polls the holdings of the peers in the background: of all trusted ones, and of others that pins are allocated to. */
 export class HoldingsWatch implements ClusterHoldings, Startable {
   readonly #components: HoldingsWatchComponents
+  readonly #ledger: Ledger
   readonly #init: HoldingsWatchInit
   readonly #task: RepeatingTask
   readonly #watched = new Map<PeerId, Watched>()
@@ -86,11 +82,11 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
   #startedAt = Infinity
   #isStopped = false
   #unsubscribe: (() => void) | undefined
-  #writing: Promise<unknown> = Promise.resolve()
   #snapshot: { readonly holders: Holders; readonly peers: string } | undefined
 
   constructor(components: HoldingsWatchComponents, init: HoldingsWatchInit) {
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'last-missing')
     this.#init = init
     this.#task = new RepeatingTask({
       name: 'holdings',
@@ -104,13 +100,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#startedAt = performance.now()
     this.#isStopped = false
     this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => this.#onPut(pin))
-    for await (const entries of this.#components.datastore?.entries({ prefix: LAST_MISSING_PREFIX }) ?? []) {
-      for (const { key, value } of entries) {
-        const keys = new Set(Buffer.from(value).toString().split('\n').filter(isPinKey))
-        const peer = key.slice(LAST_MISSING_PREFIX.length)
-        this.#lastMissing.set(peer, keys)
-        this.#stored.add(peer)
-      }
+    for await (const [peer, keys] of this.#ledger.entries()) {
+      this.#lastMissing.set(peer, new Set(keys.split('\n').filter(isPinKey)))
+      this.#stored.add(peer)
     }
     this.#task.start()
   }
@@ -120,13 +112,13 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
     await this.#task.stop()
-    await Promise.all([...this.#watched.values().map(({ poll }) => poll.stop()), this.#writing])
+    await Promise.all([...this.#watched.values().map(({ poll }) => poll.stop()), this.#ledger.idle()])
     this.#watched.clear()
   }
 
   latest(): Holders {
     const peers = this.#candidates()
-    const volunteers = new Set(this.#components.volunteers?.())
+    const volunteers = new Set(this.#components.volunteers())
     const key = peers.map((peer) => `${peer} ${this.#components.isTrusted(peer)} ${volunteers.has(peer)}`).join()
     if (this.#snapshot?.peers !== key) this.#snapshot = { holders: this.#holders(peers), peers: key }
     return this.#snapshot.holders
@@ -232,7 +224,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   async #stamp(): Promise<Stamp> {
     const changes = this.#changes
-    const heads = this.#components.heads?.() ?? []
+    const heads = this.#components.heads()
     return { changes, heads, pinsetSize: await this.#components.state.count() }
   }
 
@@ -251,7 +243,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
       this.#lastMissing.set(peer, watched.state.missing)
-      if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
+      if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
     } else if (report?.holdings.node === 'unreadable') {
       // An outage can affect many peers at once, and loses no content, so it must not start a repair.
       watched.downSince = undefined
@@ -273,7 +265,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     const missing = this.lastMissing(peer)
     if (missing.size === 0) return
     this.#stored.add(peer)
-    this.#write((store) => store.put(LAST_MISSING_PREFIX + peer, Buffer.from([...missing].join('\n'))))
+    this.#logFailure(this.#ledger.put(peer, [...missing].join('\n')))
   }
 
   #setFull(peer: PeerId, isFull: boolean): void {
@@ -282,15 +274,13 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   #forgetMissing(peer: PeerId): void {
     this.#lastMissing.delete(peer)
-    if (this.#stored.delete(peer)) this.#write((store) => store.delete(LAST_MISSING_PREFIX + peer))
+    if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
   }
 
-  #write(write: (store: Pick<Datastore, 'put' | 'delete'>) => Promise<void>): void {
-    const { datastore, log } = this.#components
-    if (datastore === undefined) return
-    this.#writing = this.#writing
-      .then(() => write(datastore))
-      .catch((err: unknown) => log.debug(`could not save the replica report of a peer: ${messageOf(err)}`))
+  #logFailure(write: Promise<void>): void {
+    write.catch((err: unknown) =>
+      this.#components.log.debug(`could not save the replica report of a peer: ${messageOf(err)}`)
+    )
   }
 
   #onPut({ cid }: Pin): void {
@@ -315,7 +305,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     const live = new Set(this.#components.livePeers())
     const untrusted = new Set(candidates.filter((peer) => peer !== peerId && !this.#components.isTrusted(peer)))
     const { countsUntrusted: areCounted = false } = this.#init
-    const volunteers = new Set(this.#components.volunteers?.())
+    const volunteers = new Set(this.#components.volunteers())
     return new Holders({
       untrusted: { peers: untrusted, areCounted, isTrustedToStore: this.#components.isTrustedToStore },
       peers: new Map(candidates.map((peer) => [peer, stateOn(peer)])),

@@ -1,47 +1,47 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
-import type { CodedItemInfo, CodedStatusInfo, PeerId, Pin, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import type { CodedPinInfo, CodedStatusInfo, PeerId, Pin, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Holders } from '../replicas/index.ts'
 import type { ListOptions } from '../../state/interface.ts'
 import { notPinned } from '../../state/index.ts'
-import type { CodedItem } from './coded-items.ts'
-import { CodedItems } from './coded-items.ts'
+import type { CodedPin } from './coded-pins.ts'
+import { CodedPins } from './coded-pins.ts'
 import type { ClusterErasure, ErasureComponents } from './interface.ts'
-import { checkItems } from './item-check.ts'
-import { collectDamage, unpinnedShards, repairItem } from './item-repair.ts'
-import type { CodedCounts } from './item-risks.ts'
-import { itemStatus } from './item-status.ts'
-import type { ItemWatchComponents } from './item-watch.ts'
-import { ItemWatch, UNKNOWN_ITEM } from './item-watch.ts'
-import type { AssessedItem } from './shard-health.ts'
-import { assessItem } from './shard-health.ts'
+import { checkCodedPins } from './coded-check.ts'
+import { collectDamage, unpinnedShards, repairCodedPin } from './coded-repair.ts'
+import type { CodedCounts } from './coded-risks.ts'
+import { codedStatus } from './coded-status.ts'
+import type { CodedWatchComponents } from './coded-watch.ts'
+import { CodedWatch, UNASSESSED } from './coded-watch.ts'
+import type { Assessment } from './shard-health.ts'
+import { assessCodedPin } from './shard-health.ts'
 
-type AllComponents = ErasureComponents & Pick<ItemWatchComponents, 'events' | 'state'>
+type AllComponents = ErasureComponents & Pick<CodedWatchComponents, 'events' | 'state'>
 
 export interface ErasureInit {
   /**
-   * Milliseconds between two checks of the redundancy of all items.
+   * Milliseconds between two checks of the redundancy of all pins.
    *
    * @default 5000
    */
   watchInterval?: number | undefined
 }
 
-/** Status, checks and repairs of erasure-coded items on request, and their automatic checks by this peer. */
+/** Status, checks and repairs of erasure-coded pins on request, and their automatic checks by this peer. */
 export class Erasure implements ClusterErasure, Startable {
   readonly #components: AllComponents
-  readonly #items: CodedItems
-  readonly #watch: ItemWatch
+  readonly #codedPins: CodedPins
+  readonly #watch: CodedWatch
 
   constructor(components: AllComponents, { watchInterval }: ErasureInit = {}) {
     this.#components = components
-    this.#items = new CodedItems(components)
-    this.#watch = new ItemWatch(
+    this.#codedPins = new CodedPins(components)
+    this.#watch = new CodedWatch(
       {
         log: components.logger.forComponent('shards'),
-        items: this.#items,
+        codedPins: this.#codedPins,
         state: components.state,
         holdings: components.holdings,
         events: components.events
@@ -58,18 +58,18 @@ export class Erasure implements ClusterErasure, Startable {
     await this.#watch.stop()
   }
 
-  async *items(options: ListOptions = {}): AsyncIterable<CodedItemInfo> {
-    yield* this.#items.list(await this.refresh(options), options)
+  async *codedPins(options: ListOptions = {}): AsyncIterable<CodedPinInfo> {
+    yield* this.#codedPins.list(await this.refresh(options), options)
   }
 
   async status(root: CID, options: AbortOptions = {}): Promise<CodedStatusInfo> {
-    const item = await this.#itemOf(root, options)
+    const codedPin = await this.#codedPinOf(root, options)
     const [damage, holders] = await Promise.all([collectDamage(this.#components, options), this.refresh(options)])
-    return itemStatus(this.#components, item, { damage, holders }, options)
+    return codedStatus(this.#components, codedPin, { damage, holders }, options)
   }
 
   check(root: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
-    return checkItems(this.#components, this.#selected(root, options), options)
+    return checkCodedPins(this.#components, this.#selected(root, options), options)
   }
 
   async *repair(
@@ -77,12 +77,12 @@ export class Erasure implements ClusterErasure, Startable {
     options: AbortOptions & { isDryRun?: boolean } = {}
   ): AsyncGenerator<ShardRepairInfo, void, undefined> {
     const damage = await collectDamage(this.#components, options)
-    // For all items this would take too long. Their peers pin missing shards again without a request.
+    // For all pins this would take too long. Their peers pin missing shards again without a request.
     if (root !== undefined) damage.push(...unpinnedShards(await this.status(root, options)))
     const reports = Map.groupBy(damage, ({ shard }) => cidToText(shard))
     const holders = await this.refresh(options)
-    for await (const item of this.#selected(root, options)) {
-      yield* repairItem(this.#components, item, { damage: reports, holders }, options)
+    for await (const codedPin of this.#selected(root, options)) {
+      yield* repairCodedPin(this.#components, codedPin, { damage: reports, holders }, options)
     }
   }
 
@@ -99,31 +99,31 @@ export class Erasure implements ClusterErasure, Startable {
     return this.#watch.shardsPerPeer
   }
 
-  /** The condition of each item, by its key in the pinset. Polls the peers only if there are any items. */
-  async conditions(options: AbortOptions = {}): Promise<ReadonlyMap<string, AssessedItem>> {
-    return this.#watch.hasItems ? this.#watch.conditions(await this.refresh(options)) : new Map()
+  /** The condition of each pin, by its key in the pinset. Polls the peers only if there are any pins. */
+  async conditions(options: AbortOptions = {}): Promise<ReadonlyMap<string, Assessment>> {
+    return this.#watch.hasCodedPins ? this.#watch.conditions(await this.refresh(options)) : new Map()
   }
 
-  /** The condition of one item. Polls the peers. */
-  async conditionOf(pin: Pin, options: AbortOptions = {}): Promise<AssessedItem> {
-    const item = await this.#items.read(pin, options).catch(() => options.signal?.throwIfAborted())
-    return item ? assessItem(item, await this.refresh(options)) : UNKNOWN_ITEM
+  /** The condition of one pin. Polls the peers. */
+  async conditionOf(pin: Pin, options: AbortOptions = {}): Promise<Assessment> {
+    const codedPin = await this.#codedPins.read(pin, options).catch(() => options.signal?.throwIfAborted())
+    return codedPin ? assessCodedPin(codedPin, await this.refresh(options)) : UNASSESSED
   }
 
   /**
-   * @param root - undefined for all items
-   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` after the last item, if lists of shards could not be read
+   * @param root - undefined for all pins
+   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` after the last pin, if lists of shards could not be read
    */
-  async *#selected(root: CID | undefined, options: AbortOptions): AsyncGenerator<CodedItem, void, undefined> {
+  async *#selected(root: CID | undefined, options: AbortOptions): AsyncGenerator<CodedPin, void, undefined> {
     if (root !== undefined) {
-      yield await this.#itemOf(root, options)
+      yield await this.#codedPinOf(root, options)
       return
     }
     const unreadable: string[] = []
     for await (const pin of this.#components.state.list({ ...options, types: PinTypeBits['meta-pin'] })) {
       try {
-        const item = await this.#items.read(pin, options)
-        if (item !== undefined) yield item
+        const codedPin = await this.#codedPins.read(pin, options)
+        if (codedPin !== undefined) yield codedPin
       } catch (err) {
         options.signal?.throwIfAborted()
         unreadable.push(`${cidToText(pin.cid)}: ${messageOf(err)}`)
@@ -135,11 +135,11 @@ export class Erasure implements ClusterErasure, Startable {
     throw new ClusterError('ERR_CONTENT_UNAVAILABLE', message)
   }
 
-  async #itemOf(root: CID, options: AbortOptions): Promise<CodedItem> {
+  async #codedPinOf(root: CID, options: AbortOptions): Promise<CodedPin> {
     const pin = await this.#components.state.get(root, options)
     if (pin === undefined) throw notPinned()
-    const item = await this.#items.read(pin, options)
-    if (item !== undefined) return item
+    const codedPin = await this.#codedPins.read(pin, options)
+    if (codedPin !== undefined) return codedPin
     throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is pinned, but is not erasure-coded`)
   }
 }

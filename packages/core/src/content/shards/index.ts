@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Finds, checks, reads and rebuilds the shards of erasure-coded items in a cluster. Repinning allocates lost shards to
+ * Finds, checks, reads and rebuilds the shards of erasure-coded pins in a cluster. Repinning allocates lost shards to
  * other peers, which rebuild them before they pin them. Readers do not have to wait for that: single blocks are rebuilt
  * on demand.
  *
@@ -13,7 +13,7 @@
  *
  * @example
  * const erasure = new Erasure({ ...components, holder, peername, domain })
- * for await (const { cid, margin } of erasure.items()) if (margin <= 0) console.log(`${cid} has no shard to spare`)
+ * for await (const { cid, margin } of erasure.codedPins()) if (margin <= 0) console.log(`${cid} has no shard to spare`)
  *
  * @example
  * const data = await contentOf({ ...components, finder }, root).getBlock(cid)
@@ -28,15 +28,15 @@ export type {
   ShardReading,
   ShardsComponents
 } from './interface.ts'
-export type { ItemComponents } from './item-blocks.ts'
-export { contentOf, incompleteContent } from './item-content.ts'
-export type { CodedCounts, CodedItemChange } from './item-risks.ts'
-export type { ErasureEvents } from './item-watch.ts'
+export type { CodedContentComponents } from './coded-blocks.ts'
+export { contentOf, incompleteContent } from './coded-content.ts'
+export type { CodedCounts, CodedPinChange } from './coded-risks.ts'
+export type { ErasureEvents } from './coded-watch.ts'
 export { LocalShards } from './local-shards.ts'
 export type { LocalShardsComponents } from './local-shards.ts'
 export { LostBlocks } from './lost-blocks.ts'
 export type { LostBlock } from './lost-blocks.ts'
-export type { AssessedItem } from './shard-health.ts'
+export type { Assessment } from './shard-health.ts'
 export { ShardFinder } from './shard-finder.ts'
 export type { ShardNeighbours } from './shard-finder.ts'
 export { ShardRebuilder } from './shard-rebuilder.ts'

@@ -1,5 +1,5 @@
 import type {
-  CodedItemInfo,
+  CodedPinInfo,
   CodedStatusInfo,
   DamagedBlockInfo,
   PeerId,
@@ -12,7 +12,7 @@ import type { CID } from 'multiformats/cid'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { ClusterHoldings, Holders } from '../replicas/index.ts'
 import type { ListOptions, PinState } from '../../state/interface.ts'
-import type { CodedCounts } from './item-risks.ts'
+import type { CodedCounts } from './coded-risks.ts'
 
 /** Options of calls that ask peers for the status of a pin. */
 export interface AskOptions extends AbortOptions {
@@ -46,12 +46,12 @@ export interface ShardsComponents {
   readBlock(peer: PeerId, cid: CID, options: AbortOptions): Promise<Uint8Array>
 }
 
-/** Status, checks and repairs of erasure-coded items. */
+/** Status, checks and repairs of erasure-coded pins. */
 export interface ClusterErasure {
-  /** Lists the items by key. Their state follows from one poll of the holdings of the peers. */
-  items(options?: ListOptions): AsyncIterable<CodedItemInfo>
+  /** Lists the pins by key. Their state follows from one poll of the holdings of the peers. */
+  codedPins(options?: ListOptions): AsyncIterable<CodedPinInfo>
   /**
-   * Asks the peers of an item for the status of each shard.
+   * Asks the peers of a pin for the status of each shard.
    *
    * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
    */
@@ -59,7 +59,7 @@ export interface ClusterErasure {
   /**
    * Makes the peers of each shard verify all of its blocks. Yields a result for each copy of a shard.
    *
-   * @param root - undefined for all items
+   * @param root - undefined for all pins
    * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
    */
   check(root: CID | undefined, options?: AbortOptions): AsyncIterable<ShardCheckInfo>
@@ -67,21 +67,21 @@ export interface ClusterErasure {
    * Starts the automatic repair now: lost shards are allocated to other peers, which rebuild them, and damaged blocks
    * are rebuilt in place. Yields a result for each affected copy of a shard. Repairs continue after the call.
    *
-   * @param root - undefined for all items
+   * @param root - undefined for all pins
    * @param options - `isDryRun`: plan the repairs without starting them
    * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
    */
   repair(root: CID | undefined, options?: AbortOptions & { isDryRun?: boolean }): AsyncIterable<ShardRepairInfo>
-  /** Reads the items that have changed, and polls the holdings of the peers. */
+  /** Reads the pins that have changed, and polls the holdings of the peers. */
   refresh(options?: AbortOptions): Promise<Holders>
   /**
-   * Number of items by remaining redundancy, from memory; undefined until all items have been read once.
+   * Number of pins by remaining redundancy, from memory; undefined until all pins have been read once.
    *
    * @param without - peers to count as lost
    */
   counts(holders: Holders, without?: readonly PeerId[]): Promise<CodedCounts | undefined>
 
-  /** Number of shards that are allocated to each peer, from memory. Omits the items that have not been read yet. */
+  /** Number of shards that are allocated to each peer, from memory. Omits the pins that have not been read yet. */
   shardsPerPeer(): ReadonlyMap<PeerId, number>
 }
 

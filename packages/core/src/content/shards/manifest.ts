@@ -9,9 +9,9 @@ import type { IpfsConnector } from '../../ipfs/interface.ts'
 const MANIFEST_TIMEOUT = 4000
 
 /**
- * Reads the manifest of an item.
+ * Reads the manifest of a pin.
  *
- * @returns undefined if the pin is not that of an erasure-coded item
+ * @returns undefined if the pin is not that of an erasure-coded pin
  * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no IPFS node has the manifest, `ERR_BAD_ENCODING` if it is invalid
  */
 export async function readManifest(

@@ -30,7 +30,7 @@ export interface ShardNeighbours {
   readonly holders: readonly (readonly PeerId[])[]
 }
 
-/** Locates the shards of erasure-coded items by their pins. */
+/** Locates the shards of erasure-coded pins by their pins. */
 export class ShardFinder {
   readonly #components: Omit<ShardsComponents, 'ipfs'>
   readonly #log: Logger

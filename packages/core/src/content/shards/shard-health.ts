@@ -1,4 +1,4 @@
-import type { CodedItemInfo, PeerId } from '@ipfs-cluster/api'
+import type { CodedPinInfo, PeerId } from '@ipfs-cluster/api'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
 import { survivableLosses } from '@ipfs-cluster/erasure'
 import type { Holders } from '../replicas/index.ts'
@@ -8,7 +8,7 @@ import type { Placement } from '../../state/index.ts'
 export interface ShardHealth {
   readonly holders: readonly PeerId[]
   /**
-   * `healthy`, `repairing` and `lost` as in {@link CodedItemInfo}. `reduced`: replicas are lost, which is possible for index
+   * `healthy`, `repairing` and `lost` as in {@link CodedPinInfo}. `reduced`: replicas are lost, which is possible for index
    * shards only.
    */
   readonly state: 'healthy' | 'repairing' | 'reduced' | 'lost'
@@ -21,19 +21,19 @@ export interface KeyedShard {
   readonly pin: Placement | undefined
 }
 
-/** The shards of an item. */
-export interface ItemLayout {
+/** The shards of a pin. */
+export interface CodedLayout {
   readonly code: ErasureCode
-  /** See {@link CodedItemInfo}. */
+  /** See {@link CodedPinInfo}. */
   readonly promisedPeers: number
   /** Shards of each group: data, parity, and last the index shard. */
   readonly groups: readonly (readonly KeyedShard[])[]
 }
 
-export type ItemCondition = Pick<CodedItemInfo, 'margin' | 'toleratedPeers' | 'state'>
+export type CodedCondition = Pick<CodedPinInfo, 'margin' | 'toleratedPeers' | 'state'>
 
-/** The condition of an item by the shards that are known to be held. */
-export interface AssessedItem extends ItemCondition {
+/** The condition of a pin by the shards that are known to be held. */
+export interface Assessment extends CodedCondition {
   /** False if it cannot be read even with all shards whose peers have unknown holdings. */
   readonly mayBeReadable: boolean
 }
@@ -55,9 +55,9 @@ export function shardHealth({ key, pin }: KeyedShard, holders: Holders, isOptimi
 }
 
 /** The state is `unknown` if it depends on peers whose holdings are. */
-export function assessItem(layout: ItemLayout, holders: Holders): AssessedItem {
-  const conditionWith = (isOptimistic: boolean): ItemCondition =>
-    itemCondition(
+export function assessCodedPin(layout: CodedLayout, holders: Holders): Assessment {
+  const conditionWith = (isOptimistic: boolean): CodedCondition =>
+    codedCondition(
       layout,
       layout.groups.map((group) => group.map((shard) => shardHealth(shard, holders, isOptimistic)))
     )
@@ -68,10 +68,10 @@ export function assessItem(layout: ItemLayout, holders: Holders): AssessedItem {
 }
 
 /** @param groups - shards of each group: data, parity, and last the index shard */
-export function itemCondition(
-  { code, promisedPeers }: Omit<ItemLayout, 'groups'>,
+export function codedCondition(
+  { code, promisedPeers }: Omit<CodedLayout, 'groups'>,
   groups: readonly (readonly ShardHealth[])[]
-): ItemCondition {
+): CodedCondition {
   let margin = Infinity
   let toleratedPeers = Infinity
   const states = new Set<ShardHealth['state']>()

@@ -1,11 +1,12 @@
 import { cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { Ledger } from '../../state/index.ts'
+import type { LedgerStore } from '../../state/index.ts'
+import type { PinState } from '../../state/interface.ts'
 import {
   detailedEntry,
   infoOf,
@@ -15,9 +16,6 @@ import {
   settledDetail
 } from '../../tracker/index.ts'
 import type { Holdings, ListPinsOptions, MemberEntry, PinTracker } from '../../tracker/index.ts'
-import type { PinState } from '../../state/interface.ts'
-
-const KEY_PREFIX = `${OWN_PREFIX}/damaged/`
 
 /** Maximum number of recorded pins. Further ones are found again by the next scrub. */
 const MAX_PINS = 10_000
@@ -28,26 +26,25 @@ export interface DamagedPinsComponents {
   logger: ComponentLogger
   peerId: PeerId
   state: Pick<PinState, 'get'>
-  /** If absent, a restart forgets the damage. */
-  datastore?: Pick<Datastore, 'entries' | 'put' | 'delete'> | undefined
+  datastore: LedgerStore
 }
 
 /** The pins of this peer with damage that is not repaired yet. The IPFS node still lists them as pinned. */
 export class DamagedPins {
   readonly #components: DamagedPinsComponents
+  readonly #ledger: Ledger
   readonly #log: Logger
   readonly #keys = new Set<string>()
   readonly #unsaved = new Set<string>()
 
   constructor(components: DamagedPinsComponents) {
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'damaged')
     this.#log = components.logger.forComponent('cluster')
   }
 
   async start(): Promise<void> {
-    for await (const entries of this.#components.datastore?.entries({ prefix: KEY_PREFIX }) ?? []) {
-      for (const { key } of entries) this.#keys.add(key.slice(KEY_PREFIX.length))
-    }
+    for await (const [key] of this.#ledger.entries()) if (isPinKey(key)) this.#keys.add(key)
   }
 
   /** Writes the record to disk. A full disk must not prevent the repair, so a failed write is left to the next call. */
@@ -56,7 +53,7 @@ export class DamagedPins {
     if (this.#keys.has(key) ? !this.#unsaved.has(key) : this.#keys.size >= MAX_PINS) return
     this.#keys.add(key)
     try {
-      await this.#components.datastore?.put(KEY_PREFIX + key, new Uint8Array(), { sync: true })
+      await this.#ledger.put(key)
       this.#unsaved.delete(key)
     } catch (err) {
       if (!this.#unsaved.has(key)) this.#log.warn(`cannot record the damage of ${cidToText(cid)}: ${messageOf(err)}`)
@@ -64,12 +61,16 @@ export class DamagedPins {
     }
   }
 
+  has(cid: CID): boolean {
+    return this.#keys.has(pinKey(cid))
+  }
+
   async delete(cid: CID): Promise<void> {
     const key = pinKey(cid)
     this.#unsaved.delete(key)
     if (!this.#keys.delete(key)) return
     // A leftover record only causes another check after a restart.
-    await this.#components.datastore?.delete(KEY_PREFIX + key).catch((err: unknown) => this.#log.debug(messageOf(err)))
+    await this.#ledger.delete(key).catch((err: unknown) => this.#log.debug(messageOf(err)))
   }
 
   /** Lists the pins, and forgets those that were removed or allocated to other peers. */

@@ -25,7 +25,7 @@ const STATUS_TIMEOUT = 15_000
 export interface LocalReplicasComponents
   extends Omit<LocalShardsComponents, 'recover'>, Pick<BlockSourcesComponents, 'finder' | 'isTrusted'> {
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged' | 'forget'>
-  damaged: Pick<DamagedPins, 'add' | 'delete' | 'list'>
+  damaged: Pick<DamagedPins, 'add' | 'has' | 'delete' | 'list'>
 }
 
 /** Verifies and repairs the pins and shards on the IPFS node of this peer. */
@@ -46,6 +46,11 @@ export class LocalReplicas implements ReplicaHolder {
     const { damaged, shards } = this.#components
     const cids = [...(await damaged.list()), ...shards.damaged.map(({ shard }) => shard)]
     return [...new Map(cids.map((cid) => [cidToText(cid), cid])).values()]
+  }
+
+  isDamaged(cid: CID): boolean {
+    const { damaged, shards } = this.#components
+    return damaged.has(cid) || shards.damaged.some(({ shard }) => shard.equals(cid))
   }
 
   verify(cid: CID, options: ReadOptions = {}): Promise<ReplicaReading> {

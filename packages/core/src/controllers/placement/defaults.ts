@@ -20,13 +20,10 @@ export const MAX_PARALLEL_PINS = 24
  */
 export const MAX_PARALLEL_RESTORED = 500
 
-/** Time between two checks of reallocated pins. */
+/** Time between two checks of the peers, and from a change of a pin to its repair. */
 export const RECHECK_INTERVAL = 2000
 
-/** Maximum backoff of a pin whose content does not arrive, in checks. */
-export const MAX_RECHECK_PAUSE = 16
-
-/** Time until a pin whose content does not arrive gives up its slot. A later scan finds it again. */
+/** Time until a pin whose content does not arrive gives up its slot. */
 export const STALL_TIMEOUT = 5 * 60 * 1000
 
 /** Bytes per millisecond below which a transfer counts as stalled, whatever its peer reports. */
@@ -38,11 +35,8 @@ export const MAX_TRANSFER_PAUSE = 30_000
 /** Transfers at which `repair.max_bytes` counts as reached, however small they are. */
 export const MAX_TRANSFERS = 10_000
 
-/** Failures that are logged with their reasons after a scan. The others are only counted. */
+/** Failures that a rebalancing lists with their reasons. The others are only counted. */
 export const MAX_LOGGED_FAILURES = 5
-
-/** Time for which surplus allocations of a pin are kept, since a user may be moving the pin. */
-export const SETTLE_TIME = 60 * 60 * 1000
 
 /** Time before a failed merge from which a peer may lack changes. It covers their delivery and clock skew. */
 export const MERGE_FAILURE_MARGIN = 60 * 1000
@@ -75,12 +69,6 @@ export const MAX_MOVES = 10_000
 
 /** Maximum number of scans of the pinset that select the moves of a plan. */
 export const MAX_PLAN_SCANS = 10
-
-/** Time from a change of a pin to the scan that handles it, since pins usually change in groups. */
-export const SCAN_DELAY = 2000
-
-/** Delays of the further scans while pins are left. The cause may be temporary: an expired metric, or an election. */
-export const SCAN_RETRY_DELAYS: readonly number[] = [2000, 8000, 32_000]
 
 /** Time for which a peer that failed to pin a shard gets no others, unless no other peer can store them. */
 export const FAILURE_TTL = 60 * 60 * 1000

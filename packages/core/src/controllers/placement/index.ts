@@ -1,16 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Keeps the configured number of replicas of each pin: reallocates the pins of peers that are offline or drained, removes
- * surplus replicas, and moves pins from full peers to empty ones. Every decision is derived from the pinset, the states
- * of the peers and their scheduling states, so a scan of the pinset resumes work that was interrupted.
- *
- * @example
- * const topic = pubsub.topic(schedulingTopic('my-cluster'))
- * const schedulingStates = new SchedulingStates({ logger, isTrusted, datastore, topic })
- * const repair = new Repair({ logger, peerId, consensus, schedulingStates, ... }, { disableRepinning: false })
- * await repair.drain(peer)
- * console.log((await repair.drainProgress(peer)).left)
+ * Keeps each pin on the right peers. `reallocator.ts`, `shard-survey.ts` and `rebalancer.ts` start moves, as changes of a
+ * policy do. A move is stored in its pin, and only `moves.ts` finishes it.
  */
 export { addAllocated, markLost } from './imported-peers.ts'
 export type {
@@ -21,7 +13,6 @@ export type {
   RepairInit,
   RepairProgress
 } from './interface.ts'
-export type { PeerLoad } from './peer-loads.ts'
+export type { PeerStorage } from './peer-loads.ts'
 export type { Move, RebalancePlan } from './rebalance-planner.ts'
-export type { Replicas } from './plan.ts'
 export { Repair } from './repair.ts'

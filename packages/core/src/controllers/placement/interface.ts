@@ -2,13 +2,16 @@ import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
+import type { TagSource } from '../../allocation/failure-domains.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { PinWriter } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { ClusterHoldings } from '../../content/replicas/index.ts'
 import type { ShardNeighbours } from '../../content/shards/index.ts'
-import type { Policies } from '../../allocation/policies/index.ts'
-import type { TagSource } from '../../allocation/failure-domains.ts'
+import type { Ownership } from '../../members/ownership.ts'
 import type { SchedulingState } from '../../members/scheduling-state.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
+import type { ControllerRuntime } from '../runtime/index.ts'
 import type { RebalancePlan } from './rebalance-planner.ts'
 
 /** Settings of the repair: `cluster.disable_repinning` and the group `cluster.repair` of service.json. */
@@ -27,7 +30,7 @@ export interface RepairInit {
      */
     after?: number | undefined
     /**
-     * Rebuild lost shards of erasure-coded items on other peers, whatever `disableRepinning` is.
+     * Rebuild lost shards of erasure-coded pins on other peers, whatever `disableRepinning` is.
      *
      * @default true
      */
@@ -39,7 +42,7 @@ export interface RepairInit {
      */
     rebuildShardsAfter?: number | undefined
     /**
-     * Milliseconds after which the shards of an item that is stored in another form now are removed, and after which a
+     * Milliseconds after which the shards of a converted pin are removed, and after which a
      * follower that may not ask for confirmations releases content.
      *
      * @default 600,000
@@ -72,26 +75,33 @@ export interface RepairInit {
   monitorPingInterval?: number
 }
 
-export interface RepairComponents extends TagSource {
+export interface RepairComponents extends MemberCalls {
   logger: ComponentLogger
-  peerId: PeerId
-  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'logPin' | 'swapPin' | 'leader' | 'fault' | 'quorum'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'fault' | 'quorum'>
+  writer: PinWriter
+  ownership: Pick<Ownership, 'isOwner' | 'writers' | 'candidates'>
+  runtime: Pick<ControllerRuntime, 'add'>
   allocator: Allocator
   policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
   sizes: PinSizes
   space: Pick<SpaceGuard, 'reserve'>
-  isTrustedToStore: StorageTrust
   schedulingStates: SchedulingStates
   holdings: Pick<
     ClusterHoldings,
     'fullPeers' | 'lastMissing' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
   >
+}
+
+/** What placement needs from the members of the cluster. */
+export interface MemberCalls extends TagSource {
+  peerId: PeerId
+  isTrustedToStore: StorageTrust
   /** Name and ID of a peer, for log lines. */
   label: (peer: PeerId) => string
-  /** Members that are online. Absent: all members. */
-  livePeers?(options?: AbortOptions): Promise<readonly PeerId[]>
-  /** True for a member that this peer remembers, even if it is down. Absent: none is remembered. */
-  isKnownMember?(peer: PeerId): boolean
+  /** Members that are online. */
+  livePeers(options?: AbortOptions): Promise<readonly PeerId[]>
+  /** True for a member that this peer remembers, even if it is down. */
+  isKnownMember(peer: PeerId): boolean
   /** The IDs of all members. */
   ids(options?: AbortOptions): AsyncIterable<Id>
   /** Members that refuse calls of this peer, and so may not receive its changes either. */
@@ -111,8 +121,6 @@ export interface RepairComponents extends TagSource {
   neighbours(pin: Pin, options: AbortOptions): Promise<ShardNeighbours | undefined>
   /** True if a peer can rebuild lost shards. Go peers cannot. */
   canRebuild(peer: PeerId): boolean
-  /** Requests a scan of the pinset, see `Repair.scan`. */
-  requestScan(): void
 }
 
 /** Reallocations by this peer since its start. The other peers do their share. */
@@ -125,7 +133,7 @@ export interface RepairProgress {
   trimmed: number
   /** Number of pins that were reallocated, but whose new peers do not have the content yet. */
   waiting: number
-  /** Number of pins with too few replicas for which the last scan found no peer. */
+  /** Number of pins with too few replicas whose last repair has failed. */
   failed: number
   /** Reasons of the first failures, and of peers that do not report whether they have the content. */
   reasons: string[]
@@ -203,7 +211,7 @@ export interface ClusterRepair {
   planRebalance(options?: AbortOptions): Promise<RebalancePlan>
   /**
    * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old one once the
-   * new one has the content.
+   * new one has the content. If this peer stops, the moves that it has started still finish.
    *
    * @throws ClusterError `ERR_BUSY` while another plan is executed
    */

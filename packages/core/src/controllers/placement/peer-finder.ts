@@ -126,10 +126,12 @@ export class PeerFinder {
   ): Promise<PeerId[]> {
     const { allocator, schedulingStates, states } = this.#components
     const refusing = this.#components.refusing()
-    const marked = schedulingStates.list().map(({ peer }) => peer)
+    const unschedulable = schedulingStates.list().map(({ peer }) => peer)
     // A peer that refuses calls would never report the content, so the pin would wait forever. The metrics of an
     // offline peer may not have expired yet.
-    const exclude = [...new Set([...(pin.allocations ?? []), ...marked, ...refusing, ...states.offline(), ...excluded])]
+    const exclude = [
+      ...new Set([...(pin.allocations ?? []), ...unschedulable, ...refusing, ...states.offline(), ...excluded])
+    ]
     if (!states.hasOthers(exclude)) return []
     const request = { ...pin, allocations: [], replicationFactorMin: 1, replicationFactorMax: wanted }
     return orNone(allocator.allocate({ pin: request, exclude, staying }, options))

@@ -3,7 +3,7 @@ import { replicaSize } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 
 /** Storage of a peer in bytes. */
-export interface PeerLoad {
+export interface PeerStorage {
   readonly used: number
   readonly capacity: number
   /** The free space that the IPFS node reports. */
@@ -19,9 +19,9 @@ export interface PeerLoad {
  * @returns the loads, and the bytes to assume for a pin of unknown size
  */
 export async function pinnedLoads(
-  disks: ReadonlyMap<PeerId, PeerLoad>,
+  disks: ReadonlyMap<PeerId, PeerStorage>,
   pins: AsyncIterable<SizedPin>
-): Promise<{ loads: ReadonlyMap<PeerId, PeerLoad>; pinSize: number }> {
+): Promise<{ loads: ReadonlyMap<PeerId, PeerStorage>; pinSize: number }> {
   const totals = new Map([...disks].map(([peer, disk]) => [peer, { ...disk, bytes: 0, known: 0, unknown: 0 }]))
   for await (const pin of pins) {
     const size = replicaSize(pin)

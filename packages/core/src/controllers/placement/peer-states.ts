@@ -1,5 +1,4 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { SETTLE_TIME } from './defaults.ts'
 import type { SchedulingKind } from '../../members/scheduling-state.ts'
 import type { PeerState } from './plan.ts'
 
@@ -34,9 +33,6 @@ export class PeerStates {
   readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
   readonly #offline = new Map<PeerId, OfflinePeer>()
-  /** Times at which peers came back online. */
-  readonly #returned = new Map<PeerId, number>()
-  #hasStarted = false
   #hasSeenOthers = false
 
   constructor(
@@ -56,18 +52,11 @@ export class PeerStates {
    */
   update(self: PeerId, online: readonly PeerId[], now: number, isSelfOnline = true): PeerId[] {
     const before = this.#online
-    // This peer has just started, so it may have been offline itself.
-    if (!this.#hasStarted) this.#returned.set(self, now)
-    this.#hasStarted = true
     this.#online = new Set([...(isSelfOnline ? [self] : []), ...online])
     this.#hasSeenOthers ||= online.some((peer) => peer !== self)
     for (const peer of before) if (!this.#online.has(peer)) this.#addOffline(peer, now, true)
     const returned = [...this.#offline.keys()].filter((peer) => this.#online.has(peer))
-    for (const peer of returned) {
-      this.#offline.delete(peer)
-      this.#returned.set(peer, now)
-    }
-    for (const [peer, at] of this.#returned) if (now - at > SETTLE_TIME) this.#returned.delete(peer)
+    for (const peer of returned) this.#offline.delete(peer)
     return returned
   }
 
@@ -123,12 +112,6 @@ export class PeerStates {
     const entry = this.#offline.get(peer)
     if (entry === undefined || this.get(peer, now) !== 'down') return 0
     return now - entry.since - this.#gracePeriod(entry, 'none')
-  }
-
-  /** True if a peer came back online in the last milliseconds, so that the replacement of its replicas can be undone. */
-  hasReturned(peer: PeerId, within: number, now: number): boolean {
-    const at = this.#returned.get(peer)
-    return at !== undefined && now - at < within
   }
 
   #addOffline(peer: PeerId, now: number, wasOnline: boolean): OfflinePeer {

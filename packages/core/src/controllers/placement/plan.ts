@@ -11,7 +11,7 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 export type PeerState = 'online' | 'expected' | 'down' | 'leaving'
 
 /** The fields of a pin that determine its replicas. */
-export type Replicas = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations' | 'type'>
+export type PlannedPin = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations' | 'type'>
 
 /** Next step for the replicas of a pin. */
 export type PinPlan =
@@ -49,7 +49,7 @@ export interface PlanRules {
  * a new pin; each leaving peer is replaced by one other, and so is the last trusted one. Peers are removed only in a
  * later step, once there are enough other replicas.
  */
-export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
+export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const allocations = pin.allocations ?? []
   if (min < 1 || max < min || pin.type === 'meta-pin' || allocations.length === 0) return NONE
@@ -73,7 +73,7 @@ export function planPin(pin: Replicas, rules: PlanRules): PinPlan {
 }
 
 /** Number of replicas to keep while peers are leaving: the current number, within the replication factors. */
-export function replicasToKeep(pin: Replicas, current: number): number {
+export function replicasToKeep(pin: PlannedPin, current: number): number {
   return Math.max(pin.replicationFactorMin, Math.min(pin.replicationFactorMax, current))
 }
 
@@ -97,7 +97,7 @@ export interface Holder {
  *
  * @param replicas - see {@link replicasToKeep}
  */
-export function trim(pin: Replicas, holders: readonly Holder[], replicas: number): PeerId[] {
+export function trim(pin: PlannedPin, holders: readonly Holder[], replicas: number): PeerId[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   let kept = holders
   const pinnedWithout = (peer: PeerId): number =>

@@ -1,10 +1,9 @@
-import { quote } from '@ipfs-cluster/api'
+import { controlOf, leavingPeersOf, quote } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy, SizedPin } from '@ipfs-cluster/api'
 import { placeShards } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
 import { replicaSize } from '../../allocation/allocator/index.ts'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
-import { keyOfCid } from '../../state/cid-key.ts'
 import {
   chooseSpread,
   eligiblePeers,
@@ -16,16 +15,17 @@ import {
   violationOf
 } from '../../allocation/policies/index.ts'
 import type { PeerProfiles } from '../../allocation/policies/index.ts'
-import { isCodedShard, isPinnedEverywhere, isReplicated, leavingPeersOf, policyNameOf } from '../../state/index.ts'
+import { keyOfCid } from '../../state/cid-key.ts'
+import { isCodedShard, isMoving, isPinnedEverywhere, isReplicated, policyNameOf } from '../../state/index.ts'
 import { MAX_MOVES } from './defaults.ts'
-import type { PeerLoad } from './peer-loads.ts'
+import type { PeerStorage } from './peer-loads.ts'
 import { groupOf, planMoves } from './rebalance-planner.ts'
 import type { Move, PlannedPins, RebalancePlan } from './rebalance-planner.ts'
 
 /** The state of the cluster that a plan depends on. */
 export interface PolicyPlanInput {
   /** The peers that can receive pins. */
-  loads: ReadonlyMap<PeerId, PeerLoad>
+  loads: ReadonlyMap<PeerId, PeerStorage>
   pins: PlannedPins
   /** Bytes to assume for a pin of unknown size. */
   pinSize: number
@@ -90,7 +90,7 @@ export function whyForbidden(
 
 class CorrectionPlanner {
   /** The storage after the planned moves. */
-  readonly loads: Map<PeerId, PeerLoad>
+  readonly loads: Map<PeerId, PeerStorage>
   readonly #input: PolicyPlanInput
   readonly #moves: Move[] = []
   readonly #size = { bytes: 0, unknown: 0 }
@@ -107,7 +107,7 @@ class CorrectionPlanner {
   }
 
   get plan(): RebalancePlan {
-    const column = (loads: ReadonlyMap<PeerId, PeerLoad>, key: 'used' | 'capacity'): Map<PeerId, number> =>
+    const column = (loads: ReadonlyMap<PeerId, PeerStorage>, key: 'used' | 'capacity'): Map<PeerId, number> =>
       new Map(Array.from(loads, ([peer, load]) => [peer, load[key]]))
     return {
       moves: this.#moves,
@@ -132,7 +132,7 @@ class CorrectionPlanner {
 
   consider(pin: SizedPin): void {
     const policy = this.#violatedPolicy(pin)
-    if (policy === undefined || !this.#isComplete || leavingPeersOf(pin).length > 0) return
+    if (policy === undefined || !this.#isComplete || leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance) return
     const allocations = isCodedShard(pin) ? this.#placeShard(policy, pin) : this.#placeReplicas(policy, pin)
     if (allocations === undefined) return void this.#blocked++
     const current = this.#holders(pin)
@@ -174,7 +174,7 @@ class CorrectionPlanner {
       const name = policyNameOf(pin)
       const isKnown = name === undefined || this.#input.find(name) !== undefined
       const complies = this.#planned.has(keyOfCid(pin.cid)) || this.#violatedPolicy(pin) === undefined
-      if (isKnown && complies && leavingPeersOf(pin).length === 0) yield pin
+      if (isKnown && complies && !isMoving(pin)) yield pin
     }
   }
 

@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid'
 import { replicaSize } from '../../allocation/allocator/index.ts'
 import { keyOfCid } from '../../state/cid-key.ts'
 import { MAX_MOVES, MAX_PLAN_SCANS } from './defaults.ts'
-import type { PeerLoad } from './peer-loads.ts'
+import type { PeerStorage } from './peer-loads.ts'
 
 /** Move of one replica of a pin. */
 export interface Move {
@@ -53,7 +53,7 @@ interface Candidate {
  * @param pinSize - bytes to assume for a pin of unknown size
  */
 export async function planMoves(
-  peers: ReadonlyMap<PeerId, PeerLoad>,
+  peers: ReadonlyMap<PeerId, PeerStorage>,
   pins: PlannedPins,
   pinSize: number,
   maxMoves: number = MAX_MOVES
@@ -92,7 +92,7 @@ function largestFirst(a: Candidate, b: Candidate): number {
 class RebalancePlanner {
   /** False once a move has exceeded the limit. */
   isComplete = true
-  readonly #peers: ReadonlyMap<PeerId, PeerLoad>
+  readonly #peers: ReadonlyMap<PeerId, PeerStorage>
   readonly #maxMoves: number
   readonly #used: Map<PeerId, number>
   readonly #targets: ReadonlyMap<PeerId, number>
@@ -101,7 +101,7 @@ class RebalancePlanner {
   /** Current and planned peers of the shards of each group. */
   readonly #groups = new Map<string, Set<PeerId>>()
 
-  constructor(peers: ReadonlyMap<PeerId, PeerLoad>, maxMoves: number) {
+  constructor(peers: ReadonlyMap<PeerId, PeerStorage>, maxMoves: number) {
     this.#peers = peers
     this.#maxMoves = maxMoves
     this.#used = new Map([...peers].map(([peer, { used }]) => [peer, used]))
@@ -189,13 +189,13 @@ export function groupOf({ type, reference }: Pin): string | undefined {
 }
 
 /** Used bytes of each peer if all peers of its group were equally full. */
-function targetsOf(peers: ReadonlyMap<PeerId, PeerLoad>): ReadonlyMap<PeerId, number> {
+function targetsOf(peers: ReadonlyMap<PeerId, PeerStorage>): ReadonlyMap<PeerId, number> {
   const groups = new Map<string, { used: number; capacity: number }>()
   for (const { group, used, capacity } of peers.values()) {
     const sum = groups.get(group) ?? { used: 0, capacity: 0 }
     groups.set(group, { used: sum.used + used, capacity: sum.capacity + capacity })
   }
-  const share = ({ group, capacity }: PeerLoad): number => {
+  const share = ({ group, capacity }: PeerStorage): number => {
     const sum = groups.get(group)
     return sum === undefined || sum.capacity === 0 ? 0 : (sum.used / sum.capacity) * capacity
   }

@@ -1,43 +1,45 @@
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, controlOf, leavingPeersOf } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
-import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, RepeatingTask, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
-import { estimatedSize } from '../../allocation/allocator/index.ts'
 import { factorsOf, shortfallOf } from '../../allocation/policies/index.ts'
-import { isPinnedEverywhere, isReplicated, leavingPeersOf, movedTo, policyNameOf } from '../../state/index.ts'
-import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS, RECHECK_INTERVAL, STALL_TIMEOUT } from './defaults.ts'
+import { isPinnedEverywhere, movedTo, policyNameOf } from '../../state/index.ts'
+import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS } from './defaults.ts'
 import type { RebalanceProgress, RepairComponents } from './interface.ts'
+import type { Moves } from './moves.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
+import { reallocated } from './placement-rules.ts'
 import { whyForbidden } from './policy-moves.ts'
-import { reallocate, reallocated } from './reallocate.ts'
 import type { Move, RebalancePlan } from './rebalance-planner.ts'
-import { isFetching } from './transfers.ts'
 import type { Transfers } from './transfers.ts'
 
 interface RebalancerComponents extends Pick<
   RepairComponents,
-  'consensus' | 'hasContent' | 'sizes' | 'statusOn' | 'policies' | 'isTrustedToStore'
+  'consensus' | 'writer' | 'refusing' | 'policies' | 'isTrustedToStore'
 > {
   states: Pick<PeerStates, 'online'>
   finder: Pick<PeerFinder, 'find'>
   transfers: Transfers
+  moves: Pick<Moves, 'endStep'>
 }
 
 /** Moves in progress, including those that wait for their content. */
 const MAX_PARALLEL_MOVES = 100
 
-/** Milliseconds for which the removal of a replica is retried. The other peers may still be processing the previous move. */
-const CONFIRMATION_TIMEOUT = 10_000
+/** Milliseconds between two looks at the moving pins. They query no peer. */
+const INTERVAL = 500
 
-/** Executes the moves of one plan at a time. While a pin is moved, it has one more replica, and never one less. */
+/**
+ * Starts the moves of one plan, a limited number at a time, and reports their results. Each is stored in its pin, and the
+ * `moves` controller finishes it. Only the rest of the plan is lost with this peer, and a new plan contains it again.
+ */
 export class Rebalancer {
   readonly #components: RebalancerComponents
   readonly #log: Logger
   readonly #task: RepeatingTask
   #queue: Move[] = []
-  readonly #moving = new Map<Move, number>()
+  readonly #moving = new Set<Move>()
   readonly #restarted = new WeakSet<Move>()
   #ended = Promise.withResolvers<void>()
   #state: RebalanceProgress['state'] = 'idle'
@@ -51,7 +53,8 @@ export class Rebalancer {
     this.#log = log
     this.#task = new RepeatingTask({
       name: 'rebalance',
-      interval: RECHECK_INTERVAL,
+      interval: INTERVAL,
+      queue: () => ({ queued: this.#queue.length + this.#moving.size }),
       run: (signal) => this.#step(signal),
       onError: (err) => log.error(messageOf(err))
     })
@@ -96,20 +99,19 @@ export class Rebalancer {
     await abortable(this.#ended.promise, options)
   }
 
-  /** Stops without reverting moves in progress, which leaves their pins with an additional replica. */
+  /** Stops without reverting moves in progress. */
   async close(): Promise<void> {
     await this.#task.stop()
   }
 
   async #step(signal: AbortSignal): Promise<void> {
     const limiter = new TaskLimiter(MAX_PARALLEL_PINS)
-    for (const move of [...this.#moving.keys()])
-      await limiter.add(() => this.#try(move, this.#finish, signal), { signal })
+    for (const move of [...this.#moving]) await limiter.add(() => this.#try(move, this.#observe, signal), { signal })
     await limiter.idle()
     while (this.#moving.size < MAX_PARALLEL_MOVES) {
       const move = await this.#next({ signal })
       if (move === undefined) break
-      this.#moving.set(move, performance.now())
+      this.#moving.add(move)
       await limiter.add(() => this.#try(move, this.#begin, signal), { signal })
     }
     await limiter.idle()
@@ -119,7 +121,7 @@ export class Rebalancer {
   /** Takes the next move from the queue if it can start. The replicas of a pin move one at a time. */
   async #next(options: AbortOptions): Promise<Move | undefined> {
     const queue = this.#queue
-    const moving = [...this.#moving.keys()]
+    const moving = [...this.#moving]
     const index = queue.findLastIndex(({ cid }) => !moving.some((other) => other.cid.equals(cid)))
     const move = queue[index]
     if (move === undefined || !(await this.#components.transfers.tryAdmit(move.cid, options))) return undefined
@@ -142,94 +144,73 @@ export class Rebalancer {
   }
 
   readonly #begin = async (move: Move, options: AbortOptions): Promise<void> => {
-    const pin = await this.#pin(move, options)
-    const allocations = pin?.allocations ?? []
-    const isOutdated = (move.from !== '' && !allocations.includes(move.from)) || allocations.includes(move.to)
-    if (pin === undefined || isOutdated || leavingPeersOf(pin).length > 0)
-      return this.#fail(move, 'the pin has changed since the plan was created')
+    const { writer, transfers } = this.#components
+    const { pin } = await writer.update(
+      move.cid,
+      'placement',
+      (current) => this.#started(current, move, options),
+      options
+    )
+    if (move.to !== '') await transfers.track(pin, [move.to], options)
+  }
+
+  /** The pin with a move. @throws Error with the reason if the move is not possible */
+  async #started(pin: Pin | undefined, move: Move, options: AbortOptions): Promise<Pin> {
     const { policies } = this.#components
+    const { from, to } = move
+    const allocations = pin?.allocations ?? []
+    const isOutdated = (from !== '' && !allocations.includes(from)) || allocations.includes(to)
+    if (pin === undefined || isOutdated) throw new Error('the pin has changed since the plan was created')
+    if (leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance !== undefined)
+      throw new Error('the pin is moving already')
+    if (this.#components.refusing().includes(to))
+      throw new Error(`${to} does not trust this peer, so it does not report whether it has the content`)
     const policy = await policies.of(pin, options)
     const refusal = whyForbidden(policy, policies.peers(), pin, move)
-    if (refusal !== undefined) return this.#fail(move, refusal)
-    if (policy !== undefined && isPinnedEverywhere(pin)) return this.#confine(move, pin, policy, options)
-    if (policy !== undefined && move.to === '') return this.#reduce(move, pin, policy, options)
-    await reallocate(this.#components.consensus, pin, [...allocations, move.to], options)
-    await this.#components.transfers.track(pin, [move.to], options)
+    if (refusal !== undefined) throw new Error(refusal)
+    if (policy !== undefined && isPinnedEverywhere(pin)) return this.#confined(pin, policy, options)
+    return reallocated(pin, to === '' ? allocations : [...allocations, to], { rebalance: { from, to } })
   }
 
-  readonly #finish = async (move: Move, options: AbortOptions): Promise<void> => {
-    if (move.to === '') return this.#state === 'running' ? this.#begin(move, options) : this.#fail(move, 'stopped')
-    const current = await this.#pin(move, options)
-    if (current?.allocations?.includes(move.to) !== true) return this.#restart(move, current)
-    const { hasContent, obstacle } = await this.#checkContent(move, options)
-    if (!hasContent && this.#state === 'running' && obstacle === undefined) return
-    const pin = await this.#pin(move, options)
-    if (pin !== undefined && leavingPeersOf(pin).length > 0)
-      return this.#fail(move, 'the policy of the pin was changed during the move')
-    if (pin?.allocations?.includes(move.to) !== true) return this.#restart(move, pin)
-    const removed = hasContent ? move.from : move.to
-    const kept = pin.allocations.filter((peer) => peer !== removed)
-    const changes = hasContent ? factorsFor(pin, this.#components.policies.find(policyNameOf(pin)), kept) : {}
-    const isEnough = kept.length >= (changes.replicationFactorMin ?? pin.replicationFactorMin)
-    if (isEnough && !(await this.#swap(pin, kept, changes, options))) return
-    if (!hasContent) return this.#fail(move, obstacle ?? 'stopped')
-    if (!isEnough && pin.allocations.includes(move.from))
-      return this.#fail(move, 'the pin was changed during the move, and needs its previous replica')
-    this.#succeed(move)
-  }
-
-  /** Removes a surplus replica, if the move names one, and updates the replication factors. */
-  async #reduce(move: Move, pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
-    const components = this.#components
-    const kept = (pin.allocations ?? []).filter((peer) => peer !== move.from)
-    if (move.from !== '') {
-      const answers = await Promise.all(kept.map((peer) => components.hasContent(peer, pin.cid, options)))
-      const confirmed = kept.filter((_, i) => answers[i])
-      if (
-        confirmed.length < factorsOf(policy).replicationFactorMin ||
-        !confirmed.some((peer) => components.isTrustedToStore(peer, pin))
-      ) {
-        if (performance.now() - (this.#moving.get(move) ?? 0) < CONFIRMATION_TIMEOUT) return
-        return this.#fail(move, 'too few of the remaining peers confirm their replicas')
-      }
-    }
-    // With the old minimum, repair would replace a lost peer that a later move removes.
-    const changes = {
-      replicationFactorMin: Math.min(pin.replicationFactorMin, factorsOf(policy).replicationFactorMin, kept.length),
-      ...factorsFor(pin, policy, kept)
-    }
-    if (await this.#swap(pin, kept, changes, options)) this.#succeed(move)
-  }
-
-  /** Allocates a pin for every peer to the peers of its policy. Repair removes the other replicas. */
-  async #confine(move: Move, pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {
+  /** Moves a pin for every peer to the peers of its policy. */
+  async #confined(pin: Pin, policy: Policy, options: AbortOptions): Promise<Pin> {
     const { finder, states, policies, isTrustedToStore } = this.#components
-    const confined = { ...pin, ...factorsOf(policy), allocations: [] }
+    const confined = reallocated({ ...pin, ...factorsOf(policy) }, [])
     const peers = await finder.find(confined, confined.replicationFactorMax, [], options)
     const shortfall = shortfallOf(policy, policies.peers(), peers, 'available')
-    if (shortfall !== undefined) return this.#fail(move, shortfall)
-    const changes = movedTo(
+    if (shortfall !== undefined) throw new Error(shortfall)
+    return movedTo(
       confined,
       peers,
-      [...states.online()].filter((peer) => isTrustedToStore(peer))
+      states.online().filter((peer) => isTrustedToStore(peer))
     )
-    if (await this.#swap(pin, changes.allocations ?? [], changes, options)) this.#succeed(move)
   }
 
-  /** @returns false if the pin has changed since it was read, for example by a repair. The step must be repeated then */
-  #swap(pin: Pin, allocations: PeerId[], changes: Partial<Pin>, options: AbortOptions): Promise<boolean> {
-    const moved = reallocated(pin, allocations, changes)
-    return this.#components.consensus.swapPin(pin, moved, { ...options, isTransition: true })
+  readonly #observe = async (move: Move, options: AbortOptions): Promise<void> => {
+    const { consensus, moves } = this.#components
+    const pin = await consensus.state.get(move.cid, options)
+    const step = controlOf(pin).rebalance
+    if (pin !== undefined && step?.from === move.from && step.to === move.to) {
+      if (this.#state === 'stopping') await moves.endStep(pin, step, Infinity, options)
+      return
+    }
+    const has = (peer: PeerId): boolean => pin?.allocations?.includes(peer) === true
+    if (pin !== undefined && !has(move.from) && (move.to === '' || has(move.to))) return this.#succeed(move)
+    return this.#state === 'stopping' ? this.#fail(move, 'stopped') : this.#restart(move, pin)
   }
 
   /**
-   * Queues the move of a policy again, once: repair can remove its new peer as a surplus replica. Other moves fail, because
+   * Queues the move of a policy again, once: it can lose against a concurrent repair. Other moves fail, because
    * a user may have chosen the allocations.
    */
   #restart(move: Move, pin: Pin | undefined): void {
     const hasPolicy = move.policy !== undefined && pin !== undefined && policyNameOf(pin) === move.policy
-    if (!hasPolicy || this.#state !== 'running' || this.#restarted.has(move))
-      return this.#fail(move, 'the pin was changed during the move')
+    const stall =
+      move.to === ''
+        ? 'too few of the remaining peers confirm their replicas'
+        : `${move.to} did not fetch the content in time`
+    if (!hasPolicy || this.#restarted.has(move))
+      return this.#fail(move, `${stall}, or the pin was changed during the move`)
     this.#restarted.add(move)
     this.#moving.delete(move)
     this.#queue.push(move)
@@ -238,37 +219,6 @@ export class Rebalancer {
   #succeed(move: Move): void {
     this.#moving.delete(move)
     this.#done++
-  }
-
-  /** Checks whether the new peer has the content. If it never will, `obstacle` is the reason. */
-  async #checkContent(move: Move, options: AbortOptions): Promise<{ hasContent: boolean; obstacle?: string }> {
-    const { to, cid } = move
-    try {
-      if (await this.#components.hasContent(to, cid, options)) return { hasContent: true }
-    } catch (err) {
-      if (!isRefusal(err)) throw err
-      return {
-        hasContent: false,
-        obstacle: `${to} does not trust this peer, so it does not report whether it has the content`
-      }
-    }
-    const isStalled = await this.#isStalled(move, options)
-    return { hasContent: false, ...(isStalled && { obstacle: `${to} did not fetch the content in time` }) }
-  }
-
-  async #isStalled(move: Move, options: AbortOptions): Promise<boolean> {
-    const components = this.#components
-    const since = this.#moving.get(move) ?? 0
-    const pin = performance.now() - since > STALL_TIMEOUT ? await this.#pin(move, options) : undefined
-    if (pin === undefined) return false
-    const bytes = await estimatedSize(components.sizes, pin, options)
-    if (await isFetching(components, { ...move, bytes, since }, options)) return false
-    // The fetch may have just succeeded.
-    return !(await components.hasContent(move.to, move.cid, options))
-  }
-
-  #pin({ cid }: Move, options: AbortOptions): Promise<Pin | undefined> {
-    return this.#components.consensus.state.get(cid, options)
   }
 
   #fail(move: Move, reason: string): void {
@@ -284,11 +234,4 @@ export class Rebalancer {
     // Not awaited, since the task itself calls this.
     void this.#task.stop()
   }
-}
-
-/** A pin gets the factors of its policy only once its allocations match them, so an interrupted correction stays visible. */
-function factorsFor(pin: Pin, policy: Policy | undefined, { length }: readonly PeerId[]): Partial<Pin> {
-  if (policy === undefined || !isReplicated(pin)) return {}
-  const factors = factorsOf(policy)
-  return length >= factors.replicationFactorMin && length <= factors.replicationFactorMax ? factors : {}
 }

@@ -1,23 +1,25 @@
 import { peerIdToBytes, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
-import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { messageOf, RepeatingTask, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import pMap from 'p-map'
+import { failureDomainsOf } from '../../allocation/failure-domains.ts'
+import { DEFAULT_PING_INTERVAL, pingTtl } from '../../allocation/monitor/index.ts'
 import { checkFault } from '../../consensus/check-fault.ts'
 import { trustAdvice } from '../../consensus/trust-advice.ts'
-import { DEFAULT_PING_INTERVAL, pingTtl } from '../../allocation/monitor/index.ts'
+import type { SchedulingState } from '../../members/scheduling-state.ts'
+import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
+import type { Controller, Queue } from '../runtime/index.ts'
 import {
   DEFAULT_REBUILD_AFTER,
   MAX_NAMED_PINS,
+  MAX_PARALLEL_PINS,
   RECHECK_INTERVAL,
-  REMOVED_AFTER,
-  SCAN_DELAY,
-  SCAN_RETRY_DELAYS
+  REMOVED_AFTER
 } from './defaults.ts'
 import { whyBlocking } from './drain-reasons.ts'
-import { failureDomainsOf } from '../../allocation/failure-domains.ts'
 import type {
   ClusterRepair,
   DrainProgress,
@@ -26,16 +28,16 @@ import type {
   RepairInit,
   RepairProgress
 } from './interface.ts'
-import type { SchedulingState } from '../../members/scheduling-state.ts'
+import { Moves } from './moves.ts'
 import { PeerFinder } from './peer-finder.ts'
-import type { PeerLoad } from './peer-loads.ts'
 import { pinnedLoads } from './peer-loads.ts'
+import type { PeerStorage } from './peer-loads.ts'
 import { PeerStates } from './peer-states.ts'
-import type { Replicas } from './plan.ts'
+import { PlacementRules } from './placement-rules.ts'
 import { planPolicyMoves } from './policy-moves.ts'
 import { Reallocator } from './reallocator.ts'
-import type { RebalancePlan } from './rebalance-planner.ts'
 import { planMoves } from './rebalance-planner.ts'
+import type { RebalancePlan } from './rebalance-planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { ShardSurvey } from './shard-survey.ts'
 import { Transfers } from './transfers.ts'
@@ -45,7 +47,7 @@ export interface RepairTimes {
   /**
    * Between two checks for peers that have gone offline or online.
    *
-   * @default 5000
+   * @default 2000, which is also the maximum
    */
   peerWatchInterval?: number
   /**
@@ -56,18 +58,18 @@ export interface RepairTimes {
   removedAfter?: number
 }
 
-/** Milliseconds, as in the Go release. */
-const DEFAULT_WATCH_INTERVAL = 5000
-
 /** Missed pings until a peer that has not been seen since the start counts as down. */
 const UNSEEN_PINGS = 4
 /** The same for a peer that is marked as lost. */
 const LOST_PINGS = 2
 
+/** Milliseconds between two checks of a pin that a full peer still lacks. */
+const OVERLOAD_RECHECK = 8000
+
 /** Maximum number of peers in a log line. */
 const MAX_LOGGED_PEERS = 5
 
-/** Runs the automatic repair of pins, and the operations for peers. */
+/** Watches the peers for the placement controllers, and provides the operations for peers. */
 export class Repair implements ClusterRepair {
   readonly #components: RepairComponents
   readonly #log: Logger
@@ -75,13 +77,14 @@ export class Repair implements ClusterRepair {
   readonly #finder: PeerFinder
   readonly #reallocator: Reallocator
   readonly #survey: ShardSurvey
-  readonly #rebuildsShards: boolean
+  readonly #moves: Moves
+  readonly #rules: PlacementRules
+  readonly #queues: { repair: Queue; moves: Queue; shards?: Queue }
   /** Milliseconds for which an IPFS node is down before its peer counts as offline. */
   readonly #nodeTimeout: number
   readonly #rebalancer: Rebalancer
   readonly #transfers: Transfers
   readonly #tasks: readonly RepeatingTask[]
-  readonly #removedAfter: number
   #down: readonly PeerId[] = []
   #downForShards: readonly PeerId[] = []
   /** Pins that each full peer lacked at the last check. */
@@ -95,110 +98,71 @@ export class Repair implements ClusterRepair {
   /** Peers that have come back online, and are still online. */
   #returned = new Set<PeerId>()
   #unsubscribe: (() => void) | undefined
-  #scanTimer: NodeJS.Timeout | undefined
-  #retryTimer: NodeJS.Timeout | undefined
-  /** Scans in a row that have failed or left pins unrepaired, since the last new failure or change of a peer. */
-  #retries = 0
+  /** The candidates for ownership and the leader at the last check. */
+  #owners = ''
+  #updating: Promise<void> | undefined
+  /** Counts of the last summary in the log, and at the last check. */
+  #logged = { placed: 0, failed: 0 }
+  #counted = this.#logged
 
   constructor(components: RepairComponents, init: RepairInit & RepairTimes = {}) {
-    const { logger, schedulingStates } = components
+    const { logger, schedulingStates, runtime } = components
     const ping = init.monitorPingInterval ?? DEFAULT_PING_INTERVAL
     this.#components = components
     this.#log = logger.forComponent('repair')
-    const {
-      after,
-      rebuildShards = true,
-      rebuildShardsAfter: shardsAfter = after ?? DEFAULT_REBUILD_AFTER
-    } = init.repair ?? {}
+    const { after, rebuildShardsAfter: shardsAfter = after ?? DEFAULT_REBUILD_AFTER } = init.repair ?? {}
     this.#states = new PeerStates(
       { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
       (peer) => schedulingStates.kindOf(peer),
       (peer) => components.isTrustedToStore(peer)
     )
-    const withStates = { ...components, states: this.#states }
-    const finder = new PeerFinder(withStates)
-    this.#finder = finder
-    const transfers = new Transfers(components, init.repair?.maxBytes)
-    this.#transfers = transfers
-    this.#reallocator = new Reallocator({ ...withStates, finder, transfers }, init)
-    this.#survey = new ShardSurvey(withStates, finder, this.#log)
-    this.#rebuildsShards = rebuildShards
     this.#nodeTimeout = pingTtl(ping)
-    this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers }, this.#log)
-    this.#removedAfter = init.removedAfter ?? REMOVED_AFTER
-    const task = (interval: number, run: (signal: AbortSignal) => Promise<void>): RepeatingTask =>
-      new RepeatingTask({ name: 'repair', interval, run, onError: (err) => this.#log.error(messageOf(err)) })
+    const interval = Math.min(RECHECK_INTERVAL, ping)
+    const withStates = { ...components, states: this.#states }
+    const finder = (this.#finder = new PeerFinder(withStates))
+    const rules = (this.#rules = new PlacementRules(withStates, init))
+    const transfers = (this.#transfers = new Transfers(components, init.repair?.maxBytes, init.repair?.concurrency))
+    const finish = (key: string): void => this.#queues.moves.add(key, interval / 2)
+    const repair = (key: string): void => this.#queues.repair.add(key, interval)
+    this.#reallocator = new Reallocator(
+      { ...withStates, rules, finder, transfers, finish, refresh: () => this.#refresh() },
+      interval
+    )
+    this.#moves = new Moves({ ...withStates, rules, transfers, repair }, interval / 2)
+    this.#survey = new ShardSurvey({ ...withStates, reallocator: this.#reallocator }, finder, this.#log)
+    this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers, moves: this.#moves }, this.#log)
+    this.#queues = {
+      repair: runtime.add(this.#reallocator),
+      moves: runtime.add(this.#moves),
+      ...(rules.rebuildsShards && { shards: runtime.add(this.#survey) })
+    }
+    runtime.add(this.#drainController(init.removedAfter ?? REMOVED_AFTER))
+    const onError = (err: unknown): void => this.#log.error(messageOf(err))
+    const watchInterval = Math.min(init.peerWatchInterval ?? interval, interval)
     this.#tasks = [
-      task(Math.min(init.peerWatchInterval ?? DEFAULT_WATCH_INTERVAL, ping), (signal) => this.#checkPeers({ signal })),
-      task(Math.min(RECHECK_INTERVAL, ping), (signal) => this.#recheck({ signal }))
+      new RepeatingTask({
+        name: 'peer-states',
+        interval: watchInterval,
+        run: (signal) => this.#checkPeers({ signal }),
+        onError
+      }),
+      new RepeatingTask({ name: 'transfers', interval, run: (signal) => transfers.recheck({ signal }), onError })
     ]
   }
 
-  async start(): Promise<void> {
+  start(): void {
     this.#unsubscribe ??= this.#components.schedulingStates.on('state', () => {
       this.#recordDrains()
-      this.#components.requestScan()
+      this.#resync()
     })
-    await startAll(this.#tasks)
+    for (const task of this.#tasks) task.start()
   }
 
   async stop(): Promise<void> {
     this.#unsubscribe?.()
     this.#unsubscribe = undefined
-    clearTimeout(this.#scanTimer)
-    clearTimeout(this.#retryTimer)
-    this.#scanTimer = undefined
     await this.#rebalancer.close()
     await stopAll(this.#tasks)
-  }
-
-  /**
-   * Repairs pins while the caller scans the pinset, which may skip settled data pins. Must not be called
-   * concurrently.
-   */
-  async scan(pins: AsyncIterable<Pin>, options: AbortOptions = {}): Promise<void> {
-    clearTimeout(this.#retryTimer)
-    try {
-      await this.#updateStates(options)
-      await this.#reallocator.scan(this.#rebuildsShards ? this.#survey.record(pins) : pins, options)
-      if (this.#rebuildsShards) await this.#relocateShards(options)
-      await this.#completeDrains(options)
-    } catch (err) {
-      if (options.signal?.aborted !== true) this.#scheduleRetry()
-      throw err
-    }
-    // A scan can miss the pins of a full peer without a failure, if that peer seems offline for a moment.
-    const isIncomplete = this.#reallocator.failures.length > 0 || this.#overload.values().some(({ size }) => size > 0)
-    if (!isIncomplete || this.#reallocator.hasNewFailures) this.#retries = 0
-    if (isIncomplete) this.#scheduleRetry()
-  }
-
-  /** The event that caused a scan does not recur, and the next regular scan is minutes away. */
-  #scheduleRetry(): void {
-    const delay = SCAN_RETRY_DELAYS[this.#retries++]
-    if (delay !== undefined) this.#retryTimer = setTimeout(() => this.#components.requestScan(), delay).unref()
-  }
-
-  /**
-   * Requests a scan for a new or changed pin that needs repair. It may be allocated to a peer that was offline during
-   * the last scan, and no other peer may handle it.
-   */
-  onPin(pin: Pin): void {
-    if (this.#scanTimer !== undefined || !this.#reallocator.needsScan(pin)) return
-    this.#scanTimer = setTimeout(() => {
-      this.#scanTimer = undefined
-      this.#components.requestScan()
-    }, SCAN_DELAY).unref()
-  }
-
-  /** See {@link Reallocator.needsNoRepair}. */
-  needsNoRepair(replicas: Replicas): boolean {
-    return this.#reallocator.needsNoRepair(replicas)
-  }
-
-  /** See {@link Reallocator.isResponsibleFor}. */
-  isResponsibleFor(cid: CID): boolean {
-    return this.#reallocator.isResponsibleFor(cid)
   }
 
   /** See {@link Reallocator.reallocateLost}. */
@@ -243,7 +207,7 @@ export class Repair implements ClusterRepair {
     const { schedulingStates, consensus } = this.#components
     // A member can have a state that has not reached this peer yet. Other IDs would only fill the table.
     const isMember = async (): Promise<boolean> =>
-      this.#components.isKnownMember?.(peer) === true ||
+      this.#components.isKnownMember(peer) ||
       (await consensus.peers(options)).includes(peer) ||
       (await consensus.state.pinsPerPeer(options)).has(peer)
     if (schedulingStates.get(peer) !== undefined || (await isMember()))
@@ -273,7 +237,7 @@ export class Repair implements ClusterRepair {
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
     if (counts.left === 0) return { ...counts, ...(await this.#stillHeld(peer, options)), neverHeld }
-    const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#reallocator.failures]
+    const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#queues.repair.failures()]
     const components = { ...this.#components, states: this.#states }
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(components, pin, peer, options) }))
@@ -332,7 +296,18 @@ export class Repair implements ClusterRepair {
   }
 
   progress(): RepairProgress {
-    return this.#reallocator.progress()
+    const { repair, moves, shards } = this.#queues
+    return {
+      down: this.#states.down(performance.now()),
+      placed: this.#reallocator.placed,
+      trimmed: this.#moves.trimmed,
+      waiting: moves.size,
+      failed: repair.failing + moves.failing + (shards?.failing ?? 0),
+      reasons: [
+        ...Object.values(this.#queues).flatMap((queue) => queue.failures()),
+        ...(moves.size > 0 ? this.#moves.refusals() : [])
+      ]
+    }
   }
 
   /** See {@link Transfers.bytes}. */
@@ -387,45 +362,73 @@ export class Repair implements ClusterRepair {
   }
 
   async #checkPeers(options: AbortOptions): Promise<void> {
-    const returned = await this.#updateStates(options)
+    const { holdings, schedulingStates } = this.#components
+    const allocatable = this.#peersWithNewMetrics()
+    // A peer reports its free space only while its IPFS node is up.
+    if (allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)) await holdings.refresh(options)
+    await this.#refresh()
+    // The resync at the return of a peer may have come before its metrics. Restored and failed pins wait for any peer.
+    const needsAny = this.#queues.repair.failing > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
+    if (allocatable.some((peer) => needsAny || this.#returned.has(peer))) this.#resync()
+    this.#checkFullPeers()
+    this.#logSummary()
+    await this.#checkDownPeers(options)
+  }
+
+  async #checkDownPeers(options: AbortOptions): Promise<void> {
+    const consequence = this.#rules.isRepinning
+      ? 'reallocating its under-replicated pins'
+      : 'repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain"'
     const down = this.#states.down(performance.now())
     const newlyDown = down.filter((peer) => !this.#down.includes(peer))
-    // A scan also updates the states, so `returned` can lack a peer.
     const recovered = this.#down.filter((peer) => this.#states.isOnline(peer))
     this.#down = down
     const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
-      if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${this.#reallocator.lossConsequence}`)
+      if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${consequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of recovered) this.#log.info(`${peer} is back online, and its replicas are counted again`)
-    const downForShards = this.#rebuildsShards ? this.#states.down(performance.now(), true) : []
+    const downForShards = this.#rules.rebuildsShards ? this.#states.down(performance.now(), true) : []
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards
-    const changes = [newlyDown.length + returned.length > 0, hasLostShards, this.#hasNewOverload()]
-    if (changes.includes(true)) {
-      this.#retries = 0
-      this.#components.requestScan()
-    }
-    if (hasLostShards) {
-      await this.#reallocator.processUrgent(await this.#survey.endangered(options), options)
-    }
+    if (newlyDown.length > 0 || hasLostShards) this.#resync()
+    const endangered = hasLostShards ? await this.#survey.endangered(options) : []
+    // The resync finds them too, and reports their failures.
+    const repairNow = (cid: CID): Promise<unknown> =>
+      this.#reallocator.reconcile(pinKey(cid), { ...options, isUrgent: true }).catch(() => {})
+    await pMap(endangered, repairNow, { ...options, concurrency: MAX_PARALLEL_PINS })
   }
 
-  /** True if a full peer lacks pins that it did not before, or has space again, so that it can take those of others. */
-  #hasNewOverload(): boolean {
+  /** Queues the pins that full peers lack. A peer that cannot merge, or has space again, can affect any pin. */
+  #checkFullPeers(): void {
     const { holdings } = this.#components
-    const before = this.#overload
+    const [before, failingMerges] = [this.#overload, this.#failingMerges]
     this.#overload = new Map(holdings.fullPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
-    const hasGrown = [...this.#overload].some(([peer, keys]) => !keys.isSubsetOf(before.get(peer) ?? new Set()))
-    const failingMerges = this.#failingMerges
     this.#failingMerges = new Set(holdings.fullPeers().filter((peer) => holdings.mergeFailedAt(peer) !== undefined))
-    return (
-      hasGrown ||
-      !this.#failingMerges.isSubsetOf(failingMerges) ||
-      before.keys().some((peer) => !this.#overload.has(peer))
-    )
+    for (const [peer, keys] of this.#overload)
+      for (const key of keys)
+        if (isPinKey(key)) this.#queues.repair.add(key, before.get(peer)?.has(key) === true ? OVERLOAD_RECHECK : 0)
+    if (!this.#failingMerges.isSubsetOf(failingMerges) || before.keys().some((peer) => !this.#overload.has(peer)))
+      this.#resync()
+  }
+
+  #resync(): void {
+    for (const queue of Object.values(this.#queues)) queue.resync()
+  }
+
+  /** Logs the result of a burst of repairs, once it has paused. */
+  #logSummary(): void {
+    const { placed, waiting, failed } = this.progress()
+    const isPaused = placed === this.#counted.placed && failed === this.#counted.failed
+    this.#counted = { placed, failed }
+    if (!isPaused) return
+    if (placed > this.#logged.placed || failed > this.#logged.failed)
+      this.#log.info(
+        `reallocated ${placed - this.#logged.placed} pins; ${waiting} are waiting for their content, ${failed} are still under-replicated`
+      )
+    this.#logged = this.#counted
   }
 
   /** Logs once that the pins of an import are being reallocated, if there are any. */
@@ -448,64 +451,49 @@ export class Repair implements ClusterRepair {
     return [...this.#metrics].flatMap(([name, peers]) => [...peers.difference(before.get(name) ?? new Set())])
   }
 
-  async #relocateShards(options: AbortOptions): Promise<void> {
-    const isOurs = (cid: CID): boolean => this.#reallocator.isResponsibleFor(cid)
-    for await (const { cid, peer } of this.#survey.misplaced(isOurs, options)) {
-      await this.#reallocator.relocate(cid, peer, options)
-    }
-  }
-
-  /** Marks drained peers as removed once they have been offline for a while. */
-  async #completeDrains(options: AbortOptions): Promise<void> {
-    for (const { peer } of this.#components.schedulingStates.list()) {
-      if (this.#states.offlineFor(peer, performance.now()) >= this.#removedAfter)
-        await this.removeDrained(peer, options)
-    }
-  }
-
   /**
-   * Updates the states first: a peer that has just come back may have repaired a pin itself, which must not be
-   * repeated.
+   * Marks a drained peer as removed once it has been offline for a while, and only if no pin is allocated to it. That time
+   * starts again after a restart.
    */
-  async #recheck(options: AbortOptions): Promise<void> {
-    const { holdings, schedulingStates } = this.#components
-    const allocatable = this.#peersWithNewMetrics()
-    // A peer reports its free space only while its IPFS node is up.
-    const isNodeBack = allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)
-    if (isNodeBack) await holdings.refresh(options)
-    if (isNodeBack || this.#reallocator.isWaiting) await this.#checkPeers(options)
-    // The scan at the return of a peer may have come before its metrics. Restored and failed pins wait for any peer.
-    const needsAny =
-      this.#reallocator.failures.length > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
-    const isAwaited = (peer: PeerId): boolean => needsAny || this.#returned.has(peer)
-    if (allocatable.some(isAwaited)) this.#components.requestScan()
-    await this.#reallocator.recheck(options)
-    await this.#transfers.recheck(options)
+  #drainController(removedAfter: number): Controller {
+    return {
+      name: 'drains',
+      concurrency: 1,
+      keys: () => this.schedulingStates().flatMap(({ peer, kind }) => (kind === 'drain' ? peer : [])),
+      reconcile: async (peer, { signal }) => {
+        if (this.#states.offlineFor(peer, performance.now()) >= removedAfter) await this.removeDrained(peer, { signal })
+      }
+    }
   }
 
-  /** @returns peers that have come back online */
-  async #updateStates(options: AbortOptions): Promise<PeerId[]> {
-    const { peerId, consensus, schedulingStates, holdings } = this.#components
+  /** Concurrent callers share one update of the states. */
+  #refresh(): Promise<void> {
+    return (this.#updating ??= this.#updateStates().finally(() => (this.#updating = undefined)))
+  }
+
+  async #updateStates(): Promise<void> {
+    const { peerId, consensus, schedulingStates, holdings, ownership } = this.#components
     const hasNode = (peer: PeerId): boolean => holdings.nodeDownFor(peer) < this.#nodeTimeout
-    const members = (await (this.#components.livePeers?.(options) ?? consensus.peers(options))).filter(hasNode)
+    const members = (await this.#components.livePeers()).filter(hasNode)
     const now = performance.now()
     const returned = this.#states.update(peerId, members, now, hasNode(peerId))
+    const owners = [consensus.leader, ...ownership.candidates()].join()
+    if (returned.length > 0 || owners !== this.#owners) this.#resync()
+    this.#owners = owners
     for (const peer of returned) this.#finder.onReturn(peer)
     this.#returned = new Set([...this.#returned, ...returned].filter((peer) => this.#states.isOnline(peer)))
     for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'lost') continue
-      if (this.#states.isKnown(peer)) await this.uncordon(peer, options)
+      if (this.#states.isKnown(peer)) await this.uncordon(peer)
       // Starts the time until it counts as down.
       else this.#states.get(peer, now)
     }
-    this.#reallocator.assignPins(members)
-    return returned
   }
 
   /** Storage of the schedulable peers that report it. */
-  async #loads(options: AbortOptions): Promise<Map<PeerId, PeerLoad>> {
+  async #loads(options: AbortOptions): Promise<Map<PeerId, PeerStorage>> {
     const { consensus, schedulingStates } = this.#components
-    const loads = new Map<PeerId, PeerLoad>()
+    const loads = new Map<PeerId, PeerStorage>()
     const domainsOf = failureDomainsOf(this.#components)
     await Promise.all(
       (await consensus.peers(options)).map(async (peer) => {

@@ -1,23 +1,43 @@
+/**
+ * Moves erasure-coded shards away from peers that failed to pin them, or that have too many shards of one group.
+ *
+ * States: each scan surveys as many groups as fit into memory, and the next one others. A misplaced shard gets a new peer,
+ * and its old one is marked as leaving. The `moves` controller does the rest.
+ *
+ * Invariant: no move starts without a new peer.
+ *
+ * Restart: the survey starts again with the first groups.
+ */
 import { setImmediate } from 'node:timers/promises'
-import { emptyPin, PinTypeBits, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { cidToText, emptyPin, parseCid, PinTypeBits, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { findMisplaced } from '@ipfs-cluster/erasure'
+import type { ShardSite } from '@ipfs-cluster/erasure'
 import { messageOf, paced } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { findMisplaced } from '@ipfs-cluster/erasure'
-import type { ShardSite } from '@ipfs-cluster/erasure'
-import type { CidKey } from '../../state/cid-key.ts'
-import { cidOfKey, keyOfCid } from '../../state/cid-key.ts'
-import { isCodedShard, policyNameOf } from '../../state/index.ts'
-import { exclusionOf } from '../../allocation/policies/index.ts'
-import { MAX_DAMAGED_GROUPS, MAX_FAILED_SHARDS, MAX_GROUPS, MAX_RELOCATIONS } from './defaults.ts'
 import { failureDomainsOf } from '../../allocation/failure-domains.ts'
+import { exclusionOf } from '../../allocation/policies/index.ts'
+import { cidOfKey, keyOfCid } from '../../state/cid-key.ts'
+import type { CidKey } from '../../state/cid-key.ts'
+import { isCodedShard, policyNameOf } from '../../state/index.ts'
+import type { Attempt, Controller, Resync } from '../runtime/index.ts'
+import { MAX_DAMAGED_GROUPS, MAX_FAILED_SHARDS, MAX_GROUPS, MAX_RELOCATIONS } from './defaults.ts'
 import type { RepairComponents } from './interface.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
+import type { Reallocator } from './reallocator.ts'
+
+interface SurveyComponents extends RepairComponents {
+  states: PeerStates
+  reallocator: Pick<Reallocator, 'relocate'>
+}
+
+/** Milliseconds after which a finding is not retried, because it may be outdated. The next scan repeats it if not. */
+const MAX_AGE = 60_000
 
 /** A shard that should be moved away from a peer. */
-export interface MisplacedShard {
+interface MisplacedShard {
   readonly cid: CID
   readonly peer: PeerId
 }
@@ -37,12 +57,11 @@ interface Group {
   readonly policy: string | undefined
 }
 
-/**
- * Finds misplaced and endangered shards of erasure-coded groups. Only pins are read, since a shard references its index
- * shard. Each scan of the pinset checks as many groups as fit into memory, and the next one others.
- */
-export class ShardSurvey {
-  readonly #components: RepairComponents & { states: PeerStates }
+/** Only pins are read, since a shard references its index shard. Its keys are a CID and the peer to leave. */
+export class ShardSurvey implements Controller {
+  readonly name = 'shard-placement'
+  readonly concurrency = 1
+  readonly #components: SurveyComponents
   readonly #finder: PeerFinder
   readonly #log: Logger
   #groups = new Map<CidKey, Group>()
@@ -53,20 +72,25 @@ export class ShardSurvey {
   /** Sequence number of this scan. */
   #scan = 0
 
-  constructor(components: RepairComponents & { states: PeerStates }, finder: PeerFinder, log: Logger) {
+  constructor(components: SurveyComponents, finder: PeerFinder, log: Logger) {
     this.#components = components
     this.#finder = finder
     this.#log = log
   }
 
-  /** Passes through the pins of a scan, and records the placement of shards. */
-  async *record(pins: AsyncIterable<Pin>): AsyncGenerator<Pin, void, undefined> {
+  async *keys({ scan, signal }: Resync): AsyncGenerator<string> {
     this.#groups = new Map()
     this.#groupCount = 0
-    for await (const pin of pins) {
-      if (isCodedShard(pin)) this.#record(pin)
-      yield pin
-    }
+    await scan((views) => {
+      const shards = views.filter(({ type }) => type === 'shard-pin').map((view) => view.decode())
+      for (const shard of shards) if (isCodedShard(shard)) this.#record(shard)
+    })
+    for await (const { cid, peer } of this.#misplaced({ signal })) yield `${cidToText(cid)} ${peer}`
+  }
+
+  async reconcile(key: string, { signal, age }: Attempt): Promise<void> {
+    const [cid = '', peer = ''] = key.split(' ')
+    if (age() < MAX_AGE) await this.#components.reallocator.relocate(parseCid(cid), peer, { signal })
   }
 
   /**
@@ -95,20 +119,15 @@ export class ShardSurvey {
    * Shards that should be moved, according to the last scan: shards of a group that one failure could destroy together,
    * because there were too few peers or a Go peer has allocated them, and lost shards on peers that cannot rebuild
    * them.
-   *
-   * @param isOurs - true if this peer is responsible for the group of an index shard
    */
-  async *misplaced(
-    isOurs: (indexShard: CID) => boolean,
-    options: AbortOptions
-  ): AsyncGenerator<MisplacedShard, void, undefined> {
+  async *#misplaced(options: AbortOptions): AsyncGenerator<MisplacedShard, void, undefined> {
     const groups = this.#groups
     this.#groups = new Map()
     this.#scans = Math.ceil(this.#groupCount / MAX_GROUPS) || 1
     this.#scan++
     if (this.#groupCount === 0) return
     for (const peer of this.#components.states.online()) yield* this.#failedOn(peer, options)
-    yield* this.#crowded(groups, isOurs, options)
+    yield* this.#crowded(groups, options)
   }
 
   #record({ cid, reference, allocations, replicationFactorMax, metadata }: Pin): void {
@@ -126,7 +145,6 @@ export class ShardSurvey {
 
   async *#crowded(
     groups: ReadonlyMap<CidKey, Group>,
-    isOurs: (indexShard: CID) => boolean,
     options: AbortOptions
   ): AsyncGenerator<MisplacedShard, void, undefined> {
     const { policies } = this.#components
@@ -148,7 +166,7 @@ export class ShardSurvey {
         ({ peer }) => policy === undefined || exclusionOf(policy, peers.get(peer)) === undefined
       )
       const misplaced = [...misplacedOf(shards, able, limit), ...misplacedOf(index, able, limit)]
-      if (misplaced.length === 0 || !isOurs(cidOfKey(groupKey))) continue
+      if (misplaced.length === 0 || !this.#components.ownership.isOwner(cidOfKey(groupKey))) continue
       for (const { key, peer } of misplaced) yield { cid: cidOfKey(key), peer }
       left -= misplaced.length
       if (left <= 0) return

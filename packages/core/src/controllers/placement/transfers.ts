@@ -6,7 +6,14 @@ import pLimit from 'p-limit'
 import { estimatedSize } from '../../allocation/allocator/index.ts'
 import { keyOfCid } from '../../state/cid-key.ts'
 import type { CidKey } from '../../state/cid-key.ts'
-import { MAX_PARALLEL_PINS, MAX_TRANSFER_PAUSE, MAX_TRANSFERS, MIN_TRANSFER_RATE, STALL_TIMEOUT } from './defaults.ts'
+import {
+  DEFAULT_CONCURRENCY,
+  MAX_PARALLEL_PINS,
+  MAX_TRANSFER_PAUSE,
+  MAX_TRANSFERS,
+  MIN_TRANSFER_RATE,
+  STALL_TIMEOUT
+} from './defaults.ts'
 import type { RepairComponents } from './interface.ts'
 
 /** A replica that a peer is expected to fetch. */
@@ -20,7 +27,7 @@ export interface Transfer {
 
 type TransfersComponents = Pick<RepairComponents, 'consensus' | 'sizes' | 'space' | 'statusOn'>
 
-/** Enforces `repair.max_bytes` for the moves that this peer starts. Without a limit, it tracks nothing. */
+/** Enforces `repair.concurrency` and `repair.max_bytes` for the moves that this peer starts. */
 export class Transfers {
   readonly #components: TransfersComponents
   readonly #maxBytes: number
@@ -32,9 +39,14 @@ export class Transfers {
   readonly #inOrder = pLimit(1)
   #released = Promise.withResolvers<void>()
   #bytes = 0
+  readonly #concurrency: number
+  /** Keys of the pins that count toward the concurrency, each with the time since when. */
+  readonly #slots = new Map<string, number>()
+  readonly #slotsInOrder = pLimit(1)
 
   /** @param maxBytes - 0 for no limit */
-  constructor(components: TransfersComponents, maxBytes = 0) {
+  constructor(components: TransfersComponents, maxBytes = 0, concurrency: number = DEFAULT_CONCURRENCY) {
+    this.#concurrency = concurrency
     this.#components = components
     this.#maxBytes = maxBytes
   }
@@ -42,6 +54,19 @@ export class Transfers {
   /** Bytes that count toward the limit; undefined without a limit. */
   get bytes(): number | undefined {
     return this.#maxBytes === 0 ? undefined : this.#bytes
+  }
+
+  /** Waits until another pin can be reallocated. It keeps its slot until {@link freeSlot}, or until it has stalled. */
+  async takeSlot(key: string, options: AbortOptions): Promise<void> {
+    if (this.#slots.has(key)) return
+    await this.#slotsInOrder(async () => {
+      while (this.#slots.size >= this.#concurrency) await abortable(this.#released.promise, options)
+      this.#slots.set(key, performance.now())
+    })
+  }
+
+  freeSlot(key: string): void {
+    if (this.#slots.delete(key)) this.#release(0)
   }
 
   /** Waits until that many new replicas of a pin fit. The caller must then call {@link endAdmission}. */
@@ -85,6 +110,7 @@ export class Transfers {
   async recheck(options: AbortOptions): Promise<void> {
     const limiter = new TaskLimiter(MAX_PARALLEL_PINS)
     const now = performance.now()
+    for (const [key, since] of this.#slots) if (now - since > STALL_TIMEOUT) this.freeSlot(key)
     for (const [transfer, dueAt] of [...this.#running]) {
       if (dueAt > now) continue
       this.#running.set(transfer, now + Math.min((now - transfer.since) / 4, MAX_TRANSFER_PAUSE))

@@ -1,21 +1,33 @@
+/**
+ * Protects added blocks from garbage collection until the cluster pins them, with a provisional pin in the IPFS node of
+ * this peer.
+ *
+ * States: a provisional pin passes to the pin tracker when the pin of the cluster arrives. If it never does, because the
+ * add failed elsewhere, it is removed after a timeout.
+ *
+ * Invariant: the timeout pauses while the pin could not have arrived, for example in a partition. The add may have
+ * succeeded, and this peer may have the only replica.
+ *
+ * Restart: provisional pins are in a ledger, and their timeout starts again.
+ */
 import { cidToText, parseCid, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import { withPin } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { withPin } from '@ipfs-cluster/dag'
+import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { isPinnedAs } from '../../ipfs/pin-status.ts'
-import type { PutBlocksOptions } from '../../members/member.ts'
-import { operationFor } from '../../tracker/index.ts'
-import type { PinState } from '../../state/interface.ts'
 import type { ClusterEvents } from '../../members/events.ts'
+import type { PutBlocksOptions } from '../../members/member.ts'
 import { PROVISIONAL_PIN_CHECK_INTERVAL, PROVISIONAL_PIN_TIMEOUT } from '../../operations/pin/defaults.ts'
-
-const KEY_PREFIX = `${OWN_PREFIX}/added/`
+import { Ledger } from '../../state/index.ts'
+import type { LedgerStore } from '../../state/index.ts'
+import type { PinState } from '../../state/interface.ts'
+import { operationFor } from '../../tracker/index.ts'
+import type { Controller } from '../runtime/index.ts'
 
 /** Depth of a recursive pin. */
 const RECURSIVE = -1
@@ -25,9 +37,10 @@ export interface ProvisionalPinsComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'has'>
   ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus' | 'unpin'>
-  datastore: Pick<Datastore, 'entries' | 'put' | 'delete'>
+  datastore: LedgerStore
   events: EventSource<ClusterEvents>
-  consensus: Pick<Consensus, 'progress' | 'quorum' | 'leader'>
+  consensus: Pick<Consensus, 'quorum'>
+  freshness: Pick<Freshness, 'whyStale'>
   /** True if a peer that was last known to be up at that time is offline, and may still return. */
   isDown(peer: PeerId, since: Time): boolean
   /** Hands a pin of the cluster that is allocated to other peers to the pin tracker, which releases it safely. */
@@ -54,53 +67,55 @@ interface ProvisionalPin {
   readonly uploaders: ReadonlySet<PeerId>
   readonly since: Time
   /** On the clock `performance.now()`. */
-  expiresAt: number
+  checkedAt: number
+  /** Milliseconds of the timeout. */
+  timeLeft: number
 }
 
-/**
- * Stores added blocks in the IPFS node of this peer, and pins their roots there at once, so that garbage collection
- * does not remove them before the cluster pins them. If it never does, because the add failed elsewhere, the
- * provisional pin is removed after a timeout. Provisional pins are recorded on disk,
- * so that they are also removed after a restart.
- *
- * The timeout pauses while the pin could not have arrived, for example in a partition. The add may have succeeded, and
- * this peer may have the only replica.
- */
-export class ProvisionalPins implements Startable {
+export class ProvisionalPins implements Controller, Startable {
+  readonly name = 'provisional-pins'
+  readonly isLocal = true
+  readonly resyncInterval: number
   readonly #components: ProvisionalPinsComponents
+  readonly #ledger: Ledger
   readonly #timeout: number
-  readonly #interval: number
   /** By the text of the CID. */
   readonly #pins = new Map<string, ProvisionalPin>()
-  readonly #check: RepeatingTask
   #unsubscribe: (() => void) | undefined
 
   constructor(components: ProvisionalPinsComponents, init: ProvisionalPinsInit = {}) {
     const { timeout = PROVISIONAL_PIN_TIMEOUT, interval = PROVISIONAL_PIN_CHECK_INTERVAL } = init
     this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'added')
     this.#timeout = timeout
-    this.#interval = interval
-    this.#check = new RepeatingTask({
-      name: 'provisional-pins',
-      interval,
-      delay: interval,
-      run: (signal) => this.#checkAll({ signal }),
-      onError: (err) => components.log.warn(`could not check provisional pins: ${messageOf(err)}`)
-    })
+    this.resyncInterval = interval
   }
 
   async afterStart(): Promise<void> {
-    for await (const entries of this.#components.datastore.entries({ prefix: KEY_PREFIX })) {
-      for (const { key, value } of entries)
-        this.#add(key.slice(KEY_PREFIX.length), Buffer.from(value).toString().split(' '))
-    }
-    this.#check.start()
+    for await (const [text, uploaders] of this.#ledger.entries()) this.#add(text, uploaders.split(' '))
     this.#unsubscribe = this.#components.events.on('pin:put', ({ pin }) => this.#onPin(pin))
   }
 
-  async beforeStop(): Promise<void> {
+  beforeStop(): void {
     this.#unsubscribe?.()
-    await this.#check.stop()
+  }
+
+  keys(): string[] {
+    return [...this.#pins.keys()]
+  }
+
+  async reconcile(text: string, { signal }: AbortOptions): Promise<void> {
+    const isPinned = await this.#isPinned(parseCid(text), { signal })
+    const pin = this.#pins.get(text)
+    if (pin === undefined) return
+    const now = performance.now()
+    // The checks begin only when the peer is ready, which can take long.
+    const elapsed = Math.min(now - pin.checkedAt, 2 * this.resyncInterval)
+    pin.checkedAt = now
+    if (isPinned) return this.#forget(text)
+    if (this.#mayLackPin(pin)) return
+    pin.timeLeft -= elapsed
+    if (pin.timeLeft <= 0) await this.#unpin(text, { signal })
   }
 
   /** True if a CID has a provisional pin. */
@@ -133,32 +148,28 @@ export class ProvisionalPins implements Startable {
     const status = await this.#components.ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
     if (isPinnedAs(status, RECURSIVE) && !this.#pins.has(text)) return false
     const { uploaders } = this.#add(text, [...(this.#pins.get(text)?.uploaders ?? []), uploader])
-    await this.#components.datastore.put(KEY_PREFIX + text, Buffer.from([...uploaders].join(' ')), { sync: true })
+    await this.#ledger.put(text, [...uploaders].join(' '))
     return true
   }
 
   #add(text: string, uploaders: readonly PeerId[]): ProvisionalPin {
-    const pin = { uploaders: new Set(uploaders), since: Time.now(), expiresAt: performance.now() + this.#timeout }
+    const pin = {
+      uploaders: new Set(uploaders),
+      since: Time.now(),
+      checkedAt: performance.now(),
+      timeLeft: this.#timeout
+    }
     this.#pins.set(text, pin)
     return pin
   }
 
   /** True if an uploader may have committed a pin that this peer cannot receive now. */
   #mayLackPin({ uploaders, since }: ProvisionalPin): boolean {
-    const { consensus, peerId } = this.#components
+    const { consensus, freshness, peerId } = this.#components
+    const isBehind = freshness.whyStale('pinset') !== undefined
     // A Raft leader has all committed changes, whichever peer made them.
-    if (consensus.quorum !== undefined) return consensus.leader === undefined
-    const isBehind = (consensus.progress?.missing ?? 0) > 0
+    if (consensus.quorum !== undefined) return isBehind
     return uploaders.values().some((peer) => peer !== peerId && (isBehind || this.#components.isDown(peer, since)))
-  }
-
-  async #checkAll(options: AbortOptions): Promise<void> {
-    for (const [text, pin] of this.#pins) {
-      options.signal?.throwIfAborted()
-      if (await this.#isPinned(parseCid(text), options)) await this.#forget(text)
-      else if (this.#mayLackPin(pin)) pin.expiresAt += this.#interval
-      else if (pin.expiresAt <= performance.now()) await this.#unpin(text, options)
-    }
   }
 
   /** True as well for a pin that cannot be decoded. */
@@ -178,7 +189,7 @@ export class ProvisionalPins implements Startable {
   /** Leaves the pin to the pin tracker. */
   async #forget(text: string): Promise<void> {
     this.#pins.delete(text)
-    await this.#components.datastore.delete(KEY_PREFIX + text)
+    await this.#ledger.delete(text)
   }
 
   async #unpin(text: string, options: AbortOptions): Promise<void> {

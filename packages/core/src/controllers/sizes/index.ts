@@ -5,5 +5,4 @@
  * the quotas of their owners (docs/decisions/0057-sizes-and-quotas.md).
  */
 export type { ClusterSizes } from './interface.ts'
-export { RecordedSizes } from './recorded-sizes.ts'
 export { Sizes } from './sizes.ts'

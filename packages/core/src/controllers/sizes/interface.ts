@@ -1,12 +1,14 @@
 import type { PeerId, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
-import type { ClusterEvents } from '../../members/events.ts'
-import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
-import type { PinRequests } from '../../operations/requests/index.ts'
+import type { IpfsConnector } from '../../ipfs/interface.ts'
+import type { ClusterEvents } from '../../members/events.ts'
+import type { Ownership } from '../../members/ownership.ts'
 import type { Statuses } from '../../members/status/statuses.ts'
+import type { PinRequests } from '../../operations/requests/index.ts'
 
 /** The sizes of pins. A size is the total of the distinct blocks of a DAG, in bytes. */
 export interface ClusterSizes {
@@ -27,11 +29,11 @@ export interface SizesComponents {
   log: Logger
   peerId: PeerId
   events: EventSource<ClusterEvents>
-  consensus: Pick<Consensus, 'state' | 'progress'>
+  consensus: Pick<Consensus, 'state'>
   records: Records
   requests: Pick<PinRequests, 'charge' | 'enforce'>
   ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize'>
   statuses: Pick<Statuses, 'status'>
-  /** The peers that are up and share the records, including this one. Sorted. */
-  writers: () => readonly PeerId[]
+  freshness: Pick<Freshness, 'whyStale'>
+  ownership: Pick<Ownership, 'rank'>
 }

@@ -2,7 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { measureDag } from '../../ipfs/measure-dag.ts'
-import { shardsOfClusterDag } from '../../operations/pin/sharded/meta-pins.ts'
+import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 import { readManifest } from '../../content/shards/manifest.ts'
 import type { SizesComponents } from './interface.ts'
 

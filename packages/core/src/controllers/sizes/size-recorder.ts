@@ -2,18 +2,18 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { messageOf, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
-import { pinKey } from '../../state/codec/index.ts'
 import { SIZES } from '../../consensus/records/index.ts'
+import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isRequested } from '../../state/index.ts'
 import type { SizesComponents } from './interface.ts'
-import { turnOf } from '../../members/turns.ts'
 
 /** Milliseconds between two writes. */
 const WRITE_INTERVAL = 1000
 
 /** Milliseconds for which a peer waits for each peer before it. */
-const TURN = 3000
+const TAKEOVER_AFTER = 3000
 
 /** Milliseconds until the first search for sizes without a pin, and between searches. A crash leaves such sizes. */
 const SWEEP = { delay: 10 * 60_000, interval: 6 * 3_600_000, isScan: true }
@@ -30,13 +30,11 @@ interface Update {
   readonly isInDoubt?: boolean
   /** True to drop the size if the CID has no request. A request that arrives later would escape the quota check. */
   readonly needsOwner?: boolean
-  /** The peers with the same update. Null or empty for all peers. */
-  readonly peers: Pin['allocations']
   /** On the clock of `performance.now`. */
-  readonly at: number
+  readonly dueAt: number
 }
 
-/** Writes sizes in batches, and removes them with their pins. Peers with the same update take turns, so one writes it. */
+/** Writes sizes in batches, and removes them with their pins. Of the peers with the same update, the owner writes it first. */
 export class SizeRecorder {
   readonly #components: SizesComponents
   /** By pin key. */
@@ -54,6 +52,7 @@ export class SizeRecorder {
     this.#tasks = [
       new RepeatingTask({
         name: 'size-writes',
+        queue: () => ({ queued: this.#pending.size }),
         interval: WRITE_INTERVAL,
         run: () => this.flush(),
         onError: this.#onError
@@ -91,8 +90,8 @@ export class SizeRecorder {
    * @param fetched - the pin whose fetch supplied the size. Its other allocated peers learn the size too
    */
   record(key: string, bytes: number, fetched?: Pin): void {
-    const peers = fetched === undefined ? [this.#components.peerId] : fetched.allocations
-    this.#queue(key, { bytes, peers, needsOwner: fetched !== undefined && isRequested(fetched), at: performance.now() })
+    const dueAt = fetched === undefined ? 0 : this.#dueAt(fetched.cid, fetched.allocations)
+    this.#queue(key, { bytes, needsOwner: fetched !== undefined && isRequested(fetched), dueAt })
   }
 
   /** True if a size waits to be written. */
@@ -100,14 +99,12 @@ export class SizeRecorder {
     return this.#pending.get(key)?.bytes !== undefined
   }
 
-  /** Writes the updates whose turn has come. They stay queued if that fails. */
+  /** Writes the updates that are due. They stay queued if that fails. */
   async flush(): Promise<void> {
     if (this.#pending.size === 0) return
     await this.#inOrder(async () => {
-      const [writers, now] = [this.#components.writers(), performance.now()]
-      const due = [...this.#pending].filter(
-        ([key, { at, peers }]) => now - at >= TURN * turnOf(this.#components.peerId, writers, key, peers)
-      )
+      const now = performance.now()
+      const due = [...this.#pending].filter(([, { dueAt }]) => dueAt <= now)
       while (due.length > 0) {
         const batch = due.splice(0, BATCH_SIZE)
         await this.#write(batch)
@@ -118,7 +115,12 @@ export class SizeRecorder {
 
   /** Removes the size if the CID has neither a pin nor a request. Otherwise, restores it. */
   #verify(key: string, bytes: number | undefined = this.#pending.get(key)?.bytes): void {
-    this.#queue(key, { bytes, isInDoubt: true, peers: null, at: performance.now() })
+    this.#queue(key, { bytes, isInDoubt: true, dueAt: isPinKey(key) ? this.#dueAt(pinKeyToCid(key), null) : 0 })
+  }
+
+  /** @param peers - the peers with the same update. Null or empty for all peers */
+  #dueAt(cid: CID, peers: Pin['allocations']): number {
+    return performance.now() + TAKEOVER_AFTER * this.#components.ownership.rank(cid, peers)
   }
 
   #queue(key: string, update: Update): void {
@@ -147,8 +149,8 @@ export class SizeRecorder {
   }
 
   async #sweep(options: AbortOptions): Promise<void> {
-    const { records, consensus } = this.#components
-    if (!records.isComplete || (consensus.progress?.missing ?? 0) > 0) return
+    const { records, freshness } = this.#components
+    if (freshness.whyStale('pinset', 'records') !== undefined) return
     for await (const batch of records.list(SIZES, options)) {
       for (const key of await this.#filterUnpinned(batch.map(([id]) => id))) this.#verify(key)
     }

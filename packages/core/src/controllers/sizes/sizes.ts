@@ -3,18 +3,19 @@ import type { Pin, SizedPin, SizeTotal } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../../state/codec/index.ts'
+import { RecordedSizes } from '../../allocation/recorded-sizes.ts'
+import { SIZES } from '../../consensus/records/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { IpfsPinOptions } from '../../ipfs/interface.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import { isCodedPin, isRequested, notPinned } from '../../state/index.ts'
 import { operationFor } from '../../tracker/placement.ts'
-import { SIZES } from '../../consensus/records/index.ts'
-import { isCodedItem, isRequested, notPinned } from '../../state/index.ts'
+import type { Controller } from '../runtime/index.ts'
 import { abandonedError, FetchGuard, isAbandoned } from './fetch-guard.ts'
 import type { ClusterSizes, SizesComponents } from './interface.ts'
 import { isMeasurable, measureStored } from './measure.ts'
-import { RecordedSizes } from './recorded-sizes.ts'
-import { RequestMeasurer } from './request-measurer.ts'
+import { measuringController } from './request-measurer.ts'
 import { SizeRecorder } from './size-recorder.ts'
 
 /** Minimum milliseconds between two scans for sharded pins. */
@@ -22,10 +23,10 @@ const RECOUNT_INTERVAL = 60_000
 
 /** The sizes of the pins of a cluster. A follower neither records nor receives any. */
 export class Sizes extends RecordedSizes implements ClusterSizes {
+  readonly controller: Controller
   readonly #components: SizesComponents
   readonly #isFollower: boolean
   readonly #recorder: SizeRecorder
-  readonly #measurer: RequestMeasurer
   #sharded = { count: 0, unindexed: 0, at: -Infinity }
 
   constructor(components: SizesComponents, { followerMode = false }: { followerMode?: boolean | undefined } = {}) {
@@ -33,17 +34,15 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     this.#components = components
     this.#isFollower = followerMode
     this.#recorder = new SizeRecorder(components)
-    this.#measurer = new RequestMeasurer(components, this.#recorder)
+    this.controller = measuringController(components, this.#recorder)
   }
 
   start(): void {
     if (this.#isFollower) return
     this.#recorder.start()
-    this.#measurer.start()
   }
 
   async stop(): Promise<void> {
-    await this.#measurer.stop()
     await this.#recorder.stop()
   }
 
@@ -156,7 +155,7 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     if (unindexed !== this.#sharded.unindexed && at - this.#sharded.at > RECOUNT_INTERVAL) {
       let count = 0
       for await (const pin of consensus.state.list({ ...options, types: PinTypeBits['meta-pin'] }))
-        if (!isCodedItem(pin)) count++
+        if (!isCodedPin(pin)) count++
       this.#sharded = { count, unindexed, at }
     }
     return this.#sharded.count

@@ -5,3 +5,4 @@
  * erasure coding (docs/decisions/0059-placement-policies.md).
  */
 export { Transitions } from './transitions.ts'
+export { shardPolicyController } from './shard-policies.ts'

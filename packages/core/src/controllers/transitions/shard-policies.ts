@@ -1,79 +1,74 @@
-import { BoundedCache, cidToText, PinTypeBits } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+/**
+ * Gives shards the policy of their sharded pin again. They are separate pins, so a crash or a concurrent change can leave
+ * them with another one, which repair and rebalancing would follow.
+ *
+ * States: each resync checks the next page of sharded pins. One whose shards differ is corrected an interval later,
+ * because a change of its policy may be in progress.
+ *
+ * Invariant: a shard that several pins share keeps its policy.
+ *
+ * Restart: the pages start from the beginning.
+ */
+import { BoundedCache, cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../../state/codec/index.ts'
-import type { Consensus } from '../../consensus/interface.ts'
+import type { Policies } from '../../allocation/policies/index.ts'
 import type { ChildPins } from '../../operations/pin/sharded/child-pins.ts'
+import { pinKeyToCid } from '../../state/codec/index.ts'
 import { policyNameOf, withPolicyName } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { Controller } from '../runtime/index.ts'
 
-/** Items that each pass lists. The peers share them, and read one cluster DAG for each. */
+/** Sharded pins that each resync lists. The peers share them, and read one cluster DAG for each. */
 const PAGE_SIZE = 1000
 
 const MAX_CACHED_SHARDS = 10_000
 
-export interface ShardPoliciesComponents {
-  log: Logger
-  consensus: Pick<Consensus, 'state'>
+export interface ShardPolicyComponents {
+  state: Pick<PinState, 'get'>
+  policies: Pick<Policies, 'isEnabled'>
   childPins: Pick<ChildPins, 'pinsOf' | 'unshared' | 'changeShards'>
-  /** True if this peer is responsible for a CID. */
-  isOurs: (cid: CID) => boolean
 }
 
-/**
- * Gives shards the policy of their item again. They are separate pins, so a crash or a concurrent change can leave them
- * with another one, which repair and rebalancing would follow.
- */
-export class ShardPolicies {
-  readonly #components: ShardPoliciesComponents
-  /** Shards of several items, which keep their policy. Finding them takes a scan of all items. */
-  readonly #shared = new BoundedCache<string, true>(MAX_CACHED_SHARDS)
-  /** Items that differed in the last pass. A change of their policy may have been in progress then. */
-  readonly #suspects: CID[] = []
-  #cursor: { after?: string } = {}
-
-  constructor(components: ShardPoliciesComponents) {
-    this.#components = components
-  }
-
-  /** Corrects the items that the last pass has found, and checks the next page. */
-  async reconcile(options: AbortOptions): Promise<void> {
-    const { consensus, isOurs, log } = this.#components
-    const skip = (err: unknown): [] => {
-      options.signal?.throwIfAborted()
-      log.debug(`could not reconcile the policy of shards, retrying later: ${messageOf(err)}`)
-      return []
+/** @param interval - milliseconds between two scans of the pinset */
+export function shardPolicyController(
+  { state, policies, childPins }: ShardPolicyComponents,
+  interval: number
+): Controller {
+  /** Finding the shared shards takes a search of all sharded pins. */
+  const shared = new BoundedCache<string, true>(MAX_CACHED_SHARDS)
+  let cursor = ''
+  return {
+    name: 'shard-policies',
+    needs: ['pinset', 'records'],
+    concurrency: 1,
+    async *keys({ scan }) {
+      if (!policies.isEnabled) return
+      const page: string[] = []
+      await scan((views) => {
+        for (const view of views)
+          if (view.type === 'meta-pin' && page.length < PAGE_SIZE && view.key > cursor) page.push(view.key)
+      })
+      cursor = page[PAGE_SIZE - 1] ?? ''
+      yield* page
+    },
+    async reconcile(key, { signal, age, owns }) {
+      const root = await state.get(pinKeyToCid(key), { signal })
+      if (root === undefined || !owns(root.cid)) return
+      const policy = policyNameOf(root)
+      const differing: CID[] = []
+      for await (const pin of childPins.pinsOf(root, { signal })) {
+        const differs = pin.type === 'shard-pin' && policyNameOf(pin) !== policy
+        if (differs && shared.get(cidToText(pin.cid)) === undefined) differing.push(pin.cid)
+      }
+      if (differing.length === 0) return
+      if (age() < interval) return { after: interval }
+      const own = await childPins.unshared(root, differing, { signal })
+      for (const shard of differing.map(cidToText)) if (!own.has(shard)) shared.set(shard, true)
+      return childPins.changeShards(
+        root,
+        (shard) => (own.has(cidToText(shard.cid)) ? withPolicyName(shard, policy) : shard),
+        { signal }
+      )
     }
-    for (const cid of this.#suspects.splice(0)) await this.#correct(cid, options).catch(skip)
-    const types = PinTypeBits['meta-pin']
-    const page = await Array.fromAsync(consensus.state.list({ ...options, ...this.#cursor, types, limit: PAGE_SIZE }))
-    const last = page[PAGE_SIZE - 1]
-    this.#cursor = last === undefined ? {} : { after: pinKey(last.cid) }
-    for (const item of page.filter(({ cid }) => isOurs(cid)))
-      if ((await this.#differing(item, options).catch(skip)).length > 0) this.#suspects.push(item.cid)
-  }
-
-  async #correct(cid: CID, options: AbortOptions): Promise<void> {
-    const { consensus, childPins } = this.#components
-    const item = await consensus.state.get(cid, options)
-    if (item === undefined) return
-    const differing = await this.#differing(item, options)
-    const own = await childPins.unshared(item, differing, options)
-    for (const shard of differing.map(cidToText)) if (!own.has(shard)) this.#shared.set(shard, true)
-    await childPins.changeShards(
-      item,
-      (shard) => (own.has(cidToText(shard.cid)) ? withPolicyName(shard, policyNameOf(item)) : shard),
-      options
-    )
-  }
-
-  async #differing(item: Pin, options: AbortOptions): Promise<CID[]> {
-    const shards: CID[] = []
-    for await (const pin of this.#components.childPins.pinsOf(item, options)) {
-      const differs = pin.type === 'shard-pin' && policyNameOf(pin) !== policyNameOf(item)
-      if (differs && this.#shared.get(cidToText(pin.cid)) === undefined) shards.push(pin.cid)
-    }
-    return shards
   }
 }

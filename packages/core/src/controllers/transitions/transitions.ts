@@ -1,23 +1,35 @@
+/**
+ * Gives old pins the next policy, and converts content between replicas and erasure coding as its policy requires.
+ *
+ * States: a pin needs work if it is older than the `after` of its policy, or is not stored as that specifies. Its owner
+ * converts it if necessary, and then selects the policy. That only starts a move, which the `moves` controller finishes.
+ *
+ * Invariant: the peers together make at most `changes_per_hour` attempts for a policy, and a concurrent change by a client
+ * wins.
+ *
+ * Restart: each scan spends the budget of the time before it, so restarts cannot exceed the budget. An interrupted
+ * conversion starts again.
+ */
 import { cidToText, POLICY_KEY, quote } from '@ipfs-cluster/api'
-import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import type { Pin, Policy } from '@ipfs-cluster/api'
 import { whyReplicas } from '@ipfs-cluster/erasure'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { BurstLog } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ClusterAdder } from '../../operations/add/cluster-adder.ts'
-import { pinKeyToCid } from '../../state/codec/index.ts'
-import type { Consensus } from '../../consensus/interface.ts'
-import type { Confirmations } from '../../operations/pin/confirmations.ts'
-import type { Pinning } from '../../operations/pin/pinning.ts'
 import { factorsOf, haveSameFactors, isDue, policyPins } from '../../allocation/policies/index.ts'
 import type { Policies, PolicyPin } from '../../allocation/policies/index.ts'
 import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import type { Ownership } from '../../members/ownership.ts'
+import type { ClusterAdder } from '../../operations/add/cluster-adder.ts'
+import type { Confirmations } from '../../operations/pin/confirmations.ts'
+import type { Pinning } from '../../operations/pin/pinning.ts'
+import { pinKeyToCid } from '../../state/codec/index.ts'
+import { isCodedPin, policyNameOf } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { Attempt, Controller, Resync } from '../runtime/index.ts'
 import type { Sizes } from '../sizes/index.ts'
-import { isCodedItem, policyNameOf } from '../../state/index.ts'
-import { ShardPolicies } from './shard-policies.ts'
-import type { ShardPoliciesComponents } from './shard-policies.ts'
 
 const DEFAULT_CHANGES_PER_HOUR = 1000
 const HOUR = 3_600_000
@@ -28,16 +40,16 @@ const MAX_CHANGES_PER_SCAN = 10_000
 /** Milliseconds without progress after which a conversion fails, so that it does not block all others. */
 const STALL_TIMEOUT = HOUR
 
-export interface TransitionsComponents extends ShardPoliciesComponents {
-  consensus: Pick<Consensus, 'state' | 'progress' | 'caughtUp'>
+export interface TransitionsComponents {
+  log: Logger
+  state: Pick<PinState, 'get'>
   records: Records
   policies: Policies
   pinning: Pick<Pinning, 'change'>
   adder: Pick<ClusterAdder, 'convert' | 'codeFor'>
   sizes: Pick<Sizes, 'measure'>
   confirmations: Pick<Confirmations, 'confirm'>
-  /** The peers that share the work and the budget, including this one. */
-  writers: () => readonly PeerId[]
+  ownership: Pick<Ownership, 'isOwner' | 'candidates'>
 }
 
 /** The work of this peer for one policy. */
@@ -48,111 +60,100 @@ interface Budget {
   cursor: string
 }
 
-/** Transitions and converts the pins that this peer is responsible for, one at a time. */
-export class Transitions {
+export class Transitions implements Controller {
+  readonly name = 'transitions'
+  readonly needs = ['pinset', 'records'] as const
+  readonly concurrency = 1
+  readonly backoff: { initial: number; max: number }
   /** Attempts since the start of this peer. */
   readonly counts = { done: 0, failed: 0 }
   readonly #components: TransitionsComponents
-  readonly #shardPolicies: ShardPolicies
   readonly #interval: number
-  readonly #task: RepeatingTask
+  readonly #log: BurstLog
   readonly #budgets = new Map<string, Budget>()
+  /** On the clock of `performance.now`. */
+  #accruedAt: number | undefined
 
   /** @param interval - milliseconds between two scans of the pinset */
   constructor(components: TransitionsComponents, interval: number) {
     this.#components = components
-    this.#shardPolicies = new ShardPolicies(components)
     this.#interval = interval
-    this.#task = new RepeatingTask({
-      name: 'transitions',
-      interval,
-      // Each scan spends the budget of the interval before it, so restarts cannot exceed the budget.
-      delay: interval,
-      run: (signal) => this.#scan({ signal }),
-      onError: (err) => components.log.warn(messageOf(err))
-    })
+    this.#log = new BurstLog({ log: components.log })
+    this.backoff = { initial: 2 * interval, max: 2 * interval }
   }
 
-  start(): void {
-    this.#task.start()
-  }
-
-  stop(): Promise<void> {
-    return this.#task.stop()
-  }
-
-  async #scan(options: AbortOptions): Promise<void> {
-    const { policies, consensus, records, log } = this.#components
-    if (!policies.isEnabled) return
-    await Promise.all([records.caughtUp(options), consensus.caughtUp?.(options)])
-    if (records.isStalled || records.isJoining || (consensus.progress?.missing ?? 0) > 0) return
+  async *keys({ scan, signal }: Resync): AsyncGenerator<string> {
     this.#accrueBudgets()
-    await this.#shardPolicies.reconcile(options)
-    const failures: string[] = []
-    const before = this.counts.done
-    for (const cid of await this.#select(options)) {
-      try {
-        if (await this.#process(cid, options)) this.counts.done++
-      } catch (err) {
-        options.signal?.throwIfAborted()
-        this.counts.failed++
-        failures.push(`${cidToText(cid)}: ${messageOf(err)}`)
-      }
+    if (this.#budgets.values().some(({ allowance }) => allowance >= 1)) yield* await this.#select(scan, { signal })
+  }
+
+  async reconcile(key: string, { signal, owns }: Attempt): Promise<void> {
+    const cid = pinKeyToCid(key)
+    try {
+      if (!owns(cid) || !(await this.#process(cid, { signal }))) return
+      this.counts.done++
+      this.#log.info('transitioned or converted', `applied the placement policy to ${cidToText(cid)}`)
+    } catch (err) {
+      this.counts.failed++
+      throw err
     }
-    if (this.counts.done > before)
-      log.info(`policy transitions and conversions completed: ${this.counts.done - before}`)
-    if (failures.length > 0)
-      throw new Error(
-        `policy transitions and conversions that failed and will be retried: ${failures.length}, such as ${failures[0]}`
-      )
   }
 
   /** Only the fraction of an unused allowance carries over, which prevents bursts. */
   #accrueBudgets(): void {
-    const { policies, writers } = this.#components
-    const share = this.#interval / HOUR / writers().length
-    for (const {
-      policy: { name, changesPerHour = DEFAULT_CHANGES_PER_HOUR }
-    } of policies.all()) {
-      const { allowance = 0, cursor = '' } = this.#budgets.get(name) ?? {}
-      const earned = changesPerHour * share
-      this.#budgets.set(name, { allowance: Math.min(allowance + earned, 1 + earned, MAX_CHANGES_PER_SCAN), cursor })
+    const { policies, ownership } = this.#components
+    const now = performance.now()
+    const share = Math.min(now - (this.#accruedAt ?? now), this.#interval) / HOUR / ownership.candidates().length
+    this.#accruedAt = now
+    for (const { policy } of policies.all()) {
+      const { allowance = 0, cursor = '' } = this.#budgets.get(policy.name) ?? {}
+      const earned = (policy.changesPerHour ?? DEFAULT_CHANGES_PER_HOUR) * share
+      this.#budgets.set(policy.name, {
+        allowance: Math.min(allowance + earned, 1 + earned, MAX_CHANGES_PER_SCAN),
+        cursor
+      })
     }
   }
 
-  /** Selects pins within the budgets. The scan ends before the work begins, which can take hours. */
-  async #select(options: AbortOptions): Promise<CID[]> {
-    const { consensus, policies, records, isOurs } = this.#components
-    const codes = await this.#codes(options)
-    const selected: CID[] = []
+  /** Selects as many pins as the budgets allow. */
+  async #select(scan: Resync['scan'], options: AbortOptions): Promise<string[]> {
+    const { policies, records, ownership } = this.#components
+    const planned = structuredClone(this.#budgets)
+    const selected: string[] = []
+    let codes: Map<string, ErasureCode | undefined> | undefined
     const isAffordable = ({ policy, view }: PolicyPin): boolean => {
-      const budget = this.#budgets.get(policy)
+      const budget = planned.get(policy)
       return budget !== undefined && budget.allowance >= 1 && view.key > budget.cursor
     }
     const needsChange = (pin: PolicyPin, bytes = Infinity): boolean => {
       const policy = policies.find(pin.policy)
       if (policy === undefined || pin.type === 'shard-pin') return false
       if (isDue(policy, pin.view.seconds) && policies.successorOf(policy) !== undefined) return true
-      if (!hasOtherForm(policy, { ...pin, maxDepth: pin.view.maxDepth })) return false
-      const code = codes.get(policy.name)
+      if (!needsConversion(policy, { ...pin, maxDepth: pin.view.maxDepth })) return false
+      const code = codes?.get(policy.name)
       return pin.type === 'meta-pin' || (code !== undefined && whyReplicas(code, bytes) === undefined)
     }
-    for await (const batch of policyPins(consensus.state, options)) {
-      const pins = batch.filter((pin) => needsChange(pin) && isAffordable(pin))
+    const withPolicy = policyPins()
+    await scan(async (views) => {
+      codes ??= await this.#codes(options)
+      const pins = withPolicy(views).filter((pin) => needsChange(pin) && isAffordable(pin))
       const sizes = await records.getMany(
         SIZES,
         pins.map(({ view }) => view.key),
         options
       )
       for (const pin of pins.filter((each, i) => needsChange(each, sizes[i]?.bytes))) {
-        const [cid, budget] = [pinKeyToCid(pin.view.key), this.#budgets.get(pin.policy)]
-        if (budget === undefined || !isAffordable(pin) || !isOurs(cid)) continue
+        const budget = planned.get(pin.policy)
+        if (budget === undefined || !isAffordable(pin) || !ownership.isOwner(pinKeyToCid(pin.view.key))) continue
         budget.allowance--
         budget.cursor = pin.view.key
-        selected.push(cid)
+        selected.push(pin.view.key)
       }
+    })
+    for (const [name, budget] of this.#budgets) {
+      const { allowance = 1, cursor = '' } = planned.get(name) ?? {}
+      budget.cursor = allowance >= 1 ? '' : cursor
     }
-    for (const budget of this.#budgets.values()) if (budget.allowance >= 1) budget.cursor = ''
     return selected
   }
 
@@ -166,26 +167,28 @@ export class Transitions {
     return codes
   }
 
-  /** @returns false if the pin has changed since the scan, and needs no work */
+  /** @returns false if the pin needs no work any more, or is left to a later scan because the budget is spent */
   async #process(cid: CID, options: AbortOptions): Promise<boolean> {
-    const { consensus, policies, pinning, sizes } = this.#components
-    const pin = await consensus.state.get(cid, options)
+    const { state, policies, pinning, sizes } = this.#components
+    const pin = await state.get(cid, options)
     const current = policies.find(policyNameOf(pin))
     if (pin === undefined || current === undefined) return false
     const target = (isDue(current, pin.timestamp.seconds) ? policies.successorOf(current) : undefined) ?? current
     // The next policy can have fewer peers, and so need another code for the same redundancy.
-    const converts = hasOtherForm(target, pin) || (target !== current && isCodedItem(pin))
-    if (!converts && target === current) return false
+    const converts = needsConversion(target, pin) || (target !== current && isCodedPin(pin))
+    const budget = this.#budgets.get(current.name)
+    if ((!converts && target === current) || budget === undefined || budget.allowance < 1) return false
+    budget.allowance--
     if (converts) await this.#convert(pin, target, options)
-    const converted = await consensus.state.get(cid, options)
-    // Selecting its policy again would reallocate a pin that has kept its form, and interrupt a move.
+    const converted = await state.get(cid, options)
+    // Selecting its policy again would reallocate a pin that was not converted, and interrupt a move.
     const isFinal = target === current && converted !== undefined && haveSameFactors(converted, factorsOf(target))
     const selection = { metadata: { [POLICY_KEY]: target.name } }
     const changed = isFinal
       ? converted
       : await pinning.change(cid, selection, { ...options, transitionFrom: current.name })
     // Without its size, content that is too small for the code would be selected by every scan.
-    if (target === current && hasOtherForm(target, changed)) await Array.fromAsync(sizes.measure(cid, options))
+    if (target === current && needsConversion(target, changed)) await Array.fromAsync(sizes.measure(cid, options))
     return true
   }
 
@@ -209,10 +212,10 @@ export class Transitions {
 }
 
 /** True if a pin is not stored as a policy specifies. The factors of an erasure-coded pin identify its redundancy. */
-function hasOtherForm(
+function needsConversion(
   policy: Policy,
   pin: Pick<Pin, 'type' | 'maxDepth' | 'replicationFactorMin' | 'replicationFactorMax'>
 ): boolean {
-  if (policy.redundancy === undefined) return isCodedItem(pin)
-  return isCodedItem(pin) ? !haveSameFactors(pin, factorsOf(policy)) : pin.type === 'meta-pin' || pin.maxDepth !== 0
+  if (policy.redundancy === undefined) return isCodedPin(pin)
+  return isCodedPin(pin) ? !haveSameFactors(pin, factorsOf(policy)) : pin.type === 'meta-pin' || pin.maxDepth !== 0
 }

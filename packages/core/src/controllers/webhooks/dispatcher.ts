@@ -1,9 +1,8 @@
-import { hash } from 'node:crypto'
-import { compareText } from '@ipfs-cluster/api'
 import type { PeerId, Webhook } from '@ipfs-cluster/api'
 import { backoff, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
+import { byDistance } from '../../members/ownership.ts'
 import { BATCH_INTERVAL, BATCH_SIZE, CONCURRENCY, MAX_AGE, MINUTE, PEER_TIMEOUT, RETRY } from './defaults.ts'
 import { nextPoll } from './due-queue.ts'
 import type { Due } from './due-queue.ts'
@@ -31,9 +30,9 @@ export interface DispatcherComponents {
   senders: Senders
 }
 
-/** Sorts peers by rendezvous hashing. The first one is the preferred sender for the webhook. */
+/** Ranks peers like the owners of a CID. The first one is the preferred sender for the webhook. */
 export function rankSenders(webhook: string, peers: readonly PeerId[]): PeerId[] {
-  return peers.toSorted((a, b) => compareText(hash('sha256', webhook + a), hash('sha256', webhook + b)))
+  return byDistance(Buffer.from(webhook), peers)
 }
 
 /** Delivers the outbox of one webhook, except for messages that a preferred peer has too. */

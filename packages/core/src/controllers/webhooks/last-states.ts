@@ -1,5 +1,5 @@
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import { ledgerPrefix } from '../../state/index.ts'
 import type { Message } from './message.ts'
 
 export interface LastStatesComponents {
@@ -23,7 +23,7 @@ export class LastStates {
 
   constructor(components: LastStatesComponents, kind: string) {
     this.#components = components
-    this.#prefix = `${OWN_PREFIX}/watched/${kind}/`
+    this.#prefix = `${ledgerPrefix('watched')}${kind}/`
   }
 
   get byName(): ReadonlyMap<string, string> {

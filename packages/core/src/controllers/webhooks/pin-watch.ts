@@ -1,25 +1,25 @@
 import type { Pin } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { EventBus, Logger, Startable } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
-import { decodePin, pinKeyToCid, readPinPlacement } from '../../state/codec/index.ts'
+import { CLUSTER_OWNER, requestKey, REQUESTS } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { Confirmations, Unconfirmed } from '../../operations/pin/confirmations.ts'
-import { isRepin } from '../retention/replacements.ts'
+import { decodePin, pinKeyToCid, readPinPlacement } from '../../state/codec/index.ts'
+import { isSamePin } from '../../state/codec/pin.ts'
+import { isMoving, ledgerPrefix, withMove } from '../../state/index.ts'
 import type { PinChange, PinState } from '../../state/index.ts'
 import { BATCH_INTERVAL, CONCURRENCY, DAY, MAX_AGE, MINUTE } from './defaults.ts'
 import { DueQueue, nextPoll } from './due-queue.ts'
 import type { Due } from './due-queue.ts'
 import type { Message } from './message.ts'
-import { CLUSTER_OWNER, requestKey, REQUESTS } from '../../consensus/records/index.ts'
-import type { Records } from '../../consensus/records/index.ts'
 import { pinResult, requestResult } from './results.ts'
 import type { Result } from './results.ts'
 
-const QUEUE = `${OWN_PREFIX}/watched/due/`
-const SINCE = `${OWN_PREFIX}/watched/since`
+const QUEUE = `${ledgerPrefix('watched')}due/`
+const SINCE = `${ledgerPrefix('watched')}since`
 
 /** Days after which an incomplete pin counts as failed, and is no longer watched. */
 const MAX_DAYS = 7
@@ -224,4 +224,16 @@ function pinnedAt({ before, after }: PinChange): number | undefined {
     // The consensus reports damaged pins.
     return undefined
   }
+}
+
+/**
+ * True if a client may have pinned the CID again. An edit keeps the timestamp, and a move only adds or only removes
+ * allocations, or changes its control state. Any other change counts, because a repeated event is harmless.
+ */
+function isRepin(before: Pin, after: Pin): boolean {
+  if (before.timestamp.seconds === after.timestamp.seconds) return false
+  const [a, b] = [new Set(before.allocations), new Set(after.allocations)]
+  const isMoved = a.size === b.size ? isMoving(before) !== isMoving(after) : a.isSubsetOf(b) || b.isSubsetOf(a)
+  const unmoved = { ...after, allocations: before.allocations, timestamp: before.timestamp }
+  return !isMoved || !isSamePin(withMove(before, {}), withMove(unmoved, {}))
 }

@@ -1,5 +1,4 @@
 import type { AliasEvent, HealthCheck, Webhook, WebhookEventType } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { EventBus, Startable } from '@ipfs-cluster/runtime'
@@ -8,6 +7,7 @@ import { WEBHOOKS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { AliasTable } from '../../operations/aliases/index.ts'
+import { ledgerPrefix } from '../../state/index.ts'
 import { aliasChange, checkChange } from './changes.ts'
 import { MAX_AGE } from './defaults.ts'
 import { Dispatcher } from './dispatcher.ts'
@@ -18,7 +18,7 @@ import { Outbox } from './outbox.ts'
 import { PinWatch } from './pin-watch.ts'
 import type { PinWatchComponents } from './pin-watch.ts'
 
-const OUTBOXES = `${OWN_PREFIX}/webhooks/`
+const OUTBOXES = ledgerPrefix('webhooks')
 
 /** Milliseconds between attempts to catch up after an error. */
 const CATCH_UP_INTERVAL = 5000

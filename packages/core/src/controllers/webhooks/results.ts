@@ -1,4 +1,4 @@
-import { PinResultEvent, Time } from '@ipfs-cluster/api'
+import { clientMetadata, PinResultEvent, Time } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
 import { pinKey } from '../../state/codec/index.ts'
 import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
@@ -23,7 +23,7 @@ export function pinResult(
   error: string
 ): Result {
   const type = typeOf(error)
-  const event = { cid, name, metadata: metadata ?? {}, created: new Time(created, 0, 0), error }
+  const event = { cid, name, metadata: clientMetadata(metadata) ?? {}, created: new Time(created, 0, 0), error }
   const owners = requesters.filter((owner) => owner !== CLUSTER_OWNER)
   const data = PinResultEvent.toJSON({ ...event, ...(owners.length > 0 && { owners }) })
   return { type, event, message: createMessage(type, [pinKey(cid), created], data) }

@@ -2,18 +2,18 @@ import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { StatusEntry } from '../../tracker/index.ts'
 import { mergeSorted } from '../../tracker/listing/status-entry.ts'
-import type { AssessedItem } from '../../content/shards/index.ts'
+import type { Assessment } from '../../content/shards/index.ts'
 
-/** Statuses that an erasure-coded item can have. */
+/** Statuses that an erasure-coded pin can have. */
 const CODED_STATUSES = TrackerStatusBits.pinned | TrackerStatusBits.pin_error | TrackerStatusBits.cluster_error
 
 export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
 
 /**
- * The status of an erasure-coded item, which is the same on all peers. Between peers it stays `sharded`, as in the Go
+ * The status of an erasure-coded pin, which is the same on all peers. Between peers it stays `sharded`, as in the Go
  * release: `pinned` would confirm a replica.
  */
-export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): CodedStatus {
+export function codedStatusOf({ state, margin, toleratedPeers }: Assessment): CodedStatus {
   if (state === 'healthy') return { status: 'pinned', error: '' }
   if (state === 'lost')
     return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"' }
@@ -26,33 +26,33 @@ export function codedStatusOf({ state, margin, toleratedPeers }: AssessedItem): 
   return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec status CID"` }
 }
 
-/** True if a listing with this filter has to include or leave out erasure-coded items by their status. */
-export function concernsCodedItems(filter: StatusFilter): boolean {
+/** True if a listing with this filter has to include or leave out erasure-coded pins by their status. */
+export function concernsCodedPins(filter: StatusFilter): boolean {
   return filter === 0 || (filter & (CODED_STATUSES | TrackerStatusBits.sharded)) !== 0
 }
 
 /**
- * Replaces the erasure-coded items in a listing by entries with their own status.
+ * Replaces the erasure-coded pins in a listing by entries with their own status.
  *
- * @param items - by their keys in the pinset
- * @param entryOf - returns undefined if the item is no longer pinned
+ * @param codedPins - by their keys in the pinset
+ * @param entryOf - returns undefined if the pin is no longer pinned
  */
-export function withCodedItems(
+export function withCodedPins(
   listing: AsyncIterable<readonly StatusEntry[]>,
-  items: ReadonlyMap<string, AssessedItem>,
+  codedPins: ReadonlyMap<string, Assessment>,
   filter: StatusFilter,
   entryOf: (key: string, status: CodedStatus) => Promise<StatusEntry | undefined>
 ): AsyncIterable<readonly StatusEntry[]> {
   async function* others(): AsyncGenerator<readonly StatusEntry[], void, undefined> {
     for await (const entries of listing) {
-      const kept = entries.filter(({ key }) => !items.has(key))
+      const kept = entries.filter(({ key }) => !codedPins.has(key))
       if (kept.length > 0) yield kept
     }
   }
   async function* coded(): AsyncGenerator<StatusEntry, void, undefined> {
-    const matching = [...items].filter(([, item]) => matchesFilter(codedStatusOf(item).status, filter))
-    for (const [key, item] of matching.sort(([a], [b]) => compareText(a, b))) {
-      const entry = await entryOf(key, codedStatusOf(item))
+    const matching = [...codedPins].filter(([, codedPin]) => matchesFilter(codedStatusOf(codedPin).status, filter))
+    for (const [key, codedPin] of matching.sort(([a], [b]) => compareText(a, b))) {
+      const entry = await entryOf(key, codedStatusOf(codedPin))
       if (entry !== undefined) yield entry
     }
   }

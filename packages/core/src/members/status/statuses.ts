@@ -21,10 +21,10 @@ import type { StatusEntry } from '../../tracker/listing/status-entry.ts'
 import { mergeSorted } from '../../tracker/listing/status-entry.ts'
 import { pinInfo } from '../../tracker/status.ts'
 import type { Erasure } from '../../content/shards/index.ts'
-import { isCodedItem, isPinnedEverywhere, listViews } from '../../state/index.ts'
+import { isCodedPin, isPinnedEverywhere, listViews } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
 import type { CodedStatus } from './coded-statuses.ts'
-import { codedStatusOf, concernsCodedItems, withCodedItems } from './coded-statuses.ts'
+import { codedStatusOf, concernsCodedPins, withCodedPins } from './coded-statuses.ts'
 import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT } from '../defaults.ts'
 import type { UntrustedLimits } from '../defaults.ts'
 import { addPinInfo, decodeStatusEntry, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
@@ -125,23 +125,23 @@ export class Statuses {
       members.length === 1 && only !== undefined
         ? this.#listOnly(only, filter, { ...options, brief })
         : this.#listMerged(members, filter, options)
-    const showsCoded = !this.#followerMode && concernsCodedItems(filter)
+    const showsCoded = !this.#followerMode && concernsCodedPins(filter)
     const all = showsCoded ? await this.#components.erasure.conditions(options) : new Map<string, never>()
     if (all.size === 0) {
       yield* listing
       return
     }
     const wanted = options.keys && new Set(options.keys)
-    const items = wanted === undefined ? all : new Map([...all].filter(([key]) => wanted.has(key)))
-    yield* withCodedItems(listing, items, filter, async (key, status) => {
+    const codedPins = wanted === undefined ? all : new Map([...all].filter(([key]) => wanted.has(key)))
+    yield* withCodedPins(listing, codedPins, filter, async (key, status) => {
       const pin = await this.#components.state.get(pinKeyToCid(key), options)
       return pin && { key, pin: undefined, peers: this.#codedInfos(pin, members, status).map((info) => ({ info })) }
     })
   }
 
-  /** @returns undefined for other pins than erasure-coded items, and on a follower, which may not ask the holders */
+  /** @returns undefined for other pins than erasure-coded pins, and on a follower, which may not ask the holders */
   async #codedStatus(pin: Pin, options: AbortOptions): Promise<GlobalPinInfo | undefined> {
-    if (this.#followerMode || !isCodedItem(pin)) return undefined
+    if (this.#followerMode || !isCodedPin(pin)) return undefined
     const status = codedStatusOf(await this.#components.erasure.conditionOf(pin, options))
     const reason = status.error || 'healthy: all shards are available'
     const global = emptyGlobalPinInfo(pin.cid, pin.name)

@@ -10,6 +10,7 @@ import { peersWithMetrics } from '../../allocation/failure-domains.ts'
 import { exclusionOf, policyConflict } from '../../allocation/policies/index.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
 import type { ChangeOptions } from '../../consensus/interface.ts'
+import type { ClusterContent } from '../../content/content.ts'
 import type { AddEntry, Adder, AdderComponents, AddOptions } from '../../content/import/interface.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
@@ -20,7 +21,6 @@ import type { ChildPins } from '../pin/sharded/child-pins.ts'
 import { allocateReplicas, findSites, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import type { AddingComponents } from './adding.ts'
 import { convert, openReader } from './converting.ts'
-import type { ClusterContent } from './interface.ts'
 import { ReservingSink } from './reserving-sink.ts'
 import { checkFits, shardBytes } from './size-hint.ts'
 
@@ -76,8 +76,8 @@ export class ClusterAdder {
           }
         },
         pinChild: (pin, options) => pinning.pinChild(pin, options),
-        pinItems: (items, itemChildPins, options) => pinning.pinItems(items, itemChildPins, options),
-        unpinChildren: (pins, anchors) => childPins.rollBack(pins, anchors)
+        pinRootPins: (rootPins, children, options) => pinning.pinRootPins(rootPins, children, options),
+        unpinChildren: (pins, indexPins) => childPins.rollBack(pins, indexPins)
       }
     })
   }

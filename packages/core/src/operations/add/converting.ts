@@ -1,20 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cidToText, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Policy, Redundancy } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
+import { decodeManifest, whyReplicas } from '@ipfs-cluster/erasure'
+import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { factorsOf } from '../../allocation/policies/index.ts'
 import { dagBlocks } from '../../content/import/dag-blocks.ts'
 import type { ReadBlock } from '../../content/import/dag-blocks.ts'
 import type { Adder } from '../../content/import/interface.ts'
-import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
-import { decodeManifest, whyReplicas } from '@ipfs-cluster/erasure'
-import { blockKey } from '@ipfs-cluster/dag'
-import type { ContentSource, IpfsConnector } from '../../ipfs/interface.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
-import { CONVERSION_CHECK_INTERVAL, CONVERSION_TIMEOUT } from './defaults.ts'
-import type { Pinning } from '../pin/pinning.ts'
-import { factorsOf } from '../../allocation/policies/index.ts'
+import type { ContentSource, IpfsConnector } from '../../ipfs/interface.ts'
 import { withPolicyName } from '../../state/index.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import { CONVERSION_CHECK_INTERVAL, CONVERSION_TIMEOUT } from './defaults.ts'
 
 export interface ConvertingComponents {
   /** The placement policy of the result. */
@@ -26,15 +26,15 @@ export interface ConvertingComponents {
   plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined>
   /** Peers whose replicas of a pin add nothing to its redundancy. */
   untrusted: (pin: Pin) => PeerId[]
-  /** Opens an item for reading. */
+  /** Opens a pin for reading. */
   reader(pin: Pin, options: AbortOptions): Promise<ReadBlock>
 }
 
 /**
- * Converts a pinned item to another erasure code, or to replicas. Its existing blocks are added again, so its CID stays
+ * Converts a pin to another erasure code, or to replicas. Its existing blocks are added again, so its CID stays
  * the same, and the former shards or replicas are kept until the new ones are complete.
  *
- * @yields the progress, and finally the item, whose `redundancy` describes the result
+ * @yields the progress, and finally the pin, whose `redundancy` describes the result
  * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT` if the pin is not recursive, `ERR_NOT_ENOUGH_PEERS`
  */
 export async function* convert(
@@ -65,7 +65,7 @@ export async function* convert(
 }
 
 /**
- * Waits until the child pins of an item are pinned. A cluster DAG is allocated to every peer, but two replicas are
+ * Waits until the child pins of a pin are pinned. A cluster DAG is allocated to every peer, but two replicas are
  * sufficient.
  *
  * @throws ClusterError `ERR_SHARDS_LOST` after a timeout
@@ -142,7 +142,7 @@ async function sizeOfFirstBlocks(
 }
 
 /**
- * Opens an item for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does
+ * Opens a pin for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does
  * not store them.
  */
 export async function openReader(
@@ -169,10 +169,17 @@ function checkConvertible({ type, maxDepth }: Pin): void {
   throw new ClusterError('ERR_PIN_CONFLICT', `only the root of a recursive pin can be converted: ${reason}`)
 }
 
-/** Parameters for adding the item again with the options of its pin. */
+/** Parameters for adding the pin again with the options of its pin. */
 function addParamsOf(pin: Pin): AddParams {
   const { name, expireAt, metadata, origins, replicationFactorMin, replicationFactorMax } = pin
-  const kept = { name, expireAt, metadata, origins, replicationFactorMin, replicationFactorMax }
+  const kept = {
+    name,
+    expireAt,
+    metadata: clientMetadata(metadata),
+    origins,
+    replicationFactorMin,
+    replicationFactorMax
+  }
   return { ...defaultAddParams(), ...kept, progress: true }
 }
 

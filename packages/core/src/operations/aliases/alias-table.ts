@@ -1,10 +1,10 @@
 import { compareText } from '@ipfs-cluster/api'
 import type { Alias, AliasEvent, PinRequest } from '@ipfs-cluster/api'
-import type { EventBus } from '@ipfs-cluster/runtime'
+import { EventBus } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ClusterEvents } from '../../members/events.ts'
 import { FOLLOW_FAILURES, requestKey, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import type { ClusterEvents } from '../../members/events.ts'
 import { History, isVersion, versionId } from './history.ts'
 import type { Version } from './history.ts'
 import { fullName } from './names.ts'
@@ -14,8 +14,8 @@ const RECHECK_INTERVAL = 100
 
 /** This peer's view of the aliases by their full names, kept in memory. Emits `alias:changed`. */
 export class AliasTable {
-  /** Called after the versions of an alias have changed. */
-  onChange: (name: string) => void = () => {}
+  /** Emits the name of an alias after its versions have changed. */
+  readonly changes = new EventBus<{ change: string }>()
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
@@ -39,7 +39,7 @@ export class AliasTable {
       this.#unpublished.add(name)
       // One commit can change several versions.
       queueMicrotask(() => this.#publish(name))
-      this.onChange(name)
+      this.changes.emit('change', name)
     })
   }
 

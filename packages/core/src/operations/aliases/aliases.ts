@@ -3,17 +3,17 @@ import type { Alias, FollowedName, PeerId, PinOptions } from '@ipfs-cluster/api'
 import { KeyedQueue, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../../state/codec/index.ts'
 import type { Denials } from '../../access/denylist/index.ts'
-import type { Confirmations, Unconfirmed } from '../pin/confirmations.ts'
-import type { Pinning } from '../pin/pinning.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
 import { CLUSTER_OWNER, FOLLOW_FAILURES, SIZES, USERS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import { policyNameOf, withoutControl, withPolicyName } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { Confirmations, Unconfirmed } from '../pin/confirmations.ts'
+import type { Pinning } from '../pin/pinning.ts'
 import { labelsOf } from '../requests/index.ts'
 import type { PinRequests, PutRequestOptions } from '../requests/index.ts'
-import { policyNameOf, withPolicyName } from '../../state/index.ts'
-import type { PinState } from '../../state/index.ts'
 import type { AliasTable } from './alias-table.ts'
 import { versionId } from './history.ts'
 import type { History, Version } from './history.ts'
@@ -101,7 +101,7 @@ export class Aliases {
     checkConditions(history, deployment)
     if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
       throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
-    const options = inheritPlacement(deployment.options, history.baseline)
+    const options = inheritPlacement(withoutControl(deployment.options), history.baseline)
     // Pinning ignores the factors if the content is pinned already, but later versions inherit them.
     if (alias.owner === CLUSTER_OWNER) pinning.checkFactors(await policies.select(options, undefined, abort))
     else labelsOf(options)

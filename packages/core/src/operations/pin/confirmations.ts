@@ -5,14 +5,14 @@ import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { removalOf, replacedItemsOf } from '../../state/child-pin-metadata.ts'
+import { removalOf, convertedPinsOf } from '../../state/child-pin-metadata.ts'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import type { ReleaseCheck } from '../../tracker/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { Member } from '../../members/member.ts'
-import type { MetaPinSources } from './sharded/meta-pins.ts'
-import { shardsOfClusterDag } from './sharded/meta-pins.ts'
+import type { MetaPinSources } from '../../content/meta-pins.ts'
+import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 
 /** Shards whose peers are asked at the same time. */
 const SHARDS_AT_ONCE = 8
@@ -38,8 +38,8 @@ export interface ConfirmOptions extends AbortOptions {
 export interface ConfirmationsComponents extends MetaPinSources {
   /** Peers that are online, this one first. */
   livePeers(): readonly PeerId[]
-  /** Peers whose replicas of pins for every peer never count, even if they are trusted. Absent: none. */
-  volunteers?(): readonly PeerId[]
+  /** Peers whose replicas of pins for every peer never count, even if they are trusted. */
+  volunteers(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): Pick<Member, 'status'>
@@ -64,7 +64,7 @@ export class Confirmations {
 
   /**
    * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs
-   * only that one, and a sharded item needs every shard.
+   * only that one, and a sharded pin needs every shard.
    *
    * @returns undefined if that is confirmed
    */
@@ -80,7 +80,7 @@ export class Confirmations {
   /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */
   isConfirmedBy(pin: Pin, holders: readonly PeerId[]): boolean {
     if (isPinnedEverywhere(pin)) {
-      const volunteers = this.#components.volunteers?.() ?? []
+      const volunteers = this.#components.volunteers()
       return holders.some((peer) => this.#components.isTrusted(peer) && !volunteers.includes(peer))
     }
     const allocated = [...new Set(pin.allocations)].filter((peer) => holders.includes(peer))
@@ -110,7 +110,7 @@ export class Confirmations {
 
   async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const obstacles: Unconfirmed[] = []
-    const volunteers = new Set(this.#components.volunteers?.())
+    const volunteers = new Set(this.#components.volunteers())
     for (const peer of this.#components.livePeers()) {
       if (!this.#components.isTrusted(peer) || volunteers.has(peer)) continue
       const obstacle = await this.#ask(peer, cid, options)
@@ -125,7 +125,7 @@ export class Confirmations {
     const { state } = this.#components
     const clusterDag = reference === null ? undefined : await state.get(reference, options)
     if (clusterDag === undefined) return summarize('its list of shards is not pinned')
-    if (removalOf(clusterDag) !== undefined || replacedItemsOf(clusterDag).some((item) => item.equals(cid))) {
+    if (removalOf(clusterDag) !== undefined || convertedPinsOf(clusterDag).some((rootPin) => rootPin.equals(cid))) {
       return summarize('its shards are marked for removal')
     }
     const confirmShard = async (shard: CID): Promise<Unconfirmed | undefined> => {

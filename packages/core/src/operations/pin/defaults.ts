@@ -1,8 +1,5 @@
 // Times are in milliseconds.
 
-/** Timeout for reading a cluster DAG. Short, since it is pinned on every peer. */
-export const CLUSTER_DAG_TIMEOUT = 10_000
-
 /** Time until a provisional pin is removed if the cluster does not pin the content. */
 export const PROVISIONAL_PIN_TIMEOUT = 10 * 60_000
 
@@ -19,3 +16,6 @@ export const MAX_STATE_LAG = 3000
 
 /** Time between two checks for a committed change. */
 export const STATE_CHECK_INTERVAL = 20
+
+/** Every peer. */
+export const DEFAULT_REPLICATION_FACTOR = -1

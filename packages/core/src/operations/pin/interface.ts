@@ -4,8 +4,8 @@ import type { ChangeOptions } from '../../consensus/interface.ts'
 
 export interface PinCidOptions extends ChangeOptions {
   /**
-   * A pin that this one replaces. It is removed once the new one has its minimum of replicas, also after a restart of this
-   * peer. Pinning it again, or unpinning the new one, cancels that.
+   * A pin that this one replaces. It is removed once the new one has its minimum of replicas, even if this peer
+   * is lost. Pinning it again, or unpinning the new one, cancels that.
    *
    * @default none
    */

@@ -68,7 +68,7 @@ export function checkRepin(pin: Pin, existing: Pin): void {
 }
 
 /**
- * Checks that a pin of an erasure-coded item asks for nothing that the code does not provide.
+ * Checks that a pin of an erasure-coded pin asks for nothing that the code does not provide.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
@@ -128,5 +128,22 @@ function findTypeError(pin: Pin): string | undefined {
     case 'bad-type':
     case 'all':
       return 'unrecognized pin type'
+  }
+}
+
+/** @throws ClusterError if the pin is part of a sharded pin */
+export function checkUnpin({ type }: Pin): void {
+  switch (type) {
+    case 'pin':
+    case 'meta-pin':
+    // An undecodable pin must be removable.
+    case 'bad-type':
+      return
+    case 'shard-pin':
+      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a shard directly. Unpin content root CID instead')
+    case 'clusterdag-pin':
+      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a Cluster DAG directly. Unpin content root CID instead')
+    case 'all':
+      throw new ClusterError('ERR_BAD_PIN', 'unrecognized pin type')
   }
 }

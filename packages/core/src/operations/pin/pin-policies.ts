@@ -1,4 +1,4 @@
-import { ClusterError, POLICY_KEY, quote, Time } from '@ipfs-cluster/api'
+import { ClusterError, POLICY_KEY, quote, stayingPeersOf, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import {
@@ -12,11 +12,10 @@ import type { Policies } from '../../allocation/policies/index.ts'
 import {
   isPinnedEverywhere,
   isReplicated,
-  leavingPeersOf,
   movedTo,
+  moveOf,
   policyNameOf,
-  stayingPeersOf,
-  withLeavingPeers,
+  withMove,
   withPolicyName
 } from '../../state/index.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
@@ -62,17 +61,17 @@ export class PinPolicies {
    * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_NOT_ENOUGH_PEERS`
    */
   async place(
-    requested: Pin,
+    desired: Pin,
     existing: Pin | undefined,
     { exclude = [], ...options }: AbortOptions & { exclude?: readonly PeerId[] }
   ): Promise<Pin | undefined> {
     const { policies, goPeers } = this.#components
-    if (policyNameOf(requested) === undefined || !isReplicated(requested)) return undefined
-    if (existing !== undefined && isUnmoved(requested, existing))
-      return policies.isEnabled ? withLeavingPeers(requested, leavingPeersOf(existing)) : undefined
-    const policy = await policies.of(requested, options)
+    if (policyNameOf(desired) === undefined || !isReplicated(desired)) return undefined
+    if (existing !== undefined && isUnmoved(desired, existing))
+      return policies.isEnabled ? withMove(desired, moveOf(existing)) : undefined
+    const policy = await policies.of(desired, options)
     if (policy === undefined) return undefined
-    const pin = withLeavingPeers({ ...requested, ...factorsOf(policy), allocations: stayingPeersOf(requested) }, [])
+    const pin = withMove({ ...desired, ...factorsOf(policy), allocations: stayingPeersOf(desired) }, {})
     const wanted = pin.allocations ?? []
     const complies =
       wanted.length <= pin.replicationFactorMax && violationOf(policy, policies.peers(), pin) === undefined
@@ -126,28 +125,29 @@ export class PinPolicies {
         'ERR_NOT_ENOUGH_PEERS',
         `cannot satisfy the policy ${quote(name)}: ${problem}. Add eligible peers, or change the policy`
       )
-    // The factors of an erasure-coded item identify its redundancy, so they change only after its conversion.
+    // The factors of an erasure-coded pin identify its redundancy, so they change only after its conversion.
     return transitionFrom === undefined ? pin : { ...pin, ...factorsOf(policy) }
   }
 
-  /** Copies a new policy of an item to its shards, which repair allocates without reading the item. */
+  /** Copies a new policy of a sharded pin to its shards, which repair allocates without reading the sharded pin. */
   async updateShards(
-    item: Pin,
+    rootPin: Pin,
     existing: Pin | undefined,
     { transitionFrom, ...options }: TransitionOptions
   ): Promise<void> {
     const { policies, childPins } = this.#components
-    const name = policyNameOf(item)
-    if (item.type !== 'meta-pin' || !policies.isEnabled || name === policyNameOf(existing)) return
+    const name = policyNameOf(rootPin)
+    if (rootPin.type !== 'meta-pin' || !policies.isEnabled || name === policyNameOf(existing)) return
     const [policy, peers] = [transitionFrom === undefined ? undefined : policies.find(name), policies.peers()]
     const mustLeave = (peer: PeerId): boolean =>
       policy !== undefined && exclusionOf(policy, peers.get(peer)) !== undefined
     const change = async (shard: Pin): Promise<Pin> => {
       const renamed = withPolicyName(shard, name)
       const placed = policy && (await this.place(renamed, shard, options))
-      return placed ?? withLeavingPeers(renamed, (shard.allocations ?? []).filter(mustLeave))
+      const leaving = (shard.allocations ?? []).filter(mustLeave)
+      return placed ?? withMove(renamed, leaving.length > 0 ? { leaving } : moveOf(shard))
     }
-    await childPins.changeShards(item, change, options)
+    await childPins.changeShards(rootPin, change, options)
   }
 
   /** True unless the allocations of a pin violate its policy. */
@@ -165,10 +165,10 @@ export class PinPolicies {
   converted(pin: Pin, result: Pin): Pin {
     const { policies } = this.#components
     const [current, name] = [policyNameOf(pin), policyNameOf(result)]
-    if (!policies.isEnabled || name === current) return withLeavingPeers(pin, [])
+    if (!policies.isEnabled || name === current) return pin
     if (name === undefined || name !== policies.find(current)?.after?.policy)
       throw new ClusterError('ERR_PIN_CONFLICT', 'the policy of the pin was changed during the conversion. Try again')
-    return withLeavingPeers(withPolicyName(pin, name), [])
+    return withPolicyName(pin, name)
   }
 
   /** For an add or an update that names no policy: the default does not replace the policy that the CID has. */

@@ -1,41 +1,49 @@
 import {
   cidToText,
+  clientMetadata,
   ClusterError,
+  controlOf,
   defaultPinOptions,
   emptyPin,
   pinWithOptions,
   SCHEDULING_LABELS,
   Time,
+  withControl,
   withPinChanges
 } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
-import { BurstLog } from '@ipfs-cluster/runtime'
+import { BurstLog, messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Denials } from '../../access/denylist/index.ts'
 import { withChosenPeers } from '../../allocation/allocator/index.ts'
 import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../../allocation/allocator/index.ts'
-import { factorsOf } from '../../allocation/policies/index.ts'
-import type { ChangeOptions, Consensus, PutOptions, UnpinOptions } from '../../consensus/interface.ts'
+import { factorsOf, haveSameFactors } from '../../allocation/policies/index.ts'
+import type { Cause, PinWriter } from '../../consensus/index.ts'
+import type { ChangeOptions, Consensus, UnpinOptions } from '../../consensus/interface.ts'
 import type { ChildPin, PinAddedOptions, PinChildOptions } from '../../content/import/interface.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
-import { encodePin } from '../../state/codec/index.ts'
+import { isSamePin } from '../../state/codec/pin.ts'
 import {
   asOperatorPin,
   asRequested,
   isBefore,
-  isCodedItem,
+  isCodedPin,
   isExpired,
   isPinnedEverywhere,
   isReplicated,
   isRequested,
+  moveOf,
   neverExpires,
   notPinned,
   policyNameOf,
   unreadablePin,
+  withLabels,
+  withMove,
   withPolicyName
 } from '../../state/index.ts'
+import { MAX_PARALLEL_CHANGES } from './defaults.ts'
 import type { ChangePinOptions, ResolveOptions } from './interface.ts'
 import {
   checkChange,
@@ -43,6 +51,7 @@ import {
   checkExpiry,
   checkPinType,
   checkRepin,
+  checkUnpin,
   withReplicationFactors
 } from './pin-checks.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
@@ -52,26 +61,26 @@ import type { ChildPins } from './sharded/child-pins.ts'
 import { RecentShards } from './sharded/recent-shards.ts'
 
 export interface PinningComponents extends PinPoliciesComponents {
-  consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
+  consensus: Pick<Consensus, 'state'>
+  writer: PinWriter
   ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
   allocator: Allocator
   isTrustedToStore: StorageTrust
   childPins: ChildPins
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
-  /** Absent: nothing is denied. */
-  denials?: Pick<Denials, 'check' | 'checkPath'>
-  /** Absent: no peer is marked. */
-  schedulingStates?: Pick<SchedulingStates, 'list'>
+  denials: Pick<Denials, 'check' | 'checkPath'>
+  schedulingStates: Pick<SchedulingStates, 'list'>
   log: Logger
 }
 
 export interface PinningInit extends ReplicationDefaults {
   followerMode: boolean
+  disableRepinning: boolean
 }
 
 /** Options of a pin that the peer makes itself. */
-export interface PinRequestOptions extends PutOptions {
+export interface AllocateOptions extends ChangeOptions {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
   /** Bytes that each replica of an add is expected to need. */
@@ -87,9 +96,9 @@ export interface RequestedPlacement {
 
 /** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
 export class Pinning {
+  readonly recentShards: RecentShards
   readonly #components: PinningComponents
   readonly #childPins: ChildPins
-  readonly #recentShards: RecentShards
   readonly #pinPolicies: PinPolicies
   readonly #init: PinningInit
   readonly #changeLog: BurstLog
@@ -97,10 +106,10 @@ export class Pinning {
   constructor(components: PinningComponents, init: PinningInit) {
     this.#components = components
     this.#childPins = components.childPins
-    this.#recentShards = new RecentShards({
+    this.recentShards = new RecentShards({
       consensus: components.consensus,
       childPins: components.childPins,
-      pinChild: ({ pin, isAnchor }, options) => this.pinChild(pin, { ...options, isAnchor }),
+      pinChild: ({ pin, isIndexPin }, options) => this.pinChild(pin, { ...options, isIndexPin }),
       log: components.log
     })
     this.#pinPolicies = new PinPolicies(components, (pin, current, options) => this.#allocations(pin, current, options))
@@ -110,49 +119,52 @@ export class Pinning {
 
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   async get(cid: CID, options?: AbortOptions): Promise<Pin> {
-    const { state } = this.#components.consensus
-    const pin = await state.get(cid, options)
-    if (pin !== undefined) return pin
-    if (await state.has(cid, options)) throw unreadablePin(cid)
-    throw notPinned()
+    return (await this.#components.consensus.state.get(cid, options)) ?? this.#throwMissing(cid, options)
+  }
+
+  async #throwMissing(cid: CID, options?: AbortOptions): Promise<never> {
+    throw (await this.#components.consensus.state.has(cid, options)) ? unreadablePin(cid) : notPinned()
   }
 
   async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {
     this.checkWritable()
-    await this.#components.denials?.check(cid)
+    await this.#components.denials.check(cid)
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
-    const requested = pinWithOptions(cid, pinOptions)
+    const desired = pinWithOptions(cid, pinOptions)
     const existing = await this.#components.consensus.state.get(cid, options)
-    if (existing !== undefined && isCodedItem(existing)) return this.#repinCoded(existing, requested, options)
-    return this.#put(await this.#components.policies.select(requested, existing, options), existing, options)
+    if (existing !== undefined && isCodedPin(existing)) return this.#repinCoded(existing, desired, options)
+    return this.#put(await this.#components.policies.select(desired, existing, options), existing, options)
   }
 
-  /** Pins an erasure-coded item again: it gets the requested name, metadata and expiry, and keeps its code. */
-  async #repinCoded(item: Pin, requested: Pin, options: ChangeOptions): Promise<Pin> {
-    checkCodedRepin(requested)
-    const { name, metadata, expireAt, origins } = requested
-    const policy = policyNameOf(requested) ?? this.#components.policies.find(policyNameOf(item))?.name
-    const changed = withPolicyName({ ...item, name, metadata, expireAt, origins, timestamp: Time.now() }, policy)
-    const pin = await this.#prepare(await this.#pinPolicies.change(changed, item, { metadata }, options), item, options)
-    await this.#pinPolicies.updateShards(pin, item, options)
-    // No request: a concurrent unpin removes the shards, so the item must not outlive it.
-    const isSwapped = await this.#components.consensus.swapPin(item, pin, options)
-    return isSwapped ? pin : this.pin(item.cid, requested, options)
+  /** Pins an erasure-coded pin again: it gets the requested name, metadata and expiry, and keeps its code. */
+  async #repinCoded(rootPin: Pin, desired: Pin, options: ChangeOptions): Promise<Pin> {
+    checkCodedRepin(desired)
+    const { name, metadata, expireAt, origins } = desired
+    const policy = policyNameOf(desired) ?? this.#components.policies.find(policyNameOf(rootPin))?.name
+    const changed = withPolicyName({ ...rootPin, name, metadata, expireAt, origins, timestamp: Time.now() }, policy)
+    const pin = await this.#prepare(
+      await this.#pinPolicies.change(changed, rootPin, { metadata }, options),
+      rootPin,
+      options
+    )
+    await this.#pinPolicies.updateShards(pin, rootPin, options)
+    const isSwapped = await this.#components.writer.swap(rootPin, pin, 'keep', options)
+    return isSwapped ? pin : this.pin(rootPin.cid, desired, options)
   }
 
   /**
-   * Pins an item, whose type may be set already. Its allocations are kept if there are any, unless every peer holds the
+   * Pins a pin, whose type may be set already. Its allocations are kept if there are any, unless every peer holds the
    * pin (docs/spec/wire.md#111-checks-before-allocation).
    */
-  async put(requested: Pin, options: PinRequestOptions = {}): Promise<Pin> {
+  async put(desired: Pin, options: AllocateOptions = {}): Promise<Pin> {
     this.checkWritable()
-    return this.#put(requested, await this.#components.consensus.state.get(requested.cid, options), options)
+    return this.#put(desired, await this.#components.consensus.state.get(desired.cid, options), options)
   }
 
-  async #put(requested: Pin, existing: Pin | undefined, options: PinRequestOptions): Promise<Pin> {
-    const pin = await this.#prepare({ ...requested, timestamp: Time.now() }, existing, options)
-    await this.#components.consensus.logPin(pin, existing === undefined ? options : { ...options, isRepin: true })
+  async #put(desired: Pin, existing: Pin | undefined, options: AllocateOptions): Promise<Pin> {
+    const pin = await this.#prepare({ ...desired, timestamp: Time.now() }, existing, options)
+    await this.#components.writer.put(pin, existing === undefined ? options : { ...options, isRepin: true })
     return pin
   }
 
@@ -160,33 +172,52 @@ export class Pinning {
   async change(
     cid: CID,
     changes: PinChanges,
-    { create = false, ...options }: ChangePinOptions & TransitionOptions & Pick<PinRequestOptions, 'exclude'> = {}
+    { create = false, ...options }: ChangePinOptions & TransitionOptions & Pick<AllocateOptions, 'exclude'> = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus, denials } = this.#components
-    if (create) await denials?.check(cid)
-    for (;;) {
-      const existing = create ? await consensus.state.get(cid, options) : await this.get(cid, options)
-      if (existing !== undefined) checkChange(existing, changes)
-      const changed = withPinChanges(
-        create || existing === undefined ? asOperatorPin(existing ?? emptyPin(cid)) : existing,
-        changes
-      )
-      const requested = await this.#pinPolicies.change(changed, existing, changes, options)
+    const { writer, denials } = this.#components
+    if (create) await denials.check(cid)
+    const edit = async (existing: Pin | undefined): Promise<Pin> => {
+      const base = create ? asOperatorPin(existing ?? emptyPin(cid)) : (existing ?? (await this.#throwMissing(cid)))
+      checkChange(base, changes)
+      const changed = withControl(withPinChanges(base, changes), controlOf(base))
+      const wanted = await this.#pinPolicies.change(changed, existing, changes, options)
       const isReallocated = existing === undefined || requiresAllocation(existing, changes)
-      const prepared = await this.#prepare(
-        { ...requested, ...(isReallocated && { allocations: [] }) },
-        existing,
-        options
-      )
-      if (!create && existing !== undefined && isSamePin(existing, prepared)) return existing
+      const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, existing, options)
       await this.#pinPolicies.updateShards(prepared, existing, options)
-      // A concurrent unpin or expiry removes the shards of an item, so only a data pin can outlive it.
-      const isRequest =
-        prepared.type === 'pin' && (create || (existing !== undefined && isExtended(existing, prepared)))
-      const isTransition = options.transitionFrom !== undefined
-      if (await consensus.swapPin(existing, prepared, { ...options, isRequest, isTransition })) return prepared
+      return !create && isSamePin(base, prepared) ? base : prepared
     }
+    const causeOf = (before: Pin | undefined, after: Pin): Cause => {
+      if (options.transitionFrom !== undefined) return 'placement'
+      return create || (before !== undefined && isExtended(before, after)) ? 'keep' : 'edit'
+    }
+    return (await writer.update(cid, causeOf, edit, options)).pin
+  }
+
+  /** Reallocates the pins of a peer that is about to be removed, as the Go release does. Logs failures. */
+  async reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { log, consensus, writer } = this.#components
+    if (this.#init.disableRepinning) return log.warn(`repinning is disabled. Will not re-allocate cids from ${peer}`)
+    log.info(`re-allocating all CIDs directly associated to ${peer}`)
+    const edit = async (pin: Pin | undefined): Promise<Pin | undefined> => {
+      this.checkWritable()
+      if (pin?.allocations?.includes(peer) !== true) return undefined
+      return this.#prepare({ ...pin, allocations: [], timestamp: Time.now() }, pin, { ...options, exclude: [peer] })
+    }
+    const reallocate = async (cid: CID): Promise<void> => {
+      try {
+        const { isWritten } = await writer.update(cid, 'placement', edit, options)
+        if (isWritten) this.#changeLog.info('re-allocated', `repinned ${cidToText(cid)} out of ${peer}`)
+      } catch (err) {
+        if (options.signal?.aborted === true) return
+        this.#changeLog.warn('failed to be re-allocated', `could not repin ${cidToText(cid)}: ${messageOf(err)}`)
+      }
+    }
+    await using limiter = new TaskLimiter(MAX_PARALLEL_CHANGES)
+    for await (const { cid, allocations } of consensus.state.list(options))
+      if (allocations?.includes(peer) === true) await limiter.add(() => reallocate(cid), options)
+    await limiter.idle()
+    options.signal?.throwIfAborted()
   }
 
   /**
@@ -214,97 +245,92 @@ export class Pinning {
       } = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus, policies, denials } = this.#components
-    if (!isAccepted) await denials?.check(cid)
+    const { consensus, writer, policies, denials } = this.#components
+    if (!isAccepted) await denials.check(cid)
     const { replicationFactorMin = 0, replicationFactorMax = 0 } = factors ?? {}
     const defaultPolicy = replicationFactorMin === 0 && replicationFactorMax === 0 ? policies.defaultName : undefined
-    const requested = asRequested(
+    const desired = asRequested(
       { ...emptyPin(cid), replicationFactorMin, replicationFactorMax },
       policy ?? defaultPolicy
     )
-    for (;;) {
-      const existing = (await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined
-      const pin =
-        existing === undefined
-          ? await this.#prepare({ ...requested, allocations: [...allocations], origins }, undefined, options)
-          : keptForRequest(existing, origins, policies.find(policyNameOf(existing))?.name)
-      // A concurrent unpin removes the shards of an item, so only a data pin can outlive it.
-      if (await consensus.swapPin(existing, pin, { ...options, isRequest: pin.type === 'pin' })) return pin
+    const edit = async (read: Pin | undefined): Promise<Pin> => {
+      // An unreadable pin may be that of an operator.
+      const existing = read ?? ((await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined)
+      if (existing !== undefined) return keptForRequest(existing, origins, policies.find(policyNameOf(existing))?.name)
+      return this.#prepare({ ...desired, allocations: [...allocations], origins }, undefined, options)
     }
+    return (await writer.update(cid, 'keep', edit, options)).pin
   }
 
   /** @returns the removed pin; of type `bad-type` if it could not be decoded */
-  async unpin(cid: CID, options: UnpinOptions = {}): Promise<Pin> {
+  async unpin(cid: CID, options: ChangeOptions = {}): Promise<Pin> {
     this.checkWritable()
-    const { consensus } = this.#components
     const pin = await this.get(cid, options).catch((err: unknown): Pin => {
       if (err instanceof ClusterError && err.code === 'ERR_PIN_UNREADABLE')
         return { ...emptyPin(cid), type: 'bad-type' }
       throw err
     })
-    checkUnpin(pin)
-    const unpin = async (): Promise<Pin | undefined> => {
-      await consensus.logUnpin(pin, options)
-      // Its expiry may have been extended meanwhile, and then it keeps its child pins.
-      return options.expiredBy && consensus.state.get(cid, options)
-    }
-    if (pin.type === 'meta-pin') await this.#childPins.remove(pin, unpin, options)
-    else await unpin()
-    this.#changeLog.debug('removed from the pinset', `removed ${cidToText(cid)} from the pinset`)
+    await this.remove(pin, options)
     return pin
   }
 
-  /** The shards and the cluster DAG of a sharded item; empty for any other CID. */
+  /** Removes a pin with its child pins. @returns false if `ifUnchanged` is set, and the pin has changed */
+  async remove(pin: Pin, options: UnpinOptions): Promise<boolean> {
+    checkUnpin(pin)
+    const unpin = (): Promise<boolean> => this.#components.writer.remove(pin, options)
+    const { ifUnchanged: _, ...ofChildren } = options
+    const isRemoved = await (pin.type === 'meta-pin' ? this.#childPins.remove(pin, unpin, ofChildren) : unpin())
+    if (isRemoved) this.#changeLog.debug('removed from the pinset', `removed ${cidToText(pin.cid)} from the pinset`)
+    return isRemoved
+  }
+
+  /** The shards and the cluster DAG of a sharded pin; empty for any other CID. */
   async *childPinsOf(cid: CID, options: AbortOptions = {}): AsyncIterable<CID> {
     yield* this.#childPins.of(await this.#components.consensus.state.get(cid, options), options)
   }
 
-  /** Pins added content on the peers that have its blocks, see {@link pinItems}. */
+  /** Pins added content on the peers that have its blocks, see {@link pinRootPins}. */
   async pinAdded(
     roots: readonly CID[],
     pinOptions: PinOptions,
     allocations: readonly PeerId[],
     options: PinAddedOptions = {}
   ): Promise<void> {
-    const items = roots.map((root): Pin => {
+    const rootPins = roots.map((root): Pin => {
       const pin = pinWithOptions(root, { ...pinOptions, mode: 'recursive', pinUpdate: null })
       return { ...pin, allocations: [...allocations] }
     })
-    await this.#putItems(items, options)
+    await this.#putRootPins(rootPins, options)
   }
 
   /**
-   * Pins a child pin of a sharded item, before the item itself.
+   * Pins a child pin of a sharded pin, before the pin itself.
    *
    * @returns false if the CID was pinned already
    */
-  async pinChild(pin: Pin, { isAnchor = false, ...options }: PinChildOptions = {}): Promise<boolean> {
+  async pinChild(pin: Pin, { isIndexPin = false, ...options }: PinChildOptions = {}): Promise<boolean> {
     const isNew = !(await this.#components.consensus.state.has(pin.cid, options))
-    await this.put(isAnchor ? this.#childPins.asPending(pin) : pin, options)
+    await this.put(isIndexPin ? this.#childPins.leaseForAdd(pin) : pin, options)
     return isNew
   }
 
-  /** Pins sharded items after all of their child pins. */
-  async pinItems(items: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void> {
-    const anchors = childPins.filter(({ isAnchor }) => isAnchor).map(({ pin }) => pin.cid)
-    await this.#childPins.check(anchors, options)
+  /** Pins sharded pins after all of their child pins. */
+  async pinRootPins(rootPins: readonly Pin[], childPins: readonly ChildPin[], options: PinAddedOptions): Promise<void> {
+    const indexPins = childPins.filter(({ isIndexPin }) => isIndexPin).map(({ pin }) => pin.cid)
+    await this.#childPins.check(indexPins, options)
     // A conversion reports success only when the new shards are complete.
-    const replaced = options.isConversion === true ? items : []
-    for (const item of replaced) await this.#components.untilPinned(this.#childPins.pinsOf(item, options), options)
-    await this.#putItems(items, options)
-    await this.#childPins.complete(items, anchors)
-    // Only items without an erasure code share parts with other adds.
-    if (!items.some(isCodedItem)) this.#recentShards.add(items, childPins)
-  }
-
-  /** Pins child pins of new items again that another peer has removed, see {@link RecentShards}. */
-  async restoreChildPins(options: AbortOptions): Promise<void> {
-    await this.#recentShards.restore(options)
+    const replaced = options.isConversion === true ? rootPins : []
+    for (const rootPin of replaced)
+      await this.#components.untilPinned(this.#childPins.pinsOf(rootPin, options), options)
+    await this.#putRootPins(rootPins, options)
+    await this.#childPins.complete(rootPins, indexPins)
+    // Only pins without an erasure code share parts with other adds.
+    if (!rootPins.some(isCodedPin)) this.recentShards.add(rootPins, childPins)
   }
 
   /** @throws ClusterError `ERR_BAD_PATH`, `ERR_DENIED`, or the error of the IPFS node */
   async resolve(path: string, { allowDenied = false, ...options }: ResolveOptions = {}): Promise<CID> {
-    if (!allowDenied) await this.#components.denials?.checkPath(path)
+    if (!allowDenied) await this.#components.denials.checkPath(path)
     try {
       return await this.#components.ipfs.resolve(path, options)
     } catch (cause) {
@@ -314,7 +340,7 @@ export class Pinning {
   }
 
   /** Allocates content that is about to be added. Empty if every peer gets it. */
-  async allocate(pinOptions: PinOptions, cid: CID, options?: PinRequestOptions): Promise<PeerId[]> {
+  async allocate(pinOptions: PinOptions, cid: CID, options?: AllocateOptions): Promise<PeerId[]> {
     this.checkWritable()
     return this.#allocations(
       withReplicationFactors(pinWithOptions(cid, pinOptions), this.#init),
@@ -330,11 +356,11 @@ export class Pinning {
   async explain(cid: CID, options: AbortOptions = {}): Promise<AllocationExplanation | undefined> {
     const { allocator, consensus, policies } = this.#components
     const existing = await consensus.state.get(cid, options)
-    const requested = existing ?? withPolicyName(pinWithOptions(cid, defaultPinOptions()), policies.defaultName)
-    const policy = policies.find(policyNameOf(requested))
-    if (policy === undefined && policyNameOf(requested) !== undefined && policies.isEnabled) return undefined
+    const desired = existing ?? withPolicyName(pinWithOptions(cid, defaultPinOptions()), policies.defaultName)
+    const policy = policies.find(policyNameOf(desired))
+    if (policy === undefined && policyNameOf(desired) !== undefined && policies.isEnabled) return undefined
     const pin = withReplicationFactors(
-      { ...requested, ...(policy && isReplicated(requested) && factorsOf(policy)) },
+      { ...desired, ...(policy && isReplicated(desired) && factorsOf(policy)) },
       this.#init
     )
     if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return undefined
@@ -347,9 +373,9 @@ export class Pinning {
     )
   }
 
-  /** Adds the mark of an excluded peer as the reason. */
+  /** Adds the scheduling state of an excluded peer as the reason. */
   #withSchedulingState(verdict: PeerVerdict): PeerVerdict {
-    const state = this.#components.schedulingStates?.list().find(({ peer }) => peer === verdict.peer)
+    const state = this.#components.schedulingStates.list().find(({ peer }) => peer === verdict.peer)
     const cause = SCHEDULING_LABELS[state?.kind ?? '']
     return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
   }
@@ -373,90 +399,89 @@ export class Pinning {
    * release.
    */
   async #prepare(
-    requested: Pin,
+    desired: Pin,
     existing: Pin | undefined,
-    { isNewContent = false, ...options }: PinRequestOptions & { isNewContent?: boolean }
+    { isNewContent = false, ...options }: AllocateOptions & { isNewContent?: boolean }
   ): Promise<Pin> {
-    const pin = withReplicationFactors(requested, this.#init)
+    const pin = withReplicationFactors(desired, this.#init)
     checkExpiry(pin, Time.now())
     if (existing !== undefined && !isNewContent) checkRepin(pin, existing)
     checkPinType(pin)
-    const placed = (await this.#pinPolicies.place(pin, existing, options)) ?? {
-      ...pin,
-      allocations: await this.#allocations(pin, existing, options)
-    }
+    const placed =
+      (await this.#pinPolicies.place(pin, existing, options)) ??
+      withMoveOf(existing, { ...pin, allocations: await this.#allocations(pin, existing, options) })
     const where = isPinnedEverywhere(placed) ? 'everywhere' : `on ${placed.allocations?.join(', ')}`
     this.#changeLog.debug('added to the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
     return withChosenPeers(placed, this.#components.isTrustedToStore)
   }
 
   /**
-   * Pins added items, whatever pins the CIDs have. If one of them is invalid, none is pinned. The consensus gets them
+   * Pins added pins, whatever pins the CIDs have. If one of them is invalid, none is pinned. The consensus gets them
    * together, and commits them in one change.
    */
-  async #putItems(
-    items: readonly Pin[],
+  async #putRootPins(
+    rootPins: readonly Pin[],
     { isConversion = false, isPolicyNamed = false, ...options }: PinAddedOptions
   ): Promise<void> {
-    const { consensus } = this.#components
+    const { consensus, writer } = this.#components
     if (isConversion) {
-      for (const item of items) await this.#convert(item, options)
+      for (const rootPin of rootPins) await this.#convert(rootPin, options)
       return
     }
     const changes = await Promise.all(
-      items.map(async (item) => {
-        await this.#components.denials?.check(item.cid)
-        const existing = await consensus.state.get(item.cid, options)
-        const added = { ...item, timestamp: Time.now() }
-        const requested = isPolicyNamed ? added : this.#pinPolicies.inherit(added, existing)
-        await this.#pinPolicies.updateShards(requested, item, options)
-        return { existing, pin: await this.#prepare(requested, existing, { ...options, isNewContent: true }) }
+      rootPins.map(async (rootPin) => {
+        await this.#components.denials.check(rootPin.cid)
+        const existing = await consensus.state.get(rootPin.cid, options)
+        const added = { ...rootPin, timestamp: Time.now() }
+        const desired = isPolicyNamed ? added : this.#pinPolicies.inherit(added, existing)
+        await this.#pinPolicies.updateShards(desired, rootPin, options)
+        return { existing, pin: await this.#prepare(desired, existing, { ...options, isNewContent: true }) }
       })
     )
     options.signal?.throwIfAborted()
-    await this.#retireForms(changes)
-    // Without the signal: an aborted caller could not know whether the item is pinned.
-    await Promise.all(changes.map(({ existing, pin }) => consensus.logPin(pin, { isRepin: existing !== undefined })))
+    await this.#recordConversions(changes)
+    // Without the signal: an aborted caller could not know whether the pin is pinned.
+    await Promise.all(changes.map(({ existing, pin }) => writer.put(pin, { isRepin: existing !== undefined })))
   }
 
-  /** Replaces the pin of a converted item. Options that changed during the conversion are kept. */
-  async #convert(item: Pin, options: AbortOptions): Promise<void> {
-    for (let isConverted = false; !isConverted;) {
-      const existing = await this.get(item.cid, options)
-      const { name, expireAt, metadata, origins } = existing
-      const requested = this.#pinPolicies.converted(
-        { ...item, name, expireAt, metadata, origins, timestamp: Time.now() },
-        item
-      )
-      const pin = await this.#prepare(requested, existing, { ...options, isNewContent: true })
+  /** Replaces a converted pin. Options that changed during the conversion are kept. */
+  async #convert(rootPin: Pin, options: AbortOptions): Promise<void> {
+    const edit = async (read: Pin | undefined): Promise<Pin> => {
+      const existing = read ?? (await this.#throwMissing(rootPin.cid, options))
+      const { replacedBy } = controlOf(existing)
+      const labeled = withControl(withLabels({ ...rootPin, timestamp: Time.now() }, existing), { replacedBy })
+      const wanted = this.#pinPolicies.converted(labeled, rootPin)
+      const pin = await this.#prepare(wanted, existing, { ...options, isNewContent: true })
       options.signal?.throwIfAborted()
-      await this.#retireForms([{ existing, pin }])
-      const isTransition = policyNameOf(pin) !== policyNameOf(existing)
-      isConverted = await this.#components.consensus.swapPin(existing, pin, { isTransition })
+      await this.#recordConversions([{ existing, pin }])
+      return pin
     }
+    const causeOf = (before: Pin | undefined, after: Pin): Cause =>
+      policyNameOf(before) === policyNameOf(after) ? 'edit' : 'placement'
+    await this.#components.writer.update(rootPin.cid, causeOf, edit)
   }
 
-  /** Marks the shards of items before their pins are replaced by others, so that no crash leaves the shards behind. */
-  async #retireForms(changes: readonly { existing: Pin | undefined; pin: Pin }[]): Promise<void> {
+  /** Marks the shards of pins before their pins are replaced by others, so that no crash leaves the shards behind. */
+  async #recordConversions(changes: readonly { existing: Pin | undefined; pin: Pin }[]): Promise<void> {
     const replaced = changes.flatMap(({ existing, pin }) => {
       const clusterDag = existing?.type === 'meta-pin' ? existing.reference : null
-      return clusterDag === null || clusterDag.equals(pin.reference) ? [] : { clusterDag, item: pin.cid }
+      return clusterDag === null || clusterDag.equals(pin.reference) ? [] : { clusterDag, rootPin: pin.cid }
     })
     for (const group of Map.groupBy(replaced, ({ clusterDag }) => cidToText(clusterDag)).values()) {
-      const items = group.map(({ item }) => item)
-      if (group[0] !== undefined) await this.#childPins.markReplaced(group[0].clusterDag, items)
+      const rootPins = group.map(({ rootPin }) => rootPin)
+      if (group[0] !== undefined) await this.#childPins.recordConverted(group[0].clusterDag, rootPins)
     }
   }
 
   async #allocations(
     pin: Pin,
     existing: Pin | undefined,
-    { exclude = [], size, ...options }: PinRequestOptions
+    { exclude = [], size, ...options }: AllocateOptions
   ): Promise<PeerId[]> {
     if (pin.type === 'meta-pin') return []
     if (isPinnedEverywhere(pin)) return []
-    const requested = pin.allocations ?? []
-    if (requested.length > 0) return requested
+    const desired = pin.allocations ?? []
+    if (desired.length > 0) return desired
     if (existing !== undefined && exclude.length === 0 && this.#isOnMaintainedPeer(pin, existing)) {
       return [...(existing.allocations ?? [])]
     }
@@ -472,7 +497,8 @@ export class Pinning {
    */
   #isOnMaintainedPeer(pin: Pin, existing: Pin): boolean {
     const allocations = existing.allocations ?? []
-    const kinds = (this.#components.schedulingStates?.list() ?? [])
+    const kinds = this.#components.schedulingStates
+      .list()
       .filter(({ peer }) => allocations.includes(peer))
       .map(({ kind }) => kind)
     const isComplete = allocations.length >= pin.replicationFactorMin && allocations.length <= pin.replicationFactorMax
@@ -480,10 +506,10 @@ export class Pinning {
     return this.#pinPolicies.complies({ ...pin, allocations })
   }
 
-  /** Peers that a pin must not be allocated to. Marked peers get no new pins, and drained ones keep none. */
+  /** Peers that a pin must not be allocated to. Peers with a scheduling state get no new pins, and drained ones keep none. */
   #unschedulablePeers(existing: Pin | undefined): PeerId[] {
     const isAllocated = (peer: PeerId): boolean => existing?.allocations?.includes(peer) === true
-    const schedulingStates = this.#components.schedulingStates?.list() ?? []
+    const schedulingStates = this.#components.schedulingStates.list()
     return schedulingStates.filter(({ peer, kind }) => kind === 'drain' || !isAllocated(peer)).map(({ peer }) => peer)
   }
 
@@ -491,19 +517,25 @@ export class Pinning {
   async #update(from: CID, to: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
     const existing = await this.get(from, options)
     const replaced = await this.#components.consensus.state.get(to, options)
-    if (existing.type !== 'pin' && !isCodedItem(existing)) {
+    if (existing.type !== 'pin' && !isCodedPin(existing)) {
       throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
     }
     const pin = this.#pinPolicies.inherit(updatedPin(existing, to, pinOptions), replaced)
-    const withoutCode: Pin = { ...pin, type: 'pin', reference: null, pinUpdate: null }
-    if (replaced !== undefined && isCodedItem(replaced)) {
+    const withoutCode: Pin = {
+      ...pin,
+      metadata: clientMetadata(pin.metadata),
+      type: 'pin',
+      reference: null,
+      pinUpdate: null
+    }
+    if (replaced !== undefined && isCodedPin(replaced)) {
       return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
     }
-    // Content that is only named by its CID cannot be coded, so it gets the replicas that the item would have.
-    if (isCodedItem(existing)) return this.#put(withoutCode, replaced, options)
+    // Content that is only named by its CID cannot be coded, so it gets the replicas that the pin would have.
+    if (isCodedPin(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
     const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
-    await this.#components.consensus.logPin(placed, options)
+    await this.#components.writer.put(placed, options)
     return placed
   }
 }
@@ -513,14 +545,17 @@ export function updatedPin(source: Pin, to: CID, { name, expireAt }: PinOptions)
   const existing = asOperatorPin(source)
   const now = Time.now()
   const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
-  return {
+  const pin: Pin = {
     ...existing,
+    metadata: clientMetadata(existing.metadata),
     cid: to,
     pinUpdate: existing.cid,
     timestamp: now,
     name: name === '' ? existing.name : name,
     expireAt: isInFuture ? expireAt : existing.expireAt
   }
+  // The allocations are copied, so the move that explains them is too.
+  return withControl(pin, { ...moveOf(source), chosen: controlOf(source).chosen })
 }
 
 /**
@@ -547,24 +582,9 @@ function isExtended(before: Pin, after: Pin): boolean {
   return !neverExpires(before) && (neverExpires(after) || isBefore(before.expireAt, after.expireAt))
 }
 
-/** True if two pins have the same stored form. */
-function isSamePin(a: Pin, b: Pin): boolean {
-  return Buffer.compare(encodePin(a), encodePin(b)) === 0
-}
-
-/** @throws ClusterError if the pin is part of a sharded item */
-function checkUnpin({ type }: Pin): void {
-  switch (type) {
-    case 'pin':
-    case 'meta-pin':
-    // An undecodable pin must be removable.
-    case 'bad-type':
-      return
-    case 'shard-pin':
-      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a shard directly. Unpin content root CID instead')
-    case 'clusterdag-pin':
-      throw new ClusterError('ERR_SHARD_PIN', 'cannot unpin a Cluster DAG directly. Unpin content root CID instead')
-    case 'all':
-      throw new ClusterError('ERR_BAD_PIN', 'unrecognized pin type')
-  }
+/** A change that keeps the peers and the factors of a pin lets its move continue. Any other change ends it. */
+function withMoveOf(existing: Pin | undefined, pin: Pin): Pin {
+  if (existing === undefined) return pin
+  const hasSamePeers = pin.allocations?.toSorted().join() === existing.allocations?.toSorted().join()
+  return withMove(pin, hasSamePeers && haveSameFactors(pin, existing) ? moveOf(existing) : {})
 }

@@ -37,8 +37,7 @@ export interface PinRequestsComponents {
   policies: Pick<Policies, 'selectFor'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
-  /** Absent: nothing is denied. */
-  denials?: Pick<Denials, 'check'>
+  denials: Pick<Denials, 'check'>
 }
 
 export interface PutRequestOptions extends AbortOptions {
@@ -54,7 +53,7 @@ export interface PutRequestOptions extends AbortOptions {
   alias?: AliasTag
 }
 
-/** Stores the pin requests of all users, and pins their content. The `RequestReconciler` unpins it. */
+/** Stores the pin requests of all users, and pins their content. The `pin-requests` controller releases it. */
 export class PinRequests {
   readonly #components: PinRequestsComponents
   readonly #records: Records
@@ -150,7 +149,7 @@ export class PinRequests {
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
       // Before the request is written, because other peers act on it.
-      await this.#components.denials?.check(cid)
+      await this.#components.denials.check(cid)
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)

@@ -1,7 +1,8 @@
-import { ClusterError, quote, RESERVED_METADATA, Time } from '@ipfs-cluster/api'
+import { ClusterError, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../../network/nat/addresses.ts'
+import { withoutControl } from '../../state/index.ts'
 import { checkExpiry } from '../pin/pin-checks.ts'
 import type { RequestLabels } from './interface.ts'
 
@@ -17,15 +18,12 @@ const MAX_ORIGINS = 10
  * @throws ClusterError `ERR_FORBIDDEN`, `ERR_BAD_REQUEST`, `ERR_EXPIRED`
  */
 export function labelsOf(options: PinOptions): RequestLabels {
-  const { name, metadata, origins, expireAt } = options
+  const { name, metadata, origins, expireAt } = withoutControl(options)
   const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt }
   refuseAny({
     'replication factors': options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0,
     allocations: (options.userAllocations ?? []).length > 0,
-    'the pin mode': options.mode !== 'recursive',
-    ...Object.fromEntries(
-      RESERVED_METADATA.map((key) => [`the reserved metadata ${quote(key)}`, Object.hasOwn(labels.metadata, key)])
-    )
+    'the pin mode': options.mode !== 'recursive'
   })
   if (Buffer.byteLength(JSON.stringify(labels)) > MAX_LABELS_SIZE) {
     throw new ClusterError(

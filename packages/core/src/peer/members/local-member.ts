@@ -17,19 +17,22 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { readHistories } from '../../consensus/histories.ts'
+import { lacksChanges } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
+import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
 import type { PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
-import { PeerHealth } from '../../health/index.ts'
-import type { PeerState } from '../../health/index.ts'
+import { findHistoryFaults } from '../../health/index.ts'
+import type { HealthRegistry, OpenApi } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { Capacity } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
-import type { DiskUsage } from '../../members/disk-usage.ts'
+import type { Disk, DiskUsage } from '../../members/disk-usage.ts'
 import type { ClusterNetwork, Member, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
 import type { TrustWatch } from '../../members/trust-watch.ts'
@@ -45,28 +48,27 @@ export interface LocalMemberComponents {
   blockWriter: Pick<Member, 'putBlocks'>
   tracker: PinTracker
   workers: Pick<WorkerRegistry, 'list'>
-  hasUnconnectedMembers?: (() => boolean) | undefined
-  datastoreState?: (() => PeerState) | undefined
-  capacity?: Pick<Capacity, 'fullReason' | 'isLimited'> | undefined
+  records: Records
+  health: Pick<HealthRegistry, 'evaluate'>
+  capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
-  replicas: Pick<LocalReplicas, 'verify' | 'damaged'>
+  replicas: Pick<LocalReplicas, 'verify'>
   damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   /** Absent: other peers find the log empty. */
   peerLog?: Pick<PeerLog, 'lines'> | undefined
-  diskUsage?: () => Promise<DiskUsage>
-  /** Facts for the health checks of the APIs, the records and the history. */
-  accessState?: () => Promise<PeerState>
+  disk: Pick<Disk, 'usage'>
+  /** APIs that require no credentials. */
+  openApis: readonly OpenApi[]
   /** See {@link PeerReport.apiUrl}. */
-  apiUrl?: () => string | undefined
+  apiUrl: () => string | undefined
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
 }
 
 /** This peer. Other peers call it over RPC, see `rpcServices`. */
 export class LocalMember implements Member, LocalPeer {
   readonly #components: LocalMemberComponents
-  readonly #health = new PeerHealth()
   #wasNodeUp = true
   #mergeFailedAt: number | undefined
   /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
@@ -169,7 +171,7 @@ export class LocalMember implements Member, LocalPeer {
 
   async #checkHoldings(): Promise<PeerHoldings> {
     const { ipfs, tracker, consensus } = this.#components
-    const isBehind = (consensus.progress?.missing ?? 0) > 0 || (consensus.outage ?? consensus.fault) !== undefined
+    const isBehind = lacksChanges(consensus) || (consensus.outage ?? consensus.fault) !== undefined
     this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
     const isNodeNew = !this.#wasNodeUp
     try {
@@ -188,7 +190,7 @@ export class LocalMember implements Member, LocalPeer {
         ...holdings,
         node: 'up',
         isFull: this.isFull(),
-        isLimited: this.#components.capacity?.isLimited,
+        isLimited: this.#components.capacity.isLimited,
         isBehind,
         mergeFailedAt: this.#mergeFailedAt
       }
@@ -199,7 +201,7 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   isFull(): boolean {
-    return this.#components.capacity?.fullReason !== undefined
+    return this.#components.capacity.fullReason !== undefined
   }
 
   async release(cid: CID | undefined): Promise<number> {
@@ -222,38 +224,34 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
-    const { ipfs, tracker, consensus, accessState } = this.#components
-    const [ipfsAgent, repoStat, ipfsNetwork, disk, access] = await Promise.all([
+    const { ipfs, tracker, consensus, records, health } = this.#components
+    const [ipfsAgent, repoStat, ipfsNetwork, disk, histories] = await Promise.all([
       ipfs.agentVersion?.(options).catch(() => undefined),
       ipfs.repoStat(options).catch(() => undefined),
       ipfs.networkProblems?.(options).catch(() => undefined),
       this.diskUsage().catch(() => undefined),
-      accessState?.()
+      readHistories({ consensus, records })
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
     const { progress, stalled } = consensus
     const stat = repoStat && ipfs.bucketStat?.()
     const bucket = stat && { bucketBacklog: stat.bucketBacklog, bucketFault: stat.bucketFault }
-    const problems = this.#health.update({
+    const historyFaults = findHistoryFaults(histories)
+    // Once there are users, even an API on loopback lets them bypass their roles.
+    const openApis = this.#components.openApis
+      .filter(({ isExposed }) => isExposed || records.hasUsers)
+      .map(({ name }) => name)
+    const problems = await health.evaluate({
       ...bucket,
       ...repoStat,
       ipfsError: repoStat === undefined ? 'no response' : '',
       isFull: this.isFull(),
       ipfsNetwork,
-      hasUnconnectedMembers: this.#components.hasUnconnectedMembers?.(),
-      isIsolated: this.#components.network.isIsolated?.(),
       diskFree: disk?.free,
-      failed: totals.failed,
-      damaged: (await this.#components.replicas.damaged()).length,
-      queuedSince: tracker.queuedSince(),
-      isStalled: stalled?.includes(this.#components.peerId),
-      lacksChanges: progress !== undefined && progress.missing > 0,
-      ...this.#components.datastoreState?.(),
-      ...access
+      historyFaults,
+      openApis
     })
-    const historyFaults = [...(access?.historyFaults ?? [])]
-    const openApis = [...(access?.openApis ?? [])]
     return {
       ...totals,
       ...bucket,
@@ -261,7 +259,7 @@ export class LocalMember implements Member, LocalPeer {
       repoStat,
       height: progress?.highestHeight,
       problems,
-      apiUrl: this.#components.apiUrl?.(),
+      apiUrl: this.#components.apiUrl(),
       stalled: stalled?.slice(),
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(openApis.length > 0 && { openApis })
@@ -277,7 +275,7 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async diskUsage(): Promise<DiskUsage | undefined> {
-    return this.#components.diskUsage?.()
+    return this.#components.disk.usage()
   }
 
   bandwidthByProtocol(): Record<string, Bandwidth> {

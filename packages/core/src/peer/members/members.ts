@@ -20,24 +20,26 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKeyToCid } from '../../state/codec/index.ts'
 import { checkFault } from '../../consensus/check-fault.ts'
 import type { Consensus } from '../../consensus/interface.ts'
+import type { HoldingsWatch } from '../../content/replicas/index.ts'
+import type { Repair } from '../../controllers/placement/index.ts'
 import { HealthWatch, Timeline, TrendRecorder } from '../../health/index.ts'
 import type { ClusterState, HealthWatchComponents } from '../../health/index.ts'
+import { groupsOf, overviewOf, readState } from '../../health/overview.ts'
+import type { OverviewComponents, OverviewInit, StateOptions } from '../../health/overview.ts'
+import { assessSafety } from '../../health/safety.ts'
+import type { SafetyOptions } from '../../health/safety.ts'
 import { AdvertisedApis } from '../../members/advertised-apis.ts'
 import { collectConnectGraph } from '../../members/connect-graph.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
-import type { ClusterMembers, OverviewOptions } from './interface.ts'
-import type { DownMember, KnownMembers, Tags } from '../../members/known-members.ts'
+import type { ClusterEvents } from '../../members/events.ts'
+import type { DownMember, KnownMembers } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
 import { pingOf } from '../../members/metrics.ts'
-import type { OverviewComponents, OverviewInit, StateOptions } from '../../health/overview.ts'
-import { groupsOf, overviewOf, readState } from '../../health/overview.ts'
-import { assessSafety } from '../../health/safety.ts'
-import type { SafetyOptions } from '../../health/safety.ts'
-import type { PeerLoad } from '../../content/replicas/index.ts'
-import type { ClusterEvents } from '../../members/events.ts'
+import type { Pinning } from '../../operations/pin/pinning.ts'
+import { pinKeyToCid } from '../../state/codec/index.ts'
+import type { ClusterMembers, OverviewOptions } from './interface.ts'
 
 export interface MembersComponents
   extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
@@ -46,17 +48,12 @@ export interface MembersComponents
     Consensus,
     'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
   >
-  /** Absent: former members are not remembered. */
-  known?: Pick<KnownMembers, 'down' | 'tags'> | undefined
+  known: Pick<KnownMembers, 'down' | 'tags'>
   member: (peer: PeerId) => Member
-  /** Absent: the timeline has only the changes of peers. */
-  events?: EventSource<ClusterEvents> | undefined
-  /** Absent: the trends have only the numbers of pins. */
-  loads?: (() => ReadonlyMap<PeerId, PeerLoad>) | undefined
-  /** See `Repair.removeDrained`. Absent: only the consensus removes peers. */
-  removeDrained?: ((peer: PeerId, options: AbortOptions) => Promise<boolean>) | undefined
-  /** Reallocates the pins of a peer that is about to be removed. */
-  reallocateFrom(peer: PeerId, options: AbortOptions): Promise<void>
+  events: EventSource<ClusterEvents>
+  holdings: Pick<HoldingsWatch, 'latest' | 'loads'>
+  repair: Pick<Repair, 'progress' | 'removeDrained'>
+  pinning: Pick<Pinning, 'reallocateFrom'>
 }
 
 export interface MembersInit extends OverviewInit {
@@ -84,10 +81,10 @@ export class Members implements ClusterMembers, Startable {
       },
       { interval: pingTtl, settleTime: pingTtl }
     )
-    components.events?.on('check:changed', (check) => this.#timeline.onCheck(check))
-    components.events?.on('alias:changed', (alias) => this.#timeline.onAlias(alias))
+    components.events.on('check:changed', (check) => this.#timeline.onCheck(check))
+    components.events.on('alias:changed', (alias) => this.#timeline.onAlias(alias))
     for (const name of ['erasure:critical', 'erasure:healthy'] as const) {
-      components.events?.on(name, (item) => this.#timeline.onCodedItem(item))
+      components.events.on(name, (codedPin) => this.#timeline.onCodedPin(codedPin))
     }
   }
 
@@ -100,7 +97,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   down(): readonly DownMember[] {
-    return this.#components.known?.down() ?? []
+    return this.#components.known.down()
   }
 
   apis(options?: AbortOptions): Promise<PeerApi[]> {
@@ -119,9 +116,9 @@ export class Members implements ClusterMembers, Startable {
   async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     const { log, consensus } = this.#components
     // CRDT has no membership, so there is only a drained peer to forget.
-    const isForgotten = consensus.quorum === undefined && (await this.#components.removeDrained?.(peer, options))
-    if (isForgotten !== true) {
-      await this.#components.reallocateFrom(peer, options)
+    const isForgotten = consensus.quorum === undefined && (await this.#components.repair.removeDrained(peer, options))
+    if (!isForgotten) {
+      await this.#components.pinning.reallocateFrom(peer, options)
       await consensus.removePeer(peer, options)
     }
     log.info(`Peer removed ${peer}`)
@@ -129,7 +126,7 @@ export class Members implements ClusterMembers, Startable {
 
   async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
     const overview = overviewOf(await this.#readState(options))
-    const tags = this.#components.known?.tags() ?? new Map<PeerId, Tags>()
+    const tags = this.#components.known.tags()
     const peers = overview.peers.map((peer) => {
       const own = tags.get(peer.id) ?? {}
       return Object.keys(own).length === 0 ? peer : { ...peer, tags: own }
@@ -203,10 +200,10 @@ export class Members implements ClusterMembers, Startable {
   }
 
   #record(state: ClusterState): void {
-    const { peerId, consensus, loads } = this.#components
+    const { peerId, consensus, holdings } = this.#components
     // Followers come and go.
     const peers = state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id))
-    this.#trends.record({ ...state, peers }, loads?.() ?? new Map(), Date.now())
+    this.#trends.record({ ...state, peers }, holdings.loads(), Date.now())
     this.#timeline.onMembers(peers)
   }
 

@@ -119,3 +119,8 @@ export function decodePin(bytes: Uint8Array, cid?: CID): Pin {
     timestamp: view.timestamp
   }
 }
+
+/** True if two pins are stored as the same bytes. */
+export function isSamePin(a: Pin | undefined, b: Pin): boolean {
+  return a !== undefined && Buffer.compare(encodePin(a), encodePin(b)) === 0
+}

@@ -125,7 +125,7 @@ export class PinsetListing {
   }
 
   /**
-   * Status of an item of the pinset: a word if it has no operation. `cluster_error` means that the pin cannot be decoded.
+   * Status of a pin of the pinset: a word if it has no operation. `cluster_error` means that the pin cannot be decoded.
    */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
     if (pin.isDamaged) return 'cluster_error'

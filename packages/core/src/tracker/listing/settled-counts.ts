@@ -5,7 +5,7 @@ import type { StatusCounts } from '../interface.ts'
 import type { OperationCounts } from '../queue/operations.ts'
 import { STATUSES } from '../queue/operation.ts'
 
-/** Statuses that a settled item can have besides `pinned`. */
+/** Statuses that a settled pin can have besides `pinned`. */
 const UNPINNED_STATUSES = ['remote', 'sharded', 'unexpectedly_unpinned', 'cluster_error'] as const
 
 /** Minimum milliseconds for which counts are current, whatever changes. */
@@ -21,8 +21,8 @@ export interface Tally {
 }
 
 /**
- * Number of settled items by status, taken from every listing that compares the whole pinset, so that counting needs no
- * comparison of its own. The remaining items are pinned.
+ * Number of settled pins by status, taken from every listing that compares the whole pinset, so that counting needs no
+ * comparison of its own. The remaining pins are pinned.
  */
 export class SettledCounts {
   #unpinned = new Map<TrackerStatus, number>()
@@ -67,12 +67,12 @@ export class SettledCounts {
     }
   }
 
-  /** An unexpectedly unpinned item is being pinned. */
+  /** An unexpectedly unpinned pin is being pinned. */
   onRepin(): void {
     this.#addMissing(-1)
   }
 
-  /** A new item has no operation yet, and must not count as pinned. */
+  /** A new pin has no operation yet, and must not count as pinned. */
   onDeferred(): void {
     this.onChange()
     this.#addMissing(1)
@@ -88,7 +88,7 @@ export class SettledCounts {
   /**
    * Adds the active operations.
    *
-   * @param total - items of the pinset
+   * @param total - pins of the pinset
    * @param isUnavailable - the IPFS node is unavailable, so the status of its pins is unknown
    * @param isCatchingUp - missing pins are about to be requested, and count as queued
    */

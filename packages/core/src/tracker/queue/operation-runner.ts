@@ -1,16 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, plainReason, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin, TrackerStatus } from '@ipfs-cluster/api'
-import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
-import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
+import { BurstLog, messageOf, WorkerStats } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventBus, Logger, QueueStatus } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
-import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
-import type { PinState } from '../../state/interface.ts'
-import type { CidKey } from '../../state/cid-key.ts'
+import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import { cidOfKey, keyOfCid } from '../../state/cid-key.ts'
+import type { CidKey } from '../../state/cid-key.ts'
+import type { PinState } from '../../state/interface.ts'
 import type { PinShare } from '../interface.ts'
+import { operationFor } from '../placement.ts'
+import { FULL_QUEUE } from './operation.ts'
 import type {
   Operation,
   OperationEffect,
@@ -19,9 +21,7 @@ import type {
   OperationLimits,
   StepContext
 } from './operation.ts'
-import { FULL_QUEUE } from './operation.ts'
 import { Operations } from './operations.ts'
-import { operationFor } from '../placement.ts'
 import type { RetryStore, StoredOperation } from './retry-store.ts'
 
 /** Maximum delay of a Node.js timer: about 24 days. */
@@ -83,6 +83,7 @@ export class OperationRunner {
   readonly #components: OperationRunnerComponents
   readonly #pinLog: BurstLog
   readonly #calls = new Map<Operation, { abort: AbortController; done: Promise<void>; stall: string | undefined }>()
+  readonly #stats = new WorkerStats('pin-tracker', () => this.#queueStatus())
   #stopped = new AbortController()
   #probe: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
@@ -100,6 +101,7 @@ export class OperationRunner {
   /** Resolves when the operations of earlier runs are loaded. */
   async start(options: AbortOptions = {}): Promise<void> {
     this.#stopped = new AbortController()
+    this.#stats.start()
     this.step({ type: 'opened' })
     // The node was unavailable when the runner was stopped.
     if (this.operations.outage !== undefined && this.#probe === undefined) this.#startProbe(0)
@@ -114,6 +116,7 @@ export class OperationRunner {
     const calls = [...this.#calls.values()]
     for (const call of calls) call.abort.abort()
     await Promise.all([...calls.map((call) => call.done), this.#probe])
+    this.#stats.stop()
     this.#pinLog.flush()
     await this.#components.retryStore?.close()
   }
@@ -190,9 +193,17 @@ export class OperationRunner {
     }
   }
 
+  #queueStatus(): Required<QueueStatus> {
+    const {
+      counts: { pin, unpin },
+      outage
+    } = this.operations
+    const reason = outage === undefined ? '' : 'the IPFS node is unavailable'
+    return { queued: pin.queued + pin.running + unpin.queued + unpin.running, failing: pin.error + unpin.error, reason }
+  }
+
   #remaining(): string {
-    const { pin, unpin } = this.operations.counts
-    const left = pin.queued + pin.running + unpin.queued + unpin.running
+    const left = this.#queueStatus().queued
     return left === 0 ? 'none remaining' : `${left.toLocaleString('en')} remaining`
   }
 
@@ -235,7 +246,8 @@ export class OperationRunner {
 
   #start(operation: Operation): void {
     const abort = new AbortController()
-    const done = this.#call(operation, abort.signal).then(
+    const call = this.#stats.record(() => this.#call(operation, abort.signal), abort.signal)
+    const done = call.then(
       (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
       (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeUnreachable(err) })
     )
@@ -269,7 +281,7 @@ export class OperationRunner {
     if (pin === undefined) return (await state.has(cid, { signal })) ? 'its pin cannot be decoded' : undefined
     const isHeld = async (maxDepth: number): Promise<boolean> =>
       isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal }), maxDepth)
-    // The content of a sharded item was pinned recursively. An earlier pin may have had another depth than this one.
+    // The content of a sharded pin was pinned recursively. An earlier pin may have had another depth than this one.
     const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
     if (!(await isHeld(depth)) && !(operation.mayBeHeld && (await isHeld(depth === 0 ? -1 : 0)))) return undefined
     const now = performance.now()

@@ -18,7 +18,7 @@ export interface RequeueComponents {
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
   /** Estimates the number of pins on the IPFS node. */
   expectedPins(options: AbortOptions): Promise<number>
-  /** Status of an item of the pinset: a word if it has no operation. */
+  /** Status of a pin of the pinset: a word if it has no operation. */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo
   /** Requests a pin if it is still missing. */
   request(pin: Pin): void

@@ -5,16 +5,17 @@ import type { Datastore, Entry, Write } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKeyToCid } from '../../state/codec/index.ts'
-import type { PinChange } from '../../state/index.ts'
-import type { CidKey } from '../../state/cid-key.ts'
 import { bytesOfKey, keyOfCid, keyOfPinKey } from '../../state/cid-key.ts'
+import type { CidKey } from '../../state/cid-key.ts'
+import { pinKeyToCid } from '../../state/codec/index.ts'
+import { ledgerPrefix } from '../../state/index.ts'
+import type { PinChange } from '../../state/index.ts'
 import { RETRY_STORE_BATCH, RETRY_STORE_DELAY } from '../defaults.ts'
-import type { Failure, OperationKind } from './operation.ts'
 import { isTakenFrom } from '../placement.ts'
+import type { Failure, OperationKind } from './operation.ts'
 
 /** Prefix of the keys of all records, one per CID. */
-export const RETRY_PREFIX = `${OWN_PREFIX}/status/`
+export const RETRY_PREFIX: string = ledgerPrefix('status')
 
 /** A synced write of this key makes all earlier writes durable. */
 const SYNC_KEY = `${OWN_PREFIX}/synced`

@@ -6,5 +6,5 @@
  */
 export { coverageOf, reportedShares, shareInformer } from './coverage.ts'
 export type { ShareComponents, VolunteerInit } from './interface.ts'
-export { Ledger, undoPin } from './ledger.ts'
+export { ShareLedger, undoPin } from './ledger.ts'
 export { Share } from './share.ts'

@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto'
 import { ClusterError, emptyPin, isDefined, parseCid } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
+import { ledgerPrefix } from '../../state/index.ts'
 import type { ShareComponents } from './interface.ts'
 
-const PREFIX = `${OWN_PREFIX}/volunteer/`
+const PREFIX = ledgerPrefix('volunteer')
 const HEADER_KEY = `${PREFIX}header`
 const SKIPPED_PREFIX = `${PREFIX}skipped/`
 const PINS_PREFIX = `${PREFIX}pins/`
@@ -43,7 +43,7 @@ interface Header {
 }
 
 /** The persistent state of a volunteer. Entries stay on disk, sorted by rank. Callers must serialize their writes. */
-export class Ledger {
+export class ShareLedger {
   readonly #datastore: ShareComponents['datastore']
   readonly #skipped = new Map<string, number>()
   #header: Header

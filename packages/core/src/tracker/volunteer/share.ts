@@ -13,7 +13,7 @@ import { isPinnedEverywhere } from '../../state/index.ts'
 import { Fetches } from './fetches.ts'
 import type { Fetch } from './fetches.ts'
 import type { ShareComponents, VolunteerInit } from './interface.ts'
-import { Ledger, undoPin } from './ledger.ts'
+import { ShareLedger, undoPin } from './ledger.ts'
 import type { LedgerEntry, ReplicaKind } from './ledger.ts'
 
 /** Fraction of the budget below which the share grows. */
@@ -41,7 +41,7 @@ const SYNC_STALL_TIMEOUT = 60_000
 export class Share implements PinShare, Startable {
   readonly #components: ShareComponents
   readonly #init: VolunteerInit
-  readonly #ledger: Ledger
+  readonly #ledger: ShareLedger
   readonly #fetches: Fetches
   readonly #task: RepeatingTask
   /** Serializes changes of the ledger with their unpins. New pins wait for it, so they cannot outrun evictions. */
@@ -58,7 +58,7 @@ export class Share implements PinShare, Startable {
   constructor(components: ShareComponents, init: VolunteerInit) {
     this.#components = components
     this.#init = init
-    this.#ledger = new Ledger(components.datastore, components.peerId)
+    this.#ledger = new ShareLedger(components.datastore, components.peerId)
     this.#fetches = new Fetches(components.ipfs, () => this.#space)
     this.#task = new RepeatingTask({
       name: 'volunteer-share',

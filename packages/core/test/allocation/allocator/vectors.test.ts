@@ -1,13 +1,14 @@
-import { describe, expect, it } from '@jest/globals'
+import { readFile } from 'node:fs/promises'
 import { pinWithOptions } from '@ipfs-cluster/api'
 import type { Metric, PeerId, Pin } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { readFile } from 'node:fs/promises'
+import { describe, expect, it } from '@jest/globals'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
-import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
-import { Pinning } from '../../../src/operations/pin/pinning.ts'
-import { withReplicationFactors } from '../../../src/operations/pin/pin-checks.ts'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
+import { PinWriter } from '../../../src/consensus/index.ts'
+import { withReplicationFactors } from '../../../src/operations/pin/pin-checks.ts'
+import { Pinning } from '../../../src/operations/pin/pinning.ts'
+import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { FakeState, NO_OPTIONS, testCid, testPin } from '../../tracker/fakes.ts'
 import { NO_POLICIES } from '../policies/no-policies.ts'
 
@@ -93,15 +94,16 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   }
   const state = new FakeState()
   if (existing.existing !== undefined) state.put(existing.existing)
-  const init = { ...defaults, followerMode: test.follower_mode ?? false }
-  const consensus = { state, logPin: done, logUnpin: done, swapPin: async () => Promise.resolve(true) }
+  const init = { ...defaults, disableRepinning: true, followerMode: test.follower_mode ?? false }
+  const consensus = { state, logPin: done, logUnpin: async () => true, swapPin: async () => Promise.resolve(true) }
   const log = nullLogger.forComponent('cluster')
-  const components = { consensus, ipfs: { resolve: never, getBlock: never }, log }
+  const components = { consensus, writer: new PinWriter(consensus), ipfs: { resolve: never, getBlock: never }, log }
   const childPins = new ChildPins({ ...components, peerId: 'a' })
   const schedulingStates = { list: () => [] }
   const pinning = new Pinning(
     {
       policies: NO_POLICIES,
+      denials: { check: async () => {}, checkPath: async () => {} },
       goPeers: () => [],
       ...components,
       allocator,

@@ -1,10 +1,10 @@
-import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { defaultPinOptions } from '@ipfs-cluster/api'
+import { controlOf, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Metric, Pin, PinOptions, Policy } from '@ipfs-cluster/api'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
-import { policyCheck } from '../../../src/health/policy-check.ts'
 import type { ClusterState } from '../../../src/health/index.ts'
+import { policyCheck } from '../../../src/health/policy-check.ts'
 import type { Cluster } from '../../../src/peer/index.ts'
 import { HOLDERS } from '../../peer/coded-peer.ts'
 import { TestPeer } from '../../peer/fakes.ts'
@@ -115,9 +115,17 @@ describe('with policies', () => {
     await pin(IN_EU)
     expect(await cluster.changePin(cidOf(1), { metadata: { policy: 'us' } })).toMatchObject({
       allocations: [US1, US2, PARIS1, BERLIN],
-      metadata: { 'leaving-peers': `${PARIS1} ${BERLIN}` }
+      metadata: { 'ipfs-cluster.leaving': `${PARIS1} ${BERLIN}` }
     })
     expect(await cluster.changePin(cidOf(1), IN_EU)).toMatchObject({ allocations: [PARIS1, BERLIN, US1, US2] })
+  })
+
+  it('keeps the replacement of a pin through a transition', async () => {
+    await pin(IN_EU)
+    await cluster.pin(cidOf(2), defaultPinOptions(), { supersedes: cidOf(1) })
+    const moved = await peer.useCases.pinning.change(cidOf(1), { metadata: { policy: 'us' } }, { transitionFrom: 'eu' })
+    expect(controlOf(moved).leaving).toEqual([PARIS1, BERLIN])
+    expect(controlOf(moved).replacedBy?.cid).toEqual(cidOf(2))
   })
 
   it('counts a move as a violation if it has not finished after an hour', async () => {

@@ -1,7 +1,11 @@
+import { controlOf, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
-import { afterEach, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it } from '@jest/globals'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { reallocated } from '../../../src/controllers/placement/placement-rules.ts'
+import { replacingPeer } from '../../controllers/retention/replacing-peer.ts'
+import type { ReplacingPeer } from '../../controllers/retention/replacing-peer.ts'
 import { testCid } from '../../tracker/fakes.ts'
 import { PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
@@ -41,7 +45,7 @@ it('keeps a concurrent move if a re-pin arrives before the conflict is resolved'
   await a.logPin({ ...pinOf(CID, 'old'), allocations: [PEER_A] })
   await b.syncFrom(a.heads, PEER_A, 60_000)
   const pin = await read(a)
-  await a.logPin({ ...pin, allocations: [PEER_B] }, { replaces: pin })
+  await a.swapPin(pin, { ...pin, allocations: [PEER_B] }, { cause: 'placement' })
   for (const name of ['first', 'second']) await rename(b, name)
   await b.syncFrom(a.heads, PEER_A, 60_000)
   await repin(b, 'new')
@@ -60,10 +64,62 @@ it.each([
   // The reallocation is higher in the DAG, so it hides the renames until the conflict is resolved.
   for (const n of [2, 3, 4]) await b.logPin(pinOf(testCid(n)))
   const pin = await read(b)
-  await b.logPin({ ...pin, allocations: [PEER_B] }, { replaces: pin })
+  await b.swapPin(pin, { ...pin, allocations: [PEER_B] }, { cause: 'placement' })
   await b.syncFrom(a.heads, PEER_A, 60_000)
   await change(b, 'new')
   // A swap resolves the conflict first.
   await until('the conflict is resolved', async () => b.swapPin(await read(b), await read(b)))
   expect(await read(b)).toMatchObject({ name: 'new', allocations: [PEER_B] })
+})
+
+describe.each([0, 1])('a replacement, if replica %d has the longer history,', (longer) => {
+  const NEXT = testCid(9)
+  const confirm = async (): Promise<undefined> => undefined
+  const replace = ({ replacements }: ReplacingPeer): Promise<void> => replacements.start(CID, NEXT)
+  const edit = ({ pinning }: ReplacingPeer): Promise<Pin> => pinning.change(CID, { name: 'new' })
+  const pin = ({ pinning }: ReplacingPeer): Promise<Pin> => pinning.pin(CID, defaultPinOptions())
+  const move = ({ writer }: ReplacingPeer): Promise<unknown> =>
+    writer.update(CID, 'placement', (old) => reallocated(old!, [PEER_B]))
+  const cancel = ({ replacements }: ReplacingPeer): Promise<void> =>
+    replacements.cancel({ from: CID, to: NEXT, reason: '' }, '')
+  const renew = ({ pinning }: ReplacingPeer): Promise<Pin> =>
+    pinning.pin(CID, { ...defaultPinOptions(), replicationFactorMax: 3 })
+  const resize = ({ pinning }: ReplacingPeer): Promise<Pin> => pinning.change(CID, { replicationFactorMax: 3 })
+  type Step = (peer: ReplacingPeer) => Promise<unknown>
+
+  it.each<[string, Step[], Partial<Pin>, boolean]>([
+    ['survives a concurrent edit', [pin, replace, edit], { name: 'new' }, false],
+    ['survives a concurrent move', [pin, replace, move], { allocations: [PEER_B] }, false],
+    ['is canceled by a concurrent re-pin', [pin, replace, pin], {}, true],
+    ['is canceled by a concurrent re-pin with other factors', [pin, replace, renew], {}, true],
+    ['stays canceled despite a concurrent edit', [replace, cancel, edit], { name: 'new' }, true],
+    ['stays canceled despite a concurrent move', [replace, cancel, move], {}, true],
+    [
+      'stays canceled by an unpin despite a concurrent change of factors',
+      [replace, (peer) => cancel(peer).then(() => peer.pinning.unpin(NEXT)), resize],
+      {},
+      true
+    ],
+    ['stays canceled by a re-pin despite a concurrent move', [replace, pin, move], {}, true],
+    ['stays canceled by a re-pin despite a concurrent change of factors', [replace, pin, resize], {}, true]
+  ])('%s', async (_, [before, onA, onB], merged, isKept) => {
+    const deltas = new TestBlocks()
+    const [a, b] = [await start(deltas), await start(deltas)]
+    const [first, second] = [replacingPeer(a, confirm), replacingPeer(b, confirm)]
+    for (const cid of [CID, NEXT]) await first.pinning.pin(cid, defaultPinOptions())
+    await before!(first)
+    await b.syncFrom(a.heads, PEER_A, 60_000)
+    for (const n of [2, 3]) await [a, b][longer]!.logPin(pinOf(testCid(n)))
+    await onA!(first)
+    await onB!(second)
+    await a.syncFrom(b.heads, PEER_A, 60_000)
+    // A swap resolves the conflict first, even if it is refused.
+    await a.swapPin(pinOf(CID, 'outdated'), pinOf(CID))
+    expect(await read(a)).toMatchObject(merged)
+    first.runtime.run()
+    await until('the replacement has ended', async () => controlOf(await a.state.get(CID)).replacedBy === undefined)
+    await first.runtime.stop()
+    await b.syncFrom(a.heads, PEER_A, 60_000)
+    expect([await a.state.has(CID), await b.state.has(CID)]).toEqual([isKept, isKept])
+  })
 })

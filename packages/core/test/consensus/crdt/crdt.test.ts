@@ -305,7 +305,7 @@ describe('crdt with batching', () => {
     }) as [Pin, Pin]
     const expired = { ...pinOf(cidOf('b')), expireAt: short.expireAt }
     for (const pin of [short, expired, long]) await replica.consensus.logPin(pin)
-    for (const pin of [short, expired]) await replica.consensus.logUnpin(pin, { expiredBy: new Time(2000) })
+    for (const pin of [short, expired]) await replica.consensus.logUnpin(pin, { ifUnchanged: true })
     const left = await dump(datastore, '/')
     await replica.stop()
 
@@ -342,7 +342,7 @@ describe('crdt with batching', () => {
     await replica.consensus.logPin(pinOf(cidOf('a'), 'changed'))
     for (const name of ['a', 'b']) {
       const replaces = pinOf(cidOf(name), 'as read')
-      await replica.consensus.logPin(pinOf(replaces.cid, 'repaired'), { replaces })
+      await replica.consensus.swapPin(replaces, pinOf(replaces.cid, 'repaired'), { cause: 'placement' })
     }
     const left = await dump(datastore, '/')
     await replica.stop()

@@ -1,16 +1,11 @@
-import { Time } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { expect, it } from '@jest/globals'
 import { Journal } from '../../../src/consensus/crdt/journal.ts'
 import type { DeferrableChange } from '../../../src/consensus/crdt/local-changes.ts'
 
 it.each<[string, DeferrableChange, string]>([
-  [
-    'a pin',
-    { type: 'add', key: 'k', value: Uint8Array.of(7), replaces: Uint8Array.of(8), isRepin: true },
-    '12016b1a01072a01083001'
-  ],
-  ['an expiry after January 2038', { type: 'remove', key: 'k', expiredBy: new Time(2 ** 31) }, '080112016b208080808008']
+  ['a pin', { type: 'add', key: 'k', value: Uint8Array.of(7), isRepin: true }, '12016b1a01072001'],
+  ['an unpin', { type: 'remove', key: 'k' }, '080112016b']
 ])('the journal encodes %s', async (_, change, expected) => {
   const datastore = memoryDatastore()
   await datastore.open()

@@ -26,7 +26,7 @@ async function deltasOf(
 
 /** `value` as a revision of `original`. */
 function revised(original: Uint8Array, value: Uint8Array, fields: Partial<Revision>): Uint8Array {
-  return withRevision(value, { ...revisionOf(original), isRequest: false, ...fields })
+  return withRevision(value, { ...revisionOf(original), survivesUnpin: false, ...fields })
 }
 
 function reallocationOf(original: Uint8Array, value: Uint8Array, moves = 1): Uint8Array {
@@ -58,29 +58,37 @@ describe('a change of the pinset', () => {
     expect(await outcome([{ type: 'remove', key }], old, old)).toBe('refused ')
   })
 
-  it('removes an expired pin only if it is still expired at the commit', async () => {
-    const expiring = (seconds: number): Uint8Array => encodePin(testPin(testCid(1), { expireAt: new Time(seconds) }))
-    const removal: LocalChange = { type: 'remove', key: 'A', expiredBy: new Time(2000) }
-    const stored = { A: ['X'] }
+  it('removes an expired pin only if it is unchanged at the commit', async () => {
+    const expiring = (seconds: number): Uint8Array =>
+      encodePin(testPin(testCid(1), { expireAt: new Time(seconds), timestamp: new Time(1) }))
+    const removal: LocalChange = { type: 'swap', key: KEY, before: expiring(1000), value: undefined, onChanged() {} }
+    const stored = { [KEY]: ['X'] }
     const isRemoved = async (changes: LocalChange[], value?: Uint8Array): Promise<boolean> =>
       (await deltasOf(changes, stored, value)).some(({ tombstones }) => tombstones.length > 0)
     expect(await isRemoved([removal], expiring(1000))).toBe(true)
     expect(await isRemoved([removal], expiring(3000))).toBe(false)
     expect(await isRemoved([removal])).toBe(false)
     expect(await isRemoved([removal], Buffer.from('no pin'))).toBe(false)
-    const extended: LocalChange = { type: 'add', key: 'A', value: expiring(3000) }
+    const extended: LocalChange = { type: 'add', key: KEY, value: expiring(3000) }
     const [delta] = await deltasOf([extended, removal], stored, expiring(1000))
-    expect(delta).toEqual({ elements: [{ key: 'A', value: extended.value }], tombstones: [] })
-    const shortened: LocalChange = { type: 'add', key: 'A', value: expiring(1500) }
+    expect(delta).toEqual({ elements: [{ key: KEY, value: extended.value }], tombstones: [] })
+    const shortened: LocalChange = { type: 'add', key: KEY, value: expiring(1000) }
     expect(await isRemoved([extended, shortened, removal], expiring(3000))).toBe(true)
-    expect(await isRemoved([remove('A'), removal], expiring(3000))).toBe(true)
+    expect(await isRemoved([remove(KEY), removal], expiring(3000))).toBe(true)
   })
 
   it('adds a reallocation only if the pin is unchanged at the commit', async () => {
     const timestamp = new Time(1_700_000_000)
     const named = (name: string): Uint8Array => encodePin(testPin(testCid(1), { name, timestamp }))
-    const stored = { A: ['X'] }
-    const change: LocalChange = { type: 'add', key: 'A', value: named('repaired'), replaces: named('as read') }
+    const stored = { [KEY]: ['X'] }
+    const change = {
+      type: 'swap',
+      key: KEY,
+      value: named('repaired'),
+      before: named('as read'),
+      cause: 'placement',
+      onChanged() {}
+    } as const
     const added = async (changes: LocalChange[], value?: Uint8Array): Promise<unknown> =>
       (await deltasOf(changes, stored, value)).flatMap(({ elements }) => elements.map((element) => element.value))
     const placement = reallocationOf(named('as read'), change.value)
@@ -88,18 +96,25 @@ describe('a change of the pinset', () => {
     expect(await added([change], named('changed'))).toEqual([])
     expect(await added([change])).toEqual([])
     expect(await added([change], Buffer.from('no pin'))).toEqual([])
-    const changed: LocalChange = { type: 'add', key: 'A', value: named('changed') }
+    const changed: LocalChange = { type: 'add', key: KEY, value: named('changed') }
     expect(await added([changed, change], named('as read'))).toEqual([changed.value])
-    expect(await added([remove('A'), change], named('as read'))).toEqual([])
+    expect(await added([remove(KEY), change], named('as read'))).toEqual([])
     // Other programs may write unknown fields and other encodings of the same pin.
     const foreign = Buffer.concat([named('as read'), Buffer.from([0xf8, 0x07, 1])])
     expect(await added([change], foreign)).toEqual([reallocationOf(foreign, change.value)])
     // A reallocation that replaces another one keeps the original pin.
-    const again: LocalChange = { type: 'add', key: 'A', value: named('once more'), replaces: change.value }
+    const again = {
+      type: 'swap',
+      key: KEY,
+      value: named('once more'),
+      before: change.value,
+      cause: 'placement',
+      onChanged() {}
+    } as const
     expect(await added([again], placement)).toEqual([reallocationOf(named('as read'), again.value, 2)])
     expect(await added([change, again], named('as read'))).toEqual([reallocationOf(named('as read'), again.value, 2)])
     // Combined with the pin of a user, the result is that pin.
-    const read: LocalChange = { type: 'add', key: 'A', value: named('as read') }
+    const read: LocalChange = { type: 'add', key: KEY, value: named('as read') }
     expect(await added([read, change], named('before'))).toEqual([change.value])
   })
 })
@@ -115,26 +130,26 @@ const valueOf = (fields: Partial<Pin> = {}): Uint8Array => encodePin(testPin(tes
 const ORIGINAL = valueOf()
 
 describe('a change of an existing pin', () => {
-  const swap = (before: Uint8Array, value: Uint8Array, isRequest = false): LocalChange => ({
+  const swap = (before: Uint8Array, value: Uint8Array, survivesUnpin = false): LocalChange => ({
     type: 'swap',
     key: KEY,
     before,
     value,
-    isRequest,
+    cause: survivesUnpin ? 'keep' : 'edit',
     onChanged: () => {}
   })
   const repin = (value: Uint8Array): LocalChange => ({ type: 'add', key: KEY, value, isRepin: true })
   const written = async (changes: LocalChange[], current?: Uint8Array): Promise<Uint8Array | undefined> =>
     (await deltasOf(changes, { [KEY]: ['X'] }, current))[0]?.elements[0]?.value
-  const MOVED = revised(ORIGINAL, ORIGINAL, { forms: 1, moves: 2, edits: 3 })
+  const MOVED = revised(ORIGINAL, ORIGINAL, { placements: 1, moves: 2, edits: 3 })
 
   it.each<[string, Partial<Pin>, Partial<Revision>]>([
     ['name', { name: 'new' }, { edits: 4 }],
     ['metadata', { metadata: { a: 'b' } }, { edits: 4 }],
     ['expiry', { expireAt: new Time(1_900_000_000) }, { edits: 4 }],
-    ['form', { type: 'meta-pin', reference: testCid(2) }, { forms: 2, moves: 0 }],
-    ['replication factor', { replicationFactorMax: 2 }, { forms: 2, moves: 0 }],
-    ['name and allocations', { name: 'new', allocations: [OTHER_PEER] }, { forms: 2, moves: 0, edits: 4 }],
+    ['form', { type: 'meta-pin', reference: testCid(2) }, { placements: 2, moves: 0 }],
+    ['replication factor', { replicationFactorMax: 2 }, { placements: 2, moves: 0 }],
+    ['name and allocations', { name: 'new', allocations: [OTHER_PEER] }, { placements: 2, moves: 0, edits: 4 }],
     ['timestamp', { timestamp: new Time(1_700_000_001) }, {}]
   ])('counts a new %s', async (_, fields, counted) => {
     const value = (await written([swap(ORIGINAL, valueOf(fields))], MOVED))!
@@ -147,7 +162,7 @@ describe('a change of an existing pin', () => {
     expect(revisionOf((await written([repin(renamed)], MOVED))!)).toEqual({
       ...revisionOf(MOVED),
       edits: 4,
-      isRequest: true
+      survivesUnpin: true
     })
     expect(await written([repin(elsewhere)], MOVED)).toEqual(elsewhere)
     expect(await written([repin(renamed)])).toEqual(renamed)
@@ -156,26 +171,26 @@ describe('a change of an existing pin', () => {
   it('takes over a request of the same commit, but not that of an earlier one', async () => {
     const [first, second] = [valueOf({ name: 'first' }), valueOf({ name: 'second' })]
     const request = (await written([swap(ORIGINAL, first, true)], ORIGINAL))!
-    expect(revisionOf(request).isRequest).toBe(true)
-    expect(revisionOf((await written([swap(first, second)], request))!).isRequest).toBe(false)
+    expect(revisionOf(request).survivesUnpin).toBe(true)
+    expect(revisionOf((await written([swap(first, second)], request))!).survivesUnpin).toBe(false)
     const both = await written([swap(ORIGINAL, first, true), swap(first, second)], ORIGINAL)
-    expect(revisionOf(both!)).toMatchObject({ edits: 2, isRequest: true })
+    expect(revisionOf(both!)).toMatchObject({ edits: 2, survivesUnpin: true })
   })
 })
 
 describe('a revision', () => {
   const counter = fc.nat(3)
-  const counters = fc.record({ forms: counter, moves: counter, edits: counter })
+  const counters = fc.record({ placements: counter, moves: counter, edits: counter })
 
   it('is stored in a field that decoders of pins ignore, with counters that saturate', () => {
-    const value = revised(ORIGINAL, ORIGINAL, { forms: 1, moves: 2 ** 32, edits: 3 })
+    const value = revised(ORIGINAL, ORIGINAL, { placements: 1, moves: 2 ** 32, edits: 3 })
     expect([isRevision(ORIGINAL), isRevision(value)]).toEqual([false, true])
     expect(revisionOf(value)).toEqual({
       ...revisionOf(ORIGINAL),
-      forms: 1,
+      placements: 1,
       moves: 2 ** 32 - 1,
       edits: 3,
-      isRequest: false
+      survivesUnpin: false
     })
     expect(decodePin(value)).toEqual(decodePin(ORIGINAL))
   })
@@ -192,7 +207,8 @@ describe('a revision', () => {
     })
     fc.assert(
       fc.property(revisions, (all) => {
-        const placementOf = ({ forms, moves }: Pick<Revision, 'forms' | 'moves'>): number => 1 + 10 * forms + moves
+        const placementOf = ({ placements, moves }: Pick<Revision, 'placements' | 'moves'>): number =>
+          1 + 10 * placements + moves
         const values = all.map(({ counts, priority }) => {
           const value = valueOf({ name: 'e'.repeat(counts.edits), replicationFactorMax: placementOf(counts) })
           return { value: revised(ORIGINAL, value, counts), priority }
@@ -216,7 +232,7 @@ describe('a revision', () => {
 
   it('is ignored if a later original exists', () => {
     const later = valueOf({ name: 'later' })
-    const old = revised(ORIGINAL, valueOf({ name: 'old' }), { forms: 5, edits: 5, isRequest: true })
+    const old = revised(ORIGINAL, valueOf({ name: 'old' }), { placements: 5, edits: 5, survivesUnpin: true })
     const merged = mergeValues([ORIGINAL, later, old].map((value, priority) => ({ value, priority })))!
     expect(decodePin(merged)).toEqual(decodePin(later))
     expect(covers(revisionOf(old), revisionOf(merged))).toBe(false)

@@ -91,15 +91,29 @@ class Peer {
     const pin = await this.get(key)
     if (pin === undefined) return
     const value = encodePin({ ...pin, allocations, timestamp: Time.now() })
-    await this.#change({ type: 'add', key: KEYS[key]!, value, replaces: encodePin(pin) })
+    await this.#change({
+      type: 'swap',
+      key: KEYS[key]!,
+      value,
+      before: encodePin(pin),
+      cause: 'placement',
+      onChanged() {}
+    })
   }
 
   /** Changes some fields of a pin as a user. */
-  async edit(key: number, fields: Partial<Pin>, isRequest = false): Promise<void> {
+  async edit(key: number, fields: Partial<Pin>, survivesUnpin = false): Promise<void> {
     const pin = await this.get(key)
     if (pin === undefined) return
     const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
-    await this.#change({ type: 'swap', key: KEYS[key]!, before, value, isRequest, onChanged: () => {} })
+    await this.#change({
+      type: 'swap',
+      key: KEYS[key]!,
+      before,
+      value,
+      cause: survivesUnpin ? 'keep' : 'edit',
+      onChanged: () => {}
+    })
   }
 
   /** Changes the placement of a pin, as rebalancing does. */
@@ -107,7 +121,7 @@ class Peer {
     const pin = await this.get(key)
     if (pin === undefined) return
     const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
-    await this.#change({ type: 'swap', key: KEYS[key]!, before, value, isTransition: true, onChanged: () => {} })
+    await this.#change({ type: 'swap', key: KEYS[key]!, before, value, cause: 'placement', onChanged: () => {} })
   }
 
   /** Pins a CID again with its current placement. */
@@ -122,7 +136,7 @@ class Peer {
     const [key, value] = [pinKey(pin.cid), encodePin(pin)]
     const changes: LocalChange[] = [
       { type: 'add', key, value },
-      { type: 'add', key, value: encodePin(repaired), replaces: value }
+      { type: 'swap', cause: 'placement', onChanged() {}, key, value: encodePin(repaired), before: value }
     ]
     await this.#writer.commit(async () => changes.map(setChange))
   }

@@ -388,7 +388,7 @@ describe('a replica that has an edit of a pin, but not its original', () => {
 
   it('keeps the pin when an outdated expiry is refused', async () => {
     const { joiner, blocks, exchange } = await withoutOriginal()
-    await joiner.consensus.logUnpin(original, { expiredBy: new Time(EXPIRY + 50) })
+    await joiner.consensus.logUnpin(original, { ifUnchanged: true })
     blocks.isUnavailable = () => false
     await exchange(0, 1)
     expect(await nameOnceReconciled(joiner)).toBe('new')

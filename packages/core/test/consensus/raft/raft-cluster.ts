@@ -131,7 +131,7 @@ export class Cluster implements AsyncDisposable {
         },
         leaderCalls: {
           logPin: (leader, pin) => peerOf(leader).logPin(pin),
-          logUnpin: (leader, pin) => peerOf(leader).logUnpin(pin),
+          logUnpin: async (leader, pin) => void (await peerOf(leader).logUnpin(pin)),
           addPeer: (leader, peer) => peerOf(leader).addPeer(peer),
           removePeer: (leader, peer) => peerOf(leader).removePeer(peer),
           change: async (leader, change) => (this.hasGoLeader ? undefined : peerOf(leader).commitForwarded(change))

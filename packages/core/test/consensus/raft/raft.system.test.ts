@@ -234,7 +234,7 @@ describe('three peers', () => {
     const stored = await b.raft.state.get(testCid(1))
     await b.raft.logPin(pin(1, 'second'))
     await cluster.agree(['second'])
-    await a.raft.logPin(pin(1, 'late repair'), { ...(stored && { replaces: stored }) })
+    expect(await a.raft.swapPin(stored, pin(1, 'late repair'))).toBe(false)
     await b.raft.logPin(pin(2, 'end'))
     await cluster.agree(['second', 'end'])
   })

@@ -43,7 +43,7 @@ export const NO_SHARDS: ShardComponents = {
   putLocal: async () => {},
   relocate: async () => [],
   pinChild: async () => true,
-  pinItems: async () => {},
+  pinRootPins: async () => {},
   unpinChildren: async () => {}
 }
 

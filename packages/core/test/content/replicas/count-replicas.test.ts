@@ -1,15 +1,14 @@
+import { controlKey, REPLICATION_STATES } from '@ipfs-cluster/api'
+import type { PeerId, Pin, ReplicationState } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
-import { REPLICATION_STATES } from '@ipfs-cluster/api'
-import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { pinKey } from '../../../src/state/codec/index.ts'
-import { splitPinLines } from '../../../src/state/pages/pin-line.ts'
 import { countReplicas, Holders, listByReplicas } from '../../../src/content/replicas/index.ts'
 import type { HolderState, ReplicaCounts } from '../../../src/content/replicas/index.ts'
-import { codedShardMetadata } from '../../../src/state/index.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
 import type { AllocationCounts } from '../../../src/state/index.ts'
-import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
+import { splitPinLines } from '../../../src/state/pages/pin-line.ts'
 import { PEERS } from '../../controllers/placement/simulation.ts'
+import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
 import { holdersOf, nodeUp, UNKNOWN } from './support.ts'
 
 const [A, B, C, D] = PEERS
@@ -280,7 +279,7 @@ describe('countReplicas', () => {
   it('ignores reports about erasure-coded shards, meta-pins and unknown pins', async () => {
     const pins: Partial<Pin>[] = [
       allocated([A]),
-      { ...allocated([A]), type: 'shard-pin', metadata: codedShardMetadata(1) },
+      { ...allocated([A]), type: 'shard-pin', metadata: { [controlKey('tolerance')]: '1' } },
       { type: 'meta-pin' }
     ]
     const holders = holdersOf({ [A]: nodeUp({ missing: new Set([1, 2, 3].map(keyOf)) }) })

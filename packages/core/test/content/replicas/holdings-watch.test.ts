@@ -54,6 +54,8 @@ async function start(init: Partial<HoldingsWatchInit> = {}): Promise<void> {
       state,
       events,
       datastore,
+      heads: () => [],
+      volunteers: () => [],
       livePeers: () => live,
       isTrusted: (peer) => peer !== C,
       isTrustedToStore: (peer) => peer !== C,

@@ -77,20 +77,20 @@ describe('coded items', () => {
     const size = data.reduce((sum, each) => sum + each, 0)
     const item = { cid: ROOT, name: 'film', data: 4, parity: 2, size, promisedPeers: 2 }
     const whole = { ...item, margin: 2, toleratedPeers: 2, state: 'healthy' }
-    expect(await Array.fromAsync(erasure.items())).toEqual([whole])
+    expect(await Array.fromAsync(erasure.codedPins())).toEqual([whole])
     cluster.live.delete('e')
-    expect(await Array.fromAsync(erasure.items())).toEqual([
+    expect(await Array.fromAsync(erasure.codedPins())).toEqual([
       { ...item, margin: 1, toleratedPeers: 1, state: 'endangered' }
     ])
     cluster.lose('e')
-    expect(await Array.fromAsync(erasure.items())).toEqual([
+    expect(await Array.fromAsync(erasure.codedPins())).toEqual([
       { ...item, margin: 1, toleratedPeers: 1, state: 'repairing' }
     ])
   })
 
   it('are listed as unknown if their list of shards cannot be read', async () => {
     cluster.state.put(testPin(ROOT, { type: 'meta-pin', reference: testCid(3) }))
-    expect(await Array.fromAsync(erasure.items())).toMatchObject([{ cid: ROOT, state: 'unknown' }])
+    expect(await Array.fromAsync(erasure.codedPins())).toMatchObject([{ cid: ROOT, state: 'unknown' }])
     await expect(Array.fromAsync(erasure.check(undefined))).rejects.toMatchObject({ code: 'ERR_CONTENT_UNAVAILABLE' })
   })
 })
@@ -178,7 +178,7 @@ describe('the overview', () => {
   const reported: string[] = []
   const without = async (...peers: PeerId[]): Promise<CodedCounts | undefined> =>
     erasure.counts(cluster.holders(), peers)
-  const overview = async (): Promise<CodedOverview | undefined> => (await without())?.items
+  const overview = async (): Promise<CodedOverview | undefined> => (await without())?.codedPins
 
   /** Waits until the watch has assessed the current holdings. */
   async function assessed(): Promise<void> {
@@ -213,26 +213,26 @@ describe('the overview', () => {
   })
 
   it('assesses the loss of further peers', async () => {
-    const healthy = { items: HEALTHY, alreadyUnavailable: 0, possiblyUnavailable: 0 }
+    const healthy = { codedPins: HEALTHY, alreadyUnavailable: 0, possiblyUnavailable: 0 }
     expect(await without('z')).toEqual(healthy)
-    expect(await without('e')).toEqual({ ...healthy, items: { ...HEALTHY, reduced: 1 } })
-    expect(await without('e', 'f')).toEqual({ ...healthy, items: { ...HEALTHY, critical: 1 } })
-    expect(await without('d', 'e', 'f')).toEqual({ ...healthy, items: { ...HEALTHY, lost: 1 } })
+    expect(await without('e')).toEqual({ ...healthy, codedPins: { ...HEALTHY, reduced: 1 } })
+    expect(await without('e', 'f')).toEqual({ ...healthy, codedPins: { ...HEALTHY, critical: 1 } })
+    expect(await without('d', 'e', 'f')).toEqual({ ...healthy, codedPins: { ...HEALTHY, lost: 1 } })
     expect(await without()).toEqual(healthy)
   })
 
   it('includes shards that are already missing in the loss of further peers', async () => {
     cluster.stoppedNodes.add('f')
     cluster.pinned.delete(`e ${cluster.shards[4]!.toString()}`)
-    expect(await without('d')).toMatchObject({ items: { lost: 1 }, alreadyUnavailable: 0 })
+    expect(await without('d')).toMatchObject({ codedPins: { lost: 1 }, alreadyUnavailable: 0 })
     cluster.live.delete('c')
-    expect(await without('d')).toMatchObject({ items: { lost: 1 }, alreadyUnavailable: 1 })
+    expect(await without('d')).toMatchObject({ codedPins: { lost: 1 }, alreadyUnavailable: 1 })
   })
 
   it('counts an item as possibly unavailable if it depends on peers that do not respond', async () => {
     cluster.unresponsive.add('f')
     expect(await without('d')).toMatchObject({ possiblyUnavailable: 0 })
-    expect(await without('d', 'e')).toMatchObject({ items: { lost: 0, unknown: 1 }, possiblyUnavailable: 1 })
+    expect(await without('d', 'e')).toMatchObject({ codedPins: { lost: 0, unknown: 1 }, possiblyUnavailable: 1 })
     for (const peer of ['d', 'e']) cluster.unresponsive.add(peer)
     expect(await without()).toMatchObject({ possiblyUnavailable: 1 })
     expect(await without(SPARE)).toMatchObject({ possiblyUnavailable: 0 })

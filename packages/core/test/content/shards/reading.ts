@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid'
 import type { Block, IpfsConnector } from '../../../src/ipfs/interface.ts'
 import type { ShardsComponents } from '../../../src/content/shards/index.ts'
 import { ShardFinder } from '../../../src/content/shards/index.ts'
-import { ItemBlocks } from '../../../src/content/shards/item-blocks.ts'
+import { CodedBlocks } from '../../../src/content/shards/coded-blocks.ts'
 import { testPin } from '../../tracker/fakes.ts'
 import type { CodedCluster } from './support.ts'
 import { ROOT } from './support.ts'
@@ -24,7 +24,7 @@ export interface OpenOptions {
 export async function openItem(
   cluster: CodedCluster,
   { readBlock, getBlock, manifest = cluster.manifest, root = ROOT, ...options }: OpenOptions = {}
-): Promise<ItemBlocks | undefined> {
+): Promise<CodedBlocks | undefined> {
   const components = { ...cluster.components(), ...(readBlock && { readBlock }) }
   cluster.state.put(testPin(ROOT, { type: 'meta-pin', reference: manifest.cid }))
   const ipfs = {
@@ -32,11 +32,11 @@ export async function openItem(
     getBlock: async (cid: CID, each?: AbortOptions) =>
       getBlock === undefined || cid.equals(manifest.cid) ? manifest.data : getBlock(cid, each)
   }
-  return ItemBlocks.open({ ...components, ipfs, finder: new ShardFinder(components) }, root, options)
+  return CodedBlocks.open({ ...components, ipfs, finder: new ShardFinder(components) }, root, options)
 }
 
 /** Reads all blocks of the item in the cluster. @returns CIDs of missing and wrong blocks */
-export async function wrongBlocks(cluster: CodedCluster, item?: ItemBlocks): Promise<CID[]> {
+export async function wrongBlocks(cluster: CodedCluster, item?: CodedBlocks): Promise<CID[]> {
   const reader = item ?? (await openItem(cluster))
   const wrong: CID[] = []
   for (const { cid, data } of cluster.blocks) {

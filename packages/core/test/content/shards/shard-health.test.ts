@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
-import { assessItem, shardHealth, toleratedLosses } from '../../../src/content/shards/shard-health.ts'
-import type { AssessedItem, KeyedShard } from '../../../src/content/shards/shard-health.ts'
+import { assessCodedPin, shardHealth, toleratedLosses } from '../../../src/content/shards/shard-health.ts'
+import type { Assessment, KeyedShard } from '../../../src/content/shards/shard-health.ts'
 import { choices } from '../../../../lib/erasure/test/shards.ts'
 import { DOWN, holdersOf, nodeUp, UNKNOWN } from '../replicas/support.ts'
 
@@ -53,10 +53,10 @@ describe('an item of 4 + 2 shards', () => {
    * @param changes - the nodes that are not up with all of their shards
    * @param peers - the peer of each shard, whose key is its position
    */
-  function assess(changes: Nodes, { peers = 'abcdef', index = 'xyz', promisedPeers = 2 } = {}): AssessedItem {
+  function assess(changes: Nodes, { peers = 'abcdef', index = 'xyz', promisedPeers = 2 } = {}): Assessment {
     const group = [...peers.split('').map((peer, i) => shard(String(i), peer)), shard('index', index)]
     const nodes = Object.fromEntries([...PEERS, 'x', 'y', 'z'].map((peer) => [peer, UP]))
-    return assessItem({ code: CODE, promisedPeers, groups: [group] }, holdersOf({ ...nodes, ...changes }))
+    return assessCodedPin({ code: CODE, promisedPeers, groups: [group] }, holdersOf({ ...nodes, ...changes }))
   }
 
   it.each([

@@ -1,21 +1,20 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, withControl } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
-import { pinKey } from '../../../src/state/codec/index.ts'
-import { blockKey, rawBlock } from '@ipfs-cluster/dag'
-import type { Block } from '../../../src/ipfs/interface.ts'
-import { KuboError } from '../../../src/ipfs/kubo-error.ts'
-import { Holders } from '../../../src/content/replicas/index.ts'
-import type { HolderState } from '../../../src/content/replicas/index.ts'
-import type { LocalShardsComponents } from '../../../src/content/shards/local-shards.ts'
-import { ShardFinder, ShardRebuilder } from '../../../src/content/shards/index.ts'
-import { codedShardMetadata } from '../../../src/state/index.ts'
-import { noise } from '../import/support.ts'
 import { range, StoredItem } from '../../../../lib/erasure/test/shards.ts'
 import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
+import { Holders } from '../../../src/content/replicas/index.ts'
+import type { HolderState } from '../../../src/content/replicas/index.ts'
+import { ShardFinder, ShardRebuilder } from '../../../src/content/shards/index.ts'
+import type { LocalShardsComponents } from '../../../src/content/shards/local-shards.ts'
+import type { Block } from '../../../src/ipfs/interface.ts'
+import { KuboError } from '../../../src/ipfs/kubo-error.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
 import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
+import { noise } from '../import/support.ts'
 import { nodeUp } from '../replicas/support.ts'
 
 export const CODE = { data: 4, parity: 2 }
@@ -86,8 +85,12 @@ export class CodedCluster {
     const stored = new Map(blocks)
     const shardSize = bytesOf(stored)
     const replicas = { replicationFactorMin: allocations.length, replicationFactorMax: allocations.length }
-    const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(CODE.parity) } as const
-    this.state.put(testPin(cid, { ...fields, allocations, reference, shardSize, ...replicas }))
+    const fields = { type: 'shard-pin', maxDepth: 1 } as const
+    this.state.put(
+      withControl(testPin(cid, { ...fields, allocations, reference, shardSize, ...replicas }), {
+        tolerance: CODE.parity
+      })
+    )
     for (const peer of allocations) {
       this.pinned.add(`${peer} ${cid.toString()}`)
       this.blocksOf(peer, stored)

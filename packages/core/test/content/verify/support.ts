@@ -4,6 +4,7 @@ import type { Block } from '@ipfs-cluster/dag'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
 import { DamagedPins, LocalReplicas } from '../../../src/content/verify/index.ts'
+import { scratchDatastore } from '../../helpers/datastore.ts'
 import { testPin } from '../../tracker/fakes.ts'
 import type { CodedCluster } from '../shards/support.ts'
 
@@ -30,7 +31,7 @@ export interface Holder {
   replicas: LocalReplicas
 }
 
-export function holderOf(cluster: CodedCluster, peer: PeerId, datastore?: Datastore): Holder {
+export function holderOf(cluster: CodedCluster, peer: PeerId, datastore: Datastore = scratchDatastore()): Holder {
   const components = cluster.components(peer)
   const { pinStatus } = components.ipfs
   components.ipfs.pinStatus = async (pin) => (pin.maxDepth === 0 ? 'direct' : pinStatus(pin))

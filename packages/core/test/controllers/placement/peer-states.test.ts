@@ -17,10 +17,6 @@ describe('PeerStates', () => {
     expect(states.downFor('a', 150)).toBe(40)
     expect(states.update('me', ['a', 'b'], 200)).toEqual(['a'])
     expect(states.get('a', 200)).toBe('online')
-    expect(['a', 'b', 'me'].map((peer) => states.hasReturned(peer, 250, 210))).toEqual([true, false, true])
-    expect(states.hasReturned('a', 5, 210)).toBe(false)
-    states.update('me', ['a', 'b'], 24 * 60 * 60 * 1000)
-    expect(states.hasReturned('a', Infinity, 24 * 60 * 60 * 1000)).toBe(false)
   })
 
   it('gives a peer that was never seen more time, without a limit while no peer is online', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import type { Replicas, Holder, PeerState } from '../../../src/controllers/placement/plan.ts'
+import type { PlannedPin, Holder, PeerState } from '../../../src/controllers/placement/plan.ts'
 import { replicasToKeep, planPin, trim } from '../../../src/controllers/placement/plan.ts'
 
-function pin(allocations: string, min = 2, max = 3): Replicas {
+function pin(allocations: string, min = 2, max = 3): PlannedPin {
   return { allocations: [...allocations], replicationFactorMin: min, replicationFactorMax: max, type: 'pin' }
 }
 
@@ -131,9 +131,9 @@ describe('successive plans', () => {
     readonly states = new Map<string, PeerState>(PEERS.map((peer) => [peer, 'online']))
     readonly has = new Set<string>()
     replicas = 0
-    pin: Replicas
+    pin: PlannedPin
 
-    constructor(pin: Replicas) {
+    constructor(pin: PlannedPin) {
       this.pin = pin
       for (const peer of pin.allocations ?? []) this.has.add(peer)
     }

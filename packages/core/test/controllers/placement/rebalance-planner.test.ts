@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { Readable } from 'node:stream'
 import type { SizedPin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import type { PeerLoad, RebalancePlan } from '../../../src/controllers/placement/index.ts'
+import type { PeerStorage, RebalancePlan } from '../../../src/controllers/placement/index.ts'
 import { pinnedLoads } from '../../../src/controllers/placement/peer-loads.ts'
 import { planMoves } from '../../../src/controllers/placement/rebalance-planner.ts'
 import { testCid, testPin } from '../../tracker/fakes.ts'
@@ -17,8 +17,8 @@ interface Placed extends Partial<SizedPin> {
 /** Load of peers that store only these pins. */
 function loadsOf(
   pins: readonly Placed[],
-  peers: Record<string, Partial<PeerLoad> & { capacity: number }>
-): Map<string, PeerLoad> {
+  peers: Record<string, Partial<PeerStorage> & { capacity: number }>
+): Map<string, PeerStorage> {
   const used = (peer: string): number =>
     pins.reduce((sum, { allocations, size = SIZE }) => sum + (allocations.includes(peer) ? size : 0), 0)
   return new Map(
@@ -33,7 +33,7 @@ function list(pins: readonly Placed[]): AsyncIterable<SizedPin> {
 
 function plan(
   pins: readonly Placed[],
-  loads: ReadonlyMap<string, PeerLoad>,
+  loads: ReadonlyMap<string, PeerStorage>,
   maxMoves?: number
 ): Promise<RebalancePlan> {
   return planMoves(loads, { all: () => list(pins), shards: () => list(pins) }, SIZE, maxMoves)
@@ -163,7 +163,7 @@ describe('planMoves', () => {
 })
 
 /** Sum of the differences in bytes from equally full peers. */
-function imbalance(loads: ReadonlyMap<string, PeerLoad>, used: ReadonlyMap<string, number>): number {
+function imbalance(loads: ReadonlyMap<string, PeerStorage>, used: ReadonlyMap<string, number>): number {
   let sum = 0
   for (const group of ['x', 'y', '']) {
     const peers = [...loads].filter(([, load]) => load.group === group)

@@ -1,10 +1,9 @@
-import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../../../src/state/codec/index.ts'
-import { Repair } from '../../../src/controllers/placement/index.ts'
-import { PEERS, Simulation } from './simulation.ts'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
+import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D, E] = PEERS
 
@@ -234,53 +233,13 @@ describe('a repair that has failed', () => {
     cid = cluster.pin(1, [A, B], TWO_REPLICAS)[0]!
     cluster.removeContent(A, cid)
     cluster.full.add(A)
-    let isScanning = false
-    let scans = 0
-    const scan = async (): Promise<void> => {
-      isScanning = true
-      await repair.scan(cluster.state.list())
-      isScanning = false
-      scans++
-    }
-    const { holdings, ...components } = cluster.componentsOf(B)
-    const fullPeers = (): readonly string[] => (isScanning && scans === 0 ? [] : holdings.fullPeers())
+    const { holdings } = cluster.componentsOf(B)
+    let isKnown = false
     for (const peer of [A, C, D, E]) cluster.goPeers.add(peer)
-    const repair = new Repair(
-      { ...components, holdings: { ...holdings, fullPeers }, requestScan: () => void scan() },
-      { peerWatchInterval: HOUR, monitorPingInterval: HOUR }
-    )
-    await repair.start()
+    await cluster.startOne(B, { holdings: { ...holdings, fullPeers: () => (isKnown ? holdings.fullPeers() : []) } })
+    await cluster.scanAll()
+    isKnown = true
     await until('the pin has a new peer', async () => (await cluster.allocations(cid)).includes(C))
-    await repair.stop()
-  })
-
-  it('is retried soon if the scan itself has failed', async () => {
-    cluster = new Simulation()
-    const requested = Promise.withResolvers<void>()
-    const repair = new Repair({ ...cluster.componentsOf(A), requestScan: requested.resolve })
-    const pins = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error('unreadable')) }) }
-    await expect(repair.scan(pins)).rejects.toThrow('unreadable')
-    await requested.promise
-  })
-
-  it('is retried three times, and again only if another pin fails', async () => {
-    cluster = new Simulation()
-    cluster.online.clear()
-    let requests = 0
-    const repair = new Repair({ ...cluster.componentsOf(B), requestScan: () => requests++ })
-    await repair.drain(B)
-    const scanFiveTimes = async (): Promise<void> => {
-      for (let i = 0; i < 5; i++) {
-        await repair.scan(cluster.state.list())
-        jest.advanceTimersByTime(60_000)
-      }
-    }
-    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
-    for (const expected of [3, 6]) {
-      cluster.pin(1, [B], ONE_REPLICA)
-      await scanFiveTimes()
-      expect(requests).toBe(expected)
-    }
   })
 })
 
@@ -727,7 +686,7 @@ describe('rebalancing', () => {
     await cluster.start([A, B])
     cluster.beforeWrite = (pin) => {
       if (pin.allocations?.length === 1 && pin.name !== 'renamed')
-        cluster.state.put({ ...pin, name: 'renamed', allocations: [A, B] })
+        cluster.put({ ...cluster.state.now(pin.cid)!, name: 'renamed' })
     }
     cluster.of(A).startRebalance(await cluster.of(A).planRebalance())
     await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
@@ -763,7 +722,7 @@ describe('rebalancing', () => {
     const [cid] = cluster.pin(1, [A, B], TWO_REPLICAS) as [CID]
     await cluster.start([A, B, C])
     cluster.beforeWrite = (pin) => {
-      if (pin.allocations?.length === 2) cluster.state.put({ ...pin, allocations: [A, C] })
+      if (pin.allocations?.length === 2) cluster.put({ ...cluster.state.now(pin.cid)!, allocations: [A, C] })
     }
     cluster.of(A).startRebalance({ ...(await cluster.of(A).planRebalance()), moves: [{ cid, from: A, to: C }] })
     await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
@@ -791,7 +750,7 @@ describe('rebalancing', () => {
     await cluster.start([A, B])
     cluster.of(A).startRebalance(await cluster.of(A).planRebalance())
     await until('two pins are allocated to the new peer', async () => (await pinsOf(B, cids)).length === 2)
-    for (const peer of [A, B]) await cluster.of(peer).scan(cluster.state.list())
+    await cluster.scanAll()
     for (const cid of await pinsOf(B, cids)) cluster.addContent(B, cid)
     await until('all moves are done', () => cluster.of(A).rebalanceProgress().state === 'idle')
     expect(cluster.of(A).rebalanceProgress()).toMatchObject({ done: 2, failed: 0 })

@@ -244,7 +244,7 @@ describe('shards on the same peer', () => {
     cluster = new Simulation({ repair: { rebuildShards: false } })
     cluster.shards(A, A, B)
     await cluster.start()
-    for (const peer of PEERS) await cluster.of(peer).scan(cluster.state.list())
+    await cluster.scanAll()
     expect(cluster.writes).toBe(0)
   })
 })

@@ -1,20 +1,24 @@
-import { isDeepStrictEqual } from 'node:util'
-import { ClusterError, Time } from '@ipfs-cluster/api'
-import type { Id, Metric, Pin, PinInfo } from '@ipfs-cluster/api'
-import { RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { ClusterError, Time, withControl } from '@ipfs-cluster/api'
+import type { ControlState, Id, Metric, Pin, PinInfo } from '@ipfs-cluster/api'
+import { EventBus, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { PinWriter } from '../../../src/consensus/index.ts'
 import type { HolderState } from '../../../src/content/replicas/holders.ts'
 import { Holders } from '../../../src/content/replicas/index.ts'
 import { Repair } from '../../../src/controllers/placement/index.ts'
-import type { RepairInit } from '../../../src/controllers/placement/index.ts'
+import type { RepairComponents, RepairInit } from '../../../src/controllers/placement/index.ts'
 import type { RepairTimes } from '../../../src/controllers/placement/repair.ts'
+import type { ClusterEvents } from '../../../src/members/events.ts'
+import type { Ownership } from '../../../src/members/ownership.ts'
 import { SchedulingStates } from '../../../src/members/scheduling-states.ts'
 import type { SchedulingStates as Marks } from '../../../src/members/scheduling-states.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
-import { codedShardMetadata } from '../../../src/state/index.ts'
+import { isSamePin } from '../../../src/state/codec/pin.ts'
 import { testSizes } from '../../allocation/allocator/pin-sizes.ts'
 import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
+import { testOwnership, TestRuntime } from '../../helpers/controllers.ts'
+import { scratchDatastore } from '../../helpers/datastore.ts'
 import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
 
 /** Peer IDs in the order in which the allocator selects them. */
@@ -43,7 +47,8 @@ export class Simulation {
   readonly #lastMissing = new Map<string, ReadonlySet<string>>()
   /** Peers that retain content, by the key of its pin. */
   readonly #retainers = new Map<string, string[]>()
-  readonly #scanTasks = new Map<string, RepeatingTask>()
+  readonly #runtimes = new Map<string, TestRuntime>()
+  readonly #events = new EventBus<ClusterEvents>()
   readonly #schedulingStates: Marks
   readonly #init: RepairInit & RepairTimes
   /** Smallest number of online replicas that any pin has had. */
@@ -83,18 +88,25 @@ export class Simulation {
   constructor(init: RepairInit & RepairTimes = {}, scanInterval = 20) {
     this.#scanInterval = scanInterval
     this.#init = { disableRepinning: false, monitorPingInterval: 10, peerWatchInterval: 5, ...init }
-    this.#schedulingStates = new SchedulingStates({ logger: this.#logger, isTrusted: () => true })
+    this.#schedulingStates = new SchedulingStates({
+      datastore: scratchDatastore(),
+      logger: this.#logger,
+      isTrusted: () => true
+    })
   }
 
   /** Stores pins whose peers have the content. */
-  pin(count: number, allocations: readonly string[], fields: Partial<Pin> = {}): CID[] {
+  pin(count: number, allocations: readonly string[], fields: Partial<Pin> = {}, control: ControlState = {}): CID[] {
     const cids = Array.from({ length: count }, (_, n) => testCid(this.#content.size + n))
     for (const cid of cids) {
       const factors = { replicationFactorMin: 2, replicationFactorMax: 3 }
-      const pin = testPin(cid, { ...factors, allocations: [...allocations], timestamp: Time.now(), ...fields })
+      const pin = withControl(
+        testPin(cid, { ...factors, allocations: [...allocations], timestamp: Time.now(), ...fields }),
+        control
+      )
       this.state.put(pin)
       this.#cids.set(pinKey(cid), cid)
-      for (const repair of this.repairs.values()) repair.onPin(pin)
+      this.#events.emit('pin:put', { pin })
       this.#content.set(cid.toString(), new Set(allocations))
     }
     return cids
@@ -103,10 +115,15 @@ export class Simulation {
   /** Stores the shards of an erasure-coded group, each on a peer, and its index shard on two. */
   shards(...holders: readonly string[]): CID[] {
     const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
-    const fields = { type: 'shard-pin', maxDepth: 1, metadata: codedShardMetadata(1), ...factors } as const
+    const fields = { type: 'shard-pin', maxDepth: 1, ...factors } as const
     const replicas = [...new Set(holders)].slice(0, 2)
-    const [index = testCid(0)] = this.pin(1, replicas, { ...fields, replicationFactorMin: 2, replicationFactorMax: 2 })
-    return holders.flatMap((holder) => this.pin(1, [holder], { ...fields, reference: index }))
+    const [index = testCid(0)] = this.pin(
+      1,
+      replicas,
+      { ...fields, replicationFactorMin: 2, replicationFactorMax: 2 },
+      { tolerance: 1 }
+    )
+    return holders.flatMap((holder) => this.pin(1, [holder], { ...fields, reference: index }, { tolerance: 1 }))
   }
 
   async start(peers: readonly string[] = PEERS): Promise<void> {
@@ -118,19 +135,29 @@ export class Simulation {
     for (const peer of peers) await this.#schedulingStates.set({ peer, kind: 'lost', until: 0, toMinimum: false })
   }
 
+  /** Stores a change by a client. */
+  put(pin: Pin): void {
+    this.#events.emit('pin:put', { pin: this.state.put(pin) })
+  }
+
   /** Starts or restarts a peer. */
-  async startOne(peer: string): Promise<void> {
+  async startOne(peer: string, overrides: Partial<RepairComponents> = {}): Promise<void> {
     this.online.add(peer)
-    const repair = new Repair(this.componentsOf(peer), this.#init)
-    const scanTask = new RepeatingTask({
-      name: 'test',
-      interval: this.#scanInterval,
-      run: async (signal) => repair.scan(this.state.list(), { signal }),
-      onError: (err) => void this.lines.push(String(err))
-    })
+    const components = { ...this.componentsOf(peer), ...overrides }
+    const runtime = new TestRuntime(
+      {
+        log: this.#logger.forComponent(''),
+        state: this.state,
+        events: this.#events,
+        ownership: this.#ownershipOf(peer)
+      },
+      { interval: this.#scanInterval }
+    )
+    const repair = new Repair({ ...components, runtime }, this.#init)
     this.repairs.set(peer, repair)
-    this.#scanTasks.set(peer, scanTask)
-    await startAll([repair, scanTask])
+    this.#runtimes.set(peer, runtime)
+    await startAll([repair])
+    runtime.run()
   }
 
   /** Stops peers without notice. */
@@ -158,7 +185,7 @@ export class Simulation {
 
   /** Scans the pinset on all running peers. */
   async scanAll(): Promise<void> {
-    for (const repair of this.repairs.values()) await repair.scan(this.state.list())
+    await Promise.all(this.#runtimes.values().map((runtime) => runtime.resync()))
   }
 
   of(peer: string): Repair {
@@ -203,10 +230,10 @@ export class Simulation {
 
   async #stopOne(peer: string): Promise<void> {
     const repair = this.repairs.get(peer)
-    const scanTask = this.#scanTasks.get(peer)
+    const runtime = this.#runtimes.get(peer)
     this.repairs.delete(peer)
-    this.#scanTasks.delete(peer)
-    if (repair !== undefined && scanTask !== undefined) await stopAll([scanTask, repair])
+    this.#runtimes.delete(peer)
+    if (repair !== undefined && runtime !== undefined) await stopAll([runtime, repair])
   }
 
   /** True if a peer and its IPFS node are running. */
@@ -229,9 +256,10 @@ export class Simulation {
   async #write(pin: Pin, replaces: Pin | undefined): Promise<boolean> {
     if (!this.isWritable) throw new Error('no leader')
     this.beforeWrite(pin)
-    if (replaces !== undefined && !isDeepStrictEqual(await this.state.get(pin.cid), replaces)) return false
+    if (replaces === undefined || !isSamePin(this.state.now(pin.cid), replaces)) return false
     this.writes++
-    this.#onPin(this.state.put(pin))
+    this.put(pin)
+    this.#onPin(pin)
     return true
   }
 
@@ -269,7 +297,19 @@ export class Simulation {
     return { forComponent: () => ({ error: keep, warn: keep, info: keep, debug: () => {} }) }
   }
 
-  componentsOf(peerId: string): ConstructorParameters<typeof Repair>[0] {
+  #nodeDownFor(peer: string): number {
+    const since = this.#stoppedNodes.get(peer)
+    return since === undefined ? 0 : Math.max(1, performance.now() - since)
+  }
+
+  #ownershipOf(peerId: string): Ownership {
+    return testOwnership(peerId, () => [...this.online.difference(this.goPeers)], {
+      consensus: { isTrusted: (peer) => !this.untrusted.has(peer) },
+      holdings: { mergeFailedAt: () => undefined, nodeDownFor: (peer) => this.#nodeDownFor(peer) }
+    })
+  }
+
+  componentsOf(peerId: string): Omit<RepairComponents, 'runtime'> {
     return {
       policies: NO_POLICIES,
       peerId,
@@ -286,10 +326,17 @@ export class Simulation {
       consensus: {
         state: this.state,
         peers: async () => [...this.online],
-        isTrusted: (peer) => !this.untrusted.has(peer),
-        logPin: async (pin, { replaces } = {}) => void (await this.#write(pin, replaces)),
-        swapPin: (before, pin) => this.#write(pin, before)
+        isTrusted: (peer) => !this.untrusted.has(peer)
       },
+      writer: new PinWriter({
+        state: this.state,
+        swapPin: (before, pin) => this.#write(pin, before),
+        logPin: unexpected,
+        logUnpin: unexpected
+      }),
+      ownership: this.#ownershipOf(peerId),
+      livePeers: async () => [...this.online],
+      isKnownMember: () => false,
       sizes: testSizes(this.sizes),
       space: { reserve: async () => {} },
       allocator: {
@@ -317,10 +364,7 @@ export class Simulation {
         mergeFailedAt: () => undefined,
         fullPeers: () => this.#fullPeers(),
         lastMissing: (peer) => this.#missingOn(peer),
-        nodeDownFor: (peer) => {
-          const since = this.#stoppedNodes.get(peer)
-          return since === undefined ? 0 : Math.max(1, performance.now() - since)
-        },
+        nodeDownFor: (peer) => this.#nodeDownFor(peer),
         refresh: async () => new Holders({ peers: this.holderStates, everywhere: [] }),
         retainersOf: (key) => this.#retainers.get(key) ?? []
       },
@@ -335,7 +379,6 @@ export class Simulation {
       refusing: () => [...this.refusing],
       label: (peer) => peer,
       ids: () => this.#ids(),
-      requestScan: () => this.#scanTasks.get(peerId)?.runNow(),
       repoStat: async (peer) => ({
         repoSize: BigInt(10 * [...this.#content.values()].filter((holders) => holders.has(peer)).length),
         storageMax: 1000n
@@ -349,4 +392,8 @@ export class Simulation {
       names: () => ['tag:region']
     }
   }
+}
+
+function unexpected(): never {
+  throw new Error('placement may only swap pins')
 }

@@ -3,12 +3,13 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { EventBus } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
-import { ProvisionalPins } from '../../../src/controllers/retention/provisional-pins.ts'
-import type { ProvisionalPinsComponents } from '../../../src/controllers/retention/provisional-pins.ts'
-import type { ClusterEvents } from '../../../src/peer/index.ts'
-import type { Block, IpfsPinStatus } from '../../../src/ipfs/interface.ts'
 import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { ProvisionalPins } from '../../../src/controllers/retention/provisional-pins.ts'
+import type { ProvisionalPinsComponents } from '../../../src/controllers/retention/provisional-pins.ts'
+import type { Block, IpfsPinStatus } from '../../../src/ipfs/interface.ts'
+import type { ClusterEvents } from '../../../src/peer/index.ts'
+import { testFreshness, TestRuntime } from '../../helpers/controllers.ts'
 import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 /** An IPFS node that records its pins. */
@@ -40,6 +41,7 @@ let pins: ProvisionalPins
 /** Pins that were handed to the pin tracker. */
 let released: Pin[]
 let consensus: ProvisionalPinsComponents['consensus']
+let runtime: TestRuntime
 let isOtherDown: boolean
 
 async function start(timeout: number): Promise<void> {
@@ -55,11 +57,18 @@ async function start(timeout: number): Promise<void> {
       events,
       release,
       consensus,
+      freshness: testFreshness({ consensus }),
       isDown: (peer) => isOtherDown && peer === OTHER_PEER
     },
     { timeout, interval: 10 }
   )
   await pins.afterStart()
+  runtime = new TestRuntime().run(pins)
+}
+
+async function stop(): Promise<void> {
+  pins.beforeStop()
+  await runtime.stop()
 }
 
 async function recorded(): Promise<number> {
@@ -79,7 +88,7 @@ beforeEach(async () => {
 })
 
 afterEach(async () => {
-  await pins.beforeStop()
+  await stop()
   await datastore.close()
 })
 
@@ -105,7 +114,7 @@ it.each<[string, (isActive: boolean) => unknown]>([
   await start(1)
   await pins.putBlocks([block(2, true)], { uploader: OTHER_PEER })
   await pins.putBlocks([block(2, true)])
-  await pins.beforeStop()
+  await stop()
   const lookups = jest.spyOn(state, 'has')
   await start(1)
   await until('the pin is checked after its timeout', () => lookups.mock.calls.length > 3 || node.unpinned.length > 0)
@@ -150,7 +159,7 @@ it('leaves the release of content that is allocated to other peers to the pin tr
   const elsewhere = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
   const pin = state.put(testPin(testCid(2), elsewhere))
   events.emit('pin:put', { pin })
-  await pins.beforeStop()
+  await stop()
   await start(20)
   await until('the tracker gets the pin again', () => released.length > 1)
   expect(released[0]).toEqual(pin)
@@ -166,7 +175,7 @@ it('leaves the release of content that is allocated to other peers to the pin tr
 it('unpins abandoned content after a restart', async () => {
   await start(100_000)
   await pins.putBlocks([block(2, true)])
-  await pins.beforeStop()
+  await stop()
   await start(20)
   await until('the node unpins it', () => node.unpinned.length === 1)
 })

@@ -1,17 +1,20 @@
-import { cidToText, Time } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
-import { memoryDatastore } from '@ipfs-cluster/datastore'
-import type { Datastore } from '@ipfs-cluster/datastore'
+import { cidToText, controlKey, controlOf, defaultPinOptions, Time } from '@ipfs-cluster/api'
+import type { Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { MAX_STATE_LAG } from '../../../src/operations/pin/defaults.ts'
-import type { ClusterEvents } from '../../../src/peer/index.ts'
-import { Replacements } from '../../../src/controllers/retention/replacements.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
+import { reallocated } from '../../../src/controllers/placement/placement-rules.ts'
+import type { Ownership } from '../../../src/members/ownership.ts'
+import type { Confirmations } from '../../../src/operations/pin/confirmations.ts'
+import type { ClusterEvents } from '../../../src/peer/index.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
+import { testOwnership } from '../../helpers/controllers.ts'
+import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 import { SyncingConsensus } from '../../peer/fakes.ts'
+import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
+import { replacingPeer } from './replacing-peer.ts'
+import type { ReplacingPeer } from './replacing-peer.ts'
 
 const [A, B, C] = [testCid(1), testCid(2), testCid(3)]
 const [CREATED, LATER] = [new Time(1_700_000_000), new Time(1_700_000_060)]
@@ -19,9 +22,7 @@ const UNCONFIRMED = '0 of 1 (peer1: pinning)'
 
 let consensus: SyncingConsensus
 let events: EventBus<ClusterEvents>
-let datastore: Datastore
-let replacements: Replacements
-let lines: string[]
+let peer: ReplacingPeer
 /** CIDs that have their minimum of replicas. */
 let confirmed: CID[]
 /** Runs during each request for a confirmation. */
@@ -32,42 +33,38 @@ function pinOf(cid: CID, fields: Partial<Pin> = {}): Pin {
   return testPin(cid, { ...placement, timestamp: CREATED, ...fields })
 }
 
-async function start(): Promise<void> {
-  const { logger, lines: logged } = memoryLogger()
-  lines = logged
-  replacements = new Replacements({
-    log: logger.forComponent('cluster'),
-    consensus,
-    events,
-    datastore,
-    confirmations: {
-      confirm: async ({ cid }) => {
-        await onConfirm()
-        return confirmed.some((each) => each.equals(cid)) ? undefined : { reason: UNCONFIRMED, isRefused: false }
-      }
-    },
-    retire: (cid) => consensus.logUnpin(pinOf(cid)).then(() => false)
-  })
-  await replacements.start()
+function start(ownership?: Ownership): void {
+  const confirm: Confirmations['confirm'] = async ({ cid }) => {
+    await onConfirm()
+    return confirmed.some((each) => each.equals(cid)) ? undefined : { reason: UNCONFIRMED, isRefused: false }
+  }
+  peer = replacingPeer(consensus, confirm, events, ownership)
+}
+
+const repin = (options: Partial<PinOptions> = {}): Promise<Pin> =>
+  peer.pinning.pin(A, { ...defaultPinOptions(), ...options })
+
+async function check(): Promise<void> {
+  peer.runtime.run()
+  await elapse(60_000)
 }
 
 async function restart(whileDown: () => unknown = () => {}): Promise<void> {
-  await replacements.stop()
+  await peer.runtime.stop()
   await whileDown()
-  await start()
+  start()
 }
 
 function isPinned(cid: CID): boolean {
   return consensus.state.now(cid) !== undefined
 }
 
-/** Confirms all pins, and waits until no replacement is pending, in memory or on disk. */
+/** Confirms all pins, and waits until no replacement is pending, in memory or in the pinset. */
 async function settle(): Promise<void> {
   confirmed = [A, B, C]
-  replacements.beginChecks()
-  await until('no replacement is pending', () => replacements.list().length === 0)
-  await restart()
-  expect(replacements.list()).toEqual([])
+  await check()
+  expect(peer.replacements.list()).toEqual([])
+  for (const cid of [A, B, C]) expect(controlOf(consensus.state.now(cid)).replacedBy).toBeUndefined()
 }
 
 beforeEach(async () => {
@@ -80,23 +77,20 @@ beforeEach(async () => {
     onDelete: (cid) => void events.emit('pin:delete', { cid })
   }
   for (const cid of [A, B, C]) consensus.state.put(pinOf(cid))
-  datastore = memoryDatastore()
-  await datastore.open()
-  await start()
-  await replacements.add(pinOf(A), B)
+  useFakeClock()
+  start()
+  await peer.replacements.start(A, B)
 })
 
 afterEach(async () => {
-  await replacements.stop()
-  await datastore.close()
-  jest.restoreAllMocks()
+  await peer.runtime.stop()
+  jest.useRealTimers()
 })
 
 describe('a replacement', () => {
   it('removes the old pin only when the new one has its replicas', async () => {
-    replacements.beginChecks()
-    await until('it was checked', () => replacements.list()[0]?.reason !== '')
-    expect(replacements.list()).toEqual([{ from: A, to: B, reason: UNCONFIRMED }])
+    await check()
+    expect(peer.replacements.list()).toEqual([{ from: A, to: B, reason: UNCONFIRMED }])
     expect(isPinned(A)).toBe(true)
     await settle()
     expect([A, B].map(isPinned)).toEqual([false, true])
@@ -104,25 +98,18 @@ describe('a replacement', () => {
 
   it('continues after a restart', async () => {
     await restart()
-    expect(replacements.list()).toEqual([{ from: A, to: B, reason: '' }])
+    await check()
+    expect(peer.replacements.list()).toMatchObject([{ from: A, to: B }])
     await settle()
     expect(isPinned(A)).toBe(false)
   })
 
   it('waits while changes are missing', async () => {
-    let rounds = 0
-    const { progress } = consensus
-    consensus.progress = {
-      ...progress,
-      get missing() {
-        return ++rounds
-      }
-    }
+    consensus.progress.missing = 1
     confirmed = [B]
-    replacements.beginChecks()
-    await until('a second round has begun', () => rounds > 1)
+    await check()
     expect(isPinned(A)).toBe(true)
-    consensus.progress = progress
+    consensus.progress.missing = 0
     await settle()
     expect(isPinned(A)).toBe(false)
   })
@@ -131,17 +118,18 @@ describe('a replacement', () => {
     const { logUnpin } = consensus
     consensus.logUnpin = () => Promise.reject(new Error('no leader'))
     confirmed = [B]
-    replacements.beginChecks()
-    await until('the failure is listed', () => replacements.list()[0]?.reason === 'no leader')
+    await check()
+    expect(peer.replacements.list()).toMatchObject([{ reason: 'no leader' }])
     consensus.logUnpin = logUnpin
     await settle()
     expect(isPinned(A)).toBe(false)
   })
 
   it('is overridden by a later one for the same pin', async () => {
-    await replacements.add(pinOf(A), C)
+    await peer.replacements.start(A, C)
     await restart()
-    expect(replacements.list()).toMatchObject([{ from: A, to: C }])
+    await check()
+    expect(peer.replacements.list()).toMatchObject([{ from: A, to: C }])
   })
 
   it('ends when the old pin is unpinned, so that a later pin stays', async () => {
@@ -151,41 +139,51 @@ describe('a replacement', () => {
     expect(isPinned(A)).toBe(true)
   })
 
-  it('is ignored if its record is damaged', async () => {
-    await restart(() => datastore.put(`/ts/replacing/${cidToText(A)}`, Uint8Array.of(0xff)))
-    expect(replacements.list()).toEqual([])
-    expect(lines).toEqual([expect.stringContaining('damaged replacement record')])
+  it('removes nothing if its state is damaged', async () => {
+    const pin = consensus.state.now(A)!
+    await consensus.logPin({ ...pin, metadata: { ...pin.metadata, [controlKey('replacedBy')]: cidToText(B) } })
+    await settle()
+    expect(isPinned(A)).toBe(true)
+  })
+
+  it('is finished by another peer, after the owner has had its time', async () => {
+    start(testOwnership(OTHER_PEER, () => [PEER], { consensus: { isTrusted: () => true, leader: PEER } }))
+    confirmed = [B]
+    peer.runtime.run()
+    await elapse(2000)
+    expect(isPinned(A)).toBe(true)
+    await elapse(60_000)
+    expect(isPinned(A)).toBe(false)
+  })
+
+  it.each([
+    ['refers to itself', A, A],
+    ['is part of a cycle', B, A],
+    ['leads into a cycle', B, B]
+  ])('removes nothing if it %s', async (_, from, to) => {
+    await peer.replacements.start(from, to)
+    confirmed = [A, B]
+    await check()
+    expect([A, B].map(isPinned)).toEqual([true, true])
+    expect(peer.replacements.list()[0]?.reason).toContain('cycle')
   })
 })
 
 describe('a replacement is canceled', () => {
   it.each<[string, () => Promise<unknown>]>([
-    ['a re-pin on this peer', () => replacements.cancel(A)],
-    ['a re-pin on another peer', () => consensus.logPin(pinOf(A, { timestamp: LATER }))],
-    ['a re-pin in the same second', () => consensus.logPin(pinOf(A))],
-    ['a re-pin on other peers', () => consensus.logPin(pinOf(A, { timestamp: LATER, allocations: [OTHER_PEER] }))],
+    ['an identical re-pin', () => repin()],
+    ['a re-pin on other peers', () => repin({ userAllocations: [OTHER_PEER] })],
+    ['a re-pin with more replicas and another name', () => repin({ replicationFactorMax: 3, name: 'new' })],
+    ['a re-pin that keeps the options', () => peer.pinning.change(A, {}, { create: true })],
+    ['a re-pin on a Go peer', () => consensus.logPin(pinOf(A, { timestamp: LATER }))],
+    ['a re-pin while this peer is down', () => restart(repin)],
     [
-      'a re-pin with more replicas and another name',
-      () => consensus.logPin(pinOf(A, { timestamp: LATER, allocations: [PEER, OTHER_PEER], name: 'new' }))
-    ],
-    ['a re-pin while this peer is down', () => restart(() => consensus.logPin(pinOf(A, { timestamp: LATER })))],
-    [
-      'an unpin and another pin of the new CID while this peer is down',
-      () => restart(() => consensus.logPin(pinOf(B, { timestamp: LATER, name: 'unrelated' })))
+      'an unpin and another pin of the new CID',
+      () => consensus.logUnpin(pinOf(B)).then(() => consensus.logPin(pinOf(B)))
     ],
     ['an unpin of the new pin', () => consensus.logUnpin(pinOf(B))],
-    [
-      'an unpin of the new pin while this peer is down',
-      async () => {
-        await restart(() => consensus.logUnpin(pinOf(B)))
-        const now = performance.now.bind(performance)
-        jest.spyOn(performance, 'now').mockImplementation(() => now() + MAX_STATE_LAG)
-      }
-    ],
-    [
-      'a re-pin during the request for a confirmation',
-      async () => (onConfirm = () => consensus.logPin(pinOf(A, { timestamp: LATER })))
-    ]
+    ['an unpin of the new pin while this peer is down', () => restart(() => consensus.logUnpin(pinOf(B)))],
+    ['a re-pin during the request for a confirmation', async () => (onConfirm = async () => void (await repin()))]
   ])('by %s', async (_, change) => {
     await change()
     await settle()
@@ -195,38 +193,55 @@ describe('a replacement is canceled', () => {
 
 describe('a replacement is not canceled', () => {
   it('by a reallocation, also after a restart', async () => {
-    await consensus.logPin(pinOf(A, { timestamp: LATER, allocations: [PEER, OTHER_PEER] }))
-    await consensus.logPin(pinOf(A, { timestamp: new Time(LATER.seconds + 60), allocations: [OTHER_PEER] }))
+    await peer.writer.update(A, 'placement', (pin) => reallocated(pin!, [OTHER_PEER]))
     await restart()
     await settle()
     expect(isPinned(A)).toBe(false)
   })
 
-  it('by a rename', async () => {
-    await consensus.logPin(pinOf(A, { name: 'renamed' }))
-    await settle()
-    expect(isPinned(A)).toBe(false)
-  })
+  it.each<PinChanges>([{ name: 'renamed' }, { metadata: null }, { replicationFactorMax: 3 }])(
+    'by the change %j',
+    async (changes) => {
+      await peer.pinning.change(A, changes)
+      await settle()
+      expect(isPinned(A)).toBe(false)
+    }
+  )
 })
 
 describe('a chain of replacements', () => {
   beforeEach(async () => {
-    await replacements.add(pinOf(B), C)
+    await peer.replacements.start(B, C)
   })
 
   it('removes the first pin as soon as the second one has its replicas', async () => {
     confirmed = [B]
-    replacements.beginChecks()
-    await until('the first pin is removed', () => !isPinned(A))
-    expect(replacements.list()).toMatchObject([{ from: B, to: C }])
+    await check()
+    expect(isPinned(A)).toBe(false)
+    expect(peer.replacements.list()).toMatchObject([{ from: B, to: C }])
     await settle()
     expect([A, B, C].map(isPinned)).toEqual([false, false, true])
   })
 
   it('ends with the last pin even if the second one never gets its replicas', async () => {
     confirmed = [C]
-    replacements.beginChecks()
-    await until('no replacement is pending', () => replacements.list().length === 0)
+    await check()
+    expect([A, B, C].map(isPinned)).toEqual([false, false, true])
+  })
+
+  it('ends with the last pin if the scan after a restart finds the first one late', async () => {
+    await restart()
+    const { state } = consensus
+    const listLines = state.listLines.bind(state)
+    state.listLines = async function* () {
+      yield* listLines({ after: pinKey(A) })
+      await new Promise((resolve) => setTimeout(resolve, 1000))
+      yield* listLines({ limit: 1 })
+    }
+    confirmed = [C]
+    await check()
+    // A slow scan pauses on the real clock.
+    await until('no replacement is pending', () => elapse(1000).then(() => peer.replacements.list().length === 0))
     expect([A, B, C].map(isPinned)).toEqual([false, false, true])
   })
 

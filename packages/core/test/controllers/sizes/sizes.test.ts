@@ -3,22 +3,24 @@ import { emptyPin } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
 import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
 import { Users } from '../../../src/access/index.ts'
-import { pinKey } from '../../../src/state/codec/index.ts'
-import type { ClusterEvents } from '../../../src/members/events.ts'
 import { Records, SIZES } from '../../../src/consensus/records/index.ts'
-import { labelsOf, PinRequests } from '../../../src/operations/requests/index.ts'
 import { Sizes } from '../../../src/controllers/sizes/index.ts'
 import type { SizesComponents } from '../../../src/controllers/sizes/interface.ts'
+import type { ClusterEvents } from '../../../src/members/events.ts'
+import { labelsOf, PinRequests } from '../../../src/operations/requests/index.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
 import { asRequested } from '../../../src/state/index.ts'
+import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
+import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { FakeConsensus, FakeIpfsNode } from '../../peer/fakes.ts'
 import { PEER as GO_PEER } from '../../tracker/fakes.ts'
+import { PEERS } from '../placement/simulation.ts'
 import { falseRoot, randomBlock } from './dags.ts'
-import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
 
 let records: Records
 let requests: PinRequests
@@ -33,6 +35,7 @@ beforeEach(async () => {
   const pinning = { pinRequested: async (cid: Pin['cid']) => emptyPin(cid) }
   requests = new PinRequests({
     policies: NO_POLICIES,
+    denials: { check: async () => {} },
     records,
     users: new Users(records),
     state: new FakeConsensus().state,
@@ -50,7 +53,7 @@ afterEach(async () => {
 
 /** Starts a peer whose fetches report 100 bytes. */
 function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsensus } {
-  const [consensus, events, peerId] = [new FakeConsensus(), new EventBus<ClusterEvents>(), `peer${writers.length}`]
+  const [consensus, events, peerId] = [new FakeConsensus(), new EventBus<ClusterEvents>(), PEERS[writers.length + 2]!]
   consensus.hooks = { onPut() {}, onDelete: (cid) => events.emit('pin:delete', { cid }) }
   const ipfs: SizesComponents['ipfs'] = {
     pin: async (_pin, options) => options?.onBytes?.(100),
@@ -61,11 +64,22 @@ function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsens
     status: async () => ({ peerMap: { [GO_PEER]: { status: 'pinned' } } }) as unknown as GlobalPinInfo
   }
   const log = nullLogger.forComponent('')
-  const components = { log, peerId, events, consensus, records, requests, ipfs, statuses, writers: () => writers }
+  const components = {
+    log,
+    peerId,
+    events,
+    consensus,
+    records,
+    requests,
+    ipfs,
+    statuses,
+    freshness: testFreshness({ records }),
+    ownership: testOwnership(peerId, () => writers)
+  }
   const sizes = new Sizes(components, { followerMode })
   sizes.start()
   writers.push(peerId)
-  started.push(sizes)
+  started.push(sizes, new TestRuntime(components, { isFollower: followerMode }).run(sizes.controller))
   return { sizes, consensus }
 }
 

@@ -47,7 +47,7 @@ function cluster(): AddingComponents {
       },
       log: nullLogger.forComponent('cluster')
     } as unknown as PinningComponents,
-    { followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
+    { disableRepinning: true, followerMode: false, replicationFactorMin: 1, replicationFactorMax: 1 }
   )
   const member: AddingComponents['member'] = (peer) => ({ ...NO_NETWORK.member(peer), putBlocks: async () => {} })
   const log = nullLogger.forComponent('cluster')

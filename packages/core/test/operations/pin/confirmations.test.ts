@@ -2,7 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { asRemoved, removalToken, withReplacedItems } from '../../../src/state/child-pin-metadata.ts'
+import { withRemovalLease, removalLease, withConvertedPins } from '../../../src/state/child-pin-metadata.ts'
 import { storageTrust, withChosenPeers } from '../../../src/allocation/allocator/index.ts'
 import { Confirmations, releaseCheck } from '../../../src/operations/pin/confirmations.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
@@ -183,7 +183,7 @@ describe('a sharded item', () => {
       state.put({
         ...allocated(1, ['follower'], shard),
         type: 'shard-pin',
-        metadata: { 'untrusted-allocations': 'follower' }
+        metadata: { 'ipfs-cluster.cid': cidToText(shard), 'ipfs-cluster.chosen': 'follower' }
       })
     }
     live = ['follower']
@@ -198,8 +198,8 @@ describe('a sharded item', () => {
   })
 
   it.each([
-    ['replaced', withReplacedItems(clusterDag, [item.cid])],
-    ['being removed', asRemoved(clusterDag, removalToken('a'))]
+    ['replaced', withConvertedPins(clusterDag, [item.cid])],
+    ['being removed', withRemovalLease(clusterDag, removalLease('a'))]
   ])('is not confirmed by a form that is marked as %s', async (_, marked) => {
     state.put(marked)
     expect(await reasonOf(item)).toBe('its shards are marked for removal')

@@ -1,6 +1,6 @@
 import { memoryDatastore, OWN_PREFIX } from '@ipfs-cluster/datastore'
 import { expect, it } from '@jest/globals'
-import { Ledger } from '../../../src/tracker/volunteer/ledger.ts'
+import { ShareLedger } from '../../../src/tracker/volunteer/ledger.ts'
 
 const ENTRY = { cid: 'bafkqaalb', kind: 'shared', needsSafeRelease: false }
 
@@ -18,5 +18,5 @@ it.each<[string, unknown]>([
   await datastore.open()
   const text = typeof value === 'string' ? value : JSON.stringify(value)
   await datastore.batch([{ type: 'put', key: `${OWN_PREFIX}/volunteer/${key}`, value: Buffer.from(text) }])
-  await expect(new Ledger(datastore, 'peer').load()).rejects.toMatchObject({ code: 'ERR_BAD_ENCODING' })
+  await expect(new ShareLedger(datastore, 'peer').load()).rejects.toMatchObject({ code: 'ERR_BAD_ENCODING' })
 })

@@ -2,7 +2,7 @@ import {
   Alert,
   AliasEvent,
   CheckEvent,
-  CodedItemEvent,
+  CodedPinEvent,
   PeerEvent,
   Pin,
   PinDeleteEvent,
@@ -45,8 +45,8 @@ const ENCODERS: { readonly [T in EventType]: (event: FeedEvents[T]) => string } 
   'peer:left': PeerEvent.toText,
   'alias:changed': AliasEvent.toText,
   alert: Alert.toText,
-  'erasure:critical': CodedItemEvent.toText,
-  'erasure:healthy': CodedItemEvent.toText
+  'erasure:critical': CodedPinEvent.toText,
+  'erasure:healthy': CodedPinEvent.toText
 }
 
 export const EVENT_TYPES: readonly EventType[] = Object.keys(ENCODERS) as EventType[]

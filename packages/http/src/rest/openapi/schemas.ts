@@ -3,7 +3,7 @@ import {
   Alert,
   AliasEvent,
   CheckEvent,
-  CodedItemEvent,
+  CodedPinEvent,
   objectSchema,
   PeerEvent,
   Pin,
@@ -94,7 +94,7 @@ export const event = named('Event', (define) => ({
     { ...PeerEvent.schema(define), description: 'peer:joined, peer:left' },
     { ...AliasEvent.schema(define), description: 'alias:changed' },
     { ...Alert.schema(define), description: 'alert' },
-    { ...CodedItemEvent.schema(define), description: 'erasure:critical, erasure:healthy' },
+    { ...CodedPinEvent.schema(define), description: 'erasure:critical, erasure:healthy' },
     { ...ResetEvent.schema(define), description: 'reset' }
   ]
 }))

@@ -1,4 +1,4 @@
-import { CodedItemInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import { CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
@@ -39,11 +39,11 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
       'Lists erasure-coded pins and the number of failures that each pin tolerates. This endpoint queries the ' +
       'other peers',
     query: { atRisk: atRiskFlag },
-    responses: [{ status: 200, doc: 'A stream of erasure-coded pins', type: CodedItemInfo, form: 'lines' }, NONE],
+    responses: [{ status: 200, doc: 'A stream of erasure-coded pins', type: CodedPinInfo, form: 'lines' }, NONE],
     errors: { 500: FAILED },
     handle: ({ erasure }, { atRisk }, { signal }) => {
-      const items = erasure.items({ signal })
-      return lines(mapStream(atRisk ? withoutHealthy(items) : items, CodedItemInfo.toLine))
+      const items = erasure.codedPins({ signal })
+      return lines(mapStream(atRisk ? withoutHealthy(items) : items, CodedPinInfo.toLine))
     }
   }),
   clusterRoute({
@@ -122,6 +122,6 @@ function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Clus
   })
 }
 
-async function* withoutHealthy(items: AsyncIterable<CodedItemInfo>): AsyncGenerator<CodedItemInfo, void, undefined> {
+async function* withoutHealthy(items: AsyncIterable<CodedPinInfo>): AsyncGenerator<CodedPinInfo, void, undefined> {
   for await (const item of items) if (item.state !== 'healthy') yield item
 }

@@ -3,8 +3,8 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { ErasureEncoder, survivableLosses } from '@ipfs-cluster/erasure'
 import { sizeOf, withPin } from '@ipfs-cluster/dag'
-import { ItemPins } from '../sharding/item-pins.ts'
-import type { ErasureCode, ItemBlock, RedundancyPlan } from '@ipfs-cluster/erasure'
+import { ShardedPins } from '../sharding/sharded-pins.ts'
+import type { ErasureCode, CodedBlock, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { Block } from '../../../ipfs/interface.ts'
 import type { AddTarget, BlockSink, PinAddedOptions, ShardComponents } from '../interface.ts'
 
@@ -29,7 +29,7 @@ export class ErasureTarget implements AddTarget {
   readonly #signal: AbortSignal
   readonly #failed = new AbortController()
   readonly #encoder: ErasureEncoder
-  readonly #pins: ItemPins
+  readonly #pins: ShardedPins
   readonly #load = new Map<PeerId, number>()
   /** Error messages of peers that accept no more blocks. */
   readonly #failedPeers = new Map<PeerId, string>()
@@ -55,7 +55,7 @@ export class ErasureTarget implements AddTarget {
     this.#signal = signal
     this.#tolerance = { planned: tolerates.peers, placed: tolerates.peers }
     this.#encoder = new ErasureEncoder({ code, ...(params.shardSize > 0 && { shardSize: params.shardSize }) })
-    this.#pins = new ItemPins(components, params, { toleratedPeers: tolerates.peers })
+    this.#pins = new ShardedPins(components, params, { toleratedPeers: tolerates.peers })
   }
 
   get failed(): AbortSignal {
@@ -108,7 +108,7 @@ export class ErasureTarget implements AddTarget {
     await this.#pins.revert()
   }
 
-  async #store(blocks: Iterable<ItemBlock>): Promise<void> {
+  async #store(blocks: Iterable<CodedBlock>): Promise<void> {
     for (const { group, shard, block } of blocks) {
       if (this.#open.length === 0) await this.#openGroup(group)
       const open = this.#open[shard]
@@ -181,7 +181,7 @@ export class ErasureTarget implements AddTarget {
     for (const peer of this.#failedPeers.keys()) holders.delete(peer)
     const replicas = index.sink.allocations.length
     const allocations = [...new Set(index.sink.allocations).intersection(holders).union(holders)].slice(0, replicas)
-    await this.#pins.pinShard({ ...index, allocations, replicas, reference: null }, { ...options, isAnchor: true })
+    await this.#pins.pinShard({ ...index, allocations, replicas, reference: null }, { ...options, isIndexPin: true })
     const reference = index.cid
     const lost = shards.filter(({ sink }) => sink.failed.aborted)
     for (const shard of shards) {

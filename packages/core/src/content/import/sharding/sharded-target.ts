@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { MAX_SHARDS } from '../defaults.ts'
-import { ItemPins } from './item-pins.ts'
+import { ShardedPins } from './sharded-pins.ts'
 import { linkNodes } from './link-nodes.ts'
 import { Shard } from './shard.ts'
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
@@ -17,7 +17,7 @@ export class ShardedTarget implements AddTarget {
   readonly #params: AddParams
   readonly #signal: AbortSignal
   readonly #failed = new AbortController()
-  readonly #pins: ItemPins
+  readonly #pins: ShardedPins
   readonly #load = new Map<PeerId, number>()
   #current: Shard | undefined
 
@@ -25,7 +25,7 @@ export class ShardedTarget implements AddTarget {
     this.#components = components
     this.#params = params
     this.#signal = signal
-    this.#pins = new ItemPins(components.shards, params)
+    this.#pins = new ShardedPins(components.shards, params)
   }
 
   /** Peers of the current shard. */

@@ -1,54 +1,68 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, emptyPin, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
+import { GroupCommit, messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { PinWriter } from '../../../consensus/index.ts'
+import type { Consensus } from '../../../consensus/interface.ts'
+import { childPinsOfClusterDag, childPinsOfMetaPin } from '../../../content/meta-pins.ts'
+import type { MetaPinSources } from '../../../content/meta-pins.ts'
+import type { IpfsConnector } from '../../../ipfs/interface.ts'
 import {
   addingPeer,
-  asPending as markPending,
-  asRemoved,
-  isAnchor,
-  isOfOneItem,
-  pendingOn,
-  removalToken,
+  withAddLease,
+  withRemovalLease,
+  isIndexPin,
+  hasOneRoot,
+  leaseHolderOf,
   removalOf,
-  replacedItemsOf,
-  withoutPending,
-  withReplacedItems
+  removalLease,
+  convertedPinsOf,
+  withoutLease,
+  withConvertedPins
 } from '../../../state/child-pin-metadata.ts'
-import type { Consensus } from '../../../consensus/interface.ts'
-import type { IpfsConnector } from '../../../ipfs/interface.ts'
 import { MAX_PARALLEL_CHANGES, MAX_STATE_LAG, STATE_CHECK_INTERVAL } from '../defaults.ts'
-import type { MetaPinSources } from './meta-pins.ts'
-import { childPinsOfClusterDag, childPinsOfMetaPin } from './meta-pins.ts'
-import type { ReleaseOptions } from './shared-shards.ts'
 import { SharedShards } from './shared-shards.ts'
+import type { ReleaseOptions } from './shared-shards.ts'
 
 export interface ChildPinsComponents {
   peerId: PeerId
-  consensus: Pick<Consensus, 'state' | 'swapPin' | 'logUnpin'>
+  consensus: Pick<Consensus, 'state'>
+  writer: PinWriter
   ipfs: Pick<IpfsConnector, 'getBlock'>
   log: Logger
 }
 
 /**
- * Manages the child pins of sharded items: their shards and cluster DAGs. Child pins are pinned one by one before the
- * item, and unpinned after it, so a pinned item always has all of its child pins.
+ * Manages the child pins of sharded pins: their shards and cluster DAGs. Child pins are pinned one by one before the
+ * sharded pin, and unpinned after it, so a sharded pin always has all of its child pins.
  *
- * A peer may fail in between. While an item is added or removed, the child pins that lead to the others (its anchors)
- * name the peer that does it in their metadata. {@link sweep} removes what failed peers have left.
+ * The pinset has no transactions, sharded pins can share shards, and a peer can fail at any step. An add or a removal
+ * therefore takes a *lease* on the index pins, the child pins that lead to the others (see `isIndexPin`):
  *
- * Items share parts, and content may be added while it is removed. An add replaces the marks of others on the anchors
- * by its own, and clears them at the end; a removal deletes only child pins whose anchor still has its mark.
+ * - An add sets `ControlState.adding`, which replaces any other lease, and clears it once the sharded pin exists.
+ * - A removal sets `ControlState.removing`, unless an add has the lease. It then checks which child pins are still needed,
+ *   and deletes the others only while it still has the lease. An add that comes in between thus keeps its shards.
+ * - Index pins are deleted last. If a peer fails, their leases lead the `orphaned-shards` controller to the rest.
  */
 export class ChildPins {
   readonly #components: ChildPinsComponents
   readonly #sources: MetaPinSources
   readonly #shared: SharedShards
-  /** Anchors of items that this process is currently adding or removing. */
+  /** Index pins of sharded pins that this process is currently adding or removing. */
   readonly #adding = new CidCounts()
   readonly #removing = new CidCounts()
+  readonly #sweeps = new GroupCommit<ReleaseOptions & { indexPin: Pin }>({
+    commit: (group) =>
+      this.sweep(
+        group.map(({ indexPin }) => indexPin),
+        { signal: group[0]?.signal, released: group.flatMap(({ released = [] }) => released) }
+      ),
+    sizeOf: () => 1,
+    maxSize: Infinity,
+    maxWaiting: Infinity
+  })
 
   constructor(components: ChildPinsComponents) {
     this.#components = components
@@ -56,23 +70,23 @@ export class ChildPins {
     this.#shared = new SharedShards(this.#sources)
   }
 
-  /** The child pins of an item, with its cluster DAG last; empty for any other pin. */
+  /** The child pins of a sharded pin, with its cluster DAG last; empty for any other pin. */
   async *of(pin: Pin | undefined, options: AbortOptions): AsyncIterable<CID> {
     if (pin?.type === 'meta-pin') yield* childPinsOfMetaPin(this.#sources, pin, options)
   }
 
-  /** The pins of the child pins of an item. */
-  async *pinsOf(item: Pin, options: AbortOptions): AsyncIterable<Pin> {
-    for await (const childPin of this.of(item, options)) {
+  /** The pins of the child pins of a sharded pin. */
+  async *pinsOf(rootPin: Pin, options: AbortOptions): AsyncIterable<Pin> {
+    for await (const childPin of this.of(rootPin, options)) {
       const pin = await this.#sources.state.get(childPin, options)
       if (pin !== undefined) yield pin
     }
   }
 
-  /** Marks an anchor whose item is not pinned yet. Must be followed by {@link complete} or {@link rollBack}. */
-  asPending(anchor: Pin): Pin {
-    this.#adding.add([anchor.cid])
-    return markPending(anchor, this.#components.peerId)
+  /** Leases an index pin whose sharded pin is not pinned yet. Must be followed by {@link complete} or {@link rollBack}. */
+  leaseForAdd(indexPin: Pin): Pin {
+    this.#adding.add([indexPin.cid])
+    return withAddLease(indexPin, this.#components.peerId)
   }
 
   /** @throws ClusterError `ERR_SHARDS_LOST` if one of the child pins is no longer pinned */
@@ -93,54 +107,55 @@ export class ChildPins {
   }
 
   /**
-   * Clears the marks of an add after its items were pinned. {@link sweep} finds the ones that cannot be cleared now.
+   * Clears the leases of an add after its sharded pins were pinned. {@link sweep} finds the ones that cannot be cleared now.
    */
-  async complete(items: readonly Pin[], anchors: readonly CID[]): Promise<void> {
+  async complete(rootPins: readonly Pin[], indexPins: readonly CID[]): Promise<void> {
     const { log } = this.#components
     const logError = (err: unknown): void =>
       log.debug(`could not finalize a sharded pin, retrying later: ${messageOf(err)}`)
-    await this.#unmark(anchors, () => true).catch(logError)
-    this.#adding.delete(anchors)
-    // If an item was removed meanwhile, the removal has left its child pins to this add: mark them for the next sweep.
-    const arePinned = await Promise.all(items.map(({ cid }) => this.#sources.state.has(cid)))
-    if (arePinned.includes(false)) await this.#token(anchors, this.#newToken(), {}).catch(logError)
+    await this.#clearLeases(indexPins, () => true).catch(logError)
+    this.#adding.delete(indexPins)
+    // If a sharded pin was removed meanwhile, the removal has left its child pins to this add: lease them for the next sweep.
+    const arePinned = await Promise.all(rootPins.map(({ cid }) => this.#sources.state.has(cid)))
+    if (arePinned.includes(false)) await this.#lease(indexPins, this.#newLease(), {}).catch(logError)
   }
 
   /**
    * Removes the child pins of a failed add, except for those that others need by now.
    *
    * @param pins - child pins that were pinned for it
-   * @param anchors - see {@link asPending}
+   * @param indexPins - see {@link leaseForAdd}
    */
-  async rollBack(pins: readonly Pin[], anchors: readonly CID[]): Promise<void> {
+  async rollBack(pins: readonly Pin[], indexPins: readonly CID[]): Promise<void> {
     const { log, peerId } = this.#components
-    // The cluster DAG is the last child pin: the item may have been pinned, even if that reported an error.
+    // The cluster DAG is the last child pin: the sharded pin may have been pinned, even if that reported an error.
     const isComplete = pins.some(({ type }) => type === 'clusterdag-pin')
     if (isComplete) await sleep(MAX_STATE_LAG)
-    this.#adding.delete(anchors)
+    this.#adding.delete(indexPins)
     const childPins = new Map(pins.map(({ cid }) => [cidToText(cid), cid]))
     try {
       if (isComplete) await this.#shared.exclude(childPins, {})
-      await this.#unpinChildren(childPins.values(), (anchor) => addingPeer(anchor) === peerId, {})
+      await this.#unpinChildren(childPins.values(), (indexPin) => addingPeer(indexPin) === peerId, {})
     } catch (err) {
       log.warn(`could not remove the shards of a failed add, retrying later: ${messageOf(err)}`)
     }
   }
 
   /**
-   * Removes an item, and then the child pins that no other item needs. Anchors that stay are marked until
-   * {@link sweep}, since the item that needs them may be removed concurrently. Child pins that cannot be found now are
+   * Removes a sharded pin, and then the child pins that no other sharded pin needs. Index pins that stay are leased until
+   * {@link sweep}, since the sharded pin that needs them may be removed concurrently. Child pins that cannot be found now are
    * left to that as well.
    *
-   * @param unpin - removes the item, and returns its pin if it was kept after all
+   * @param unpin - removes the sharded pin, and returns false if it stays after all
+   * @returns the result of `unpin`
    */
-  async remove(item: Pin, unpin: () => Promise<Pin | undefined>, options: AbortOptions): Promise<void> {
-    const { reference } = item
+  async remove(rootPin: Pin, unpin: () => Promise<boolean>, options: AbortOptions): Promise<boolean> {
+    const { reference } = rootPin
     const childPins = new Map<string, CID>()
     const leaveChildPins = (err: unknown): void => {
       options.signal?.throwIfAborted()
       this.#components.log.warn(
-        `could not remove the shards of ${cidToText(item.cid)}, retrying later: ${messageOf(err)}`
+        `could not remove the shards of ${cidToText(rootPin.cid)}, retrying later: ${messageOf(err)}`
       )
       childPins.clear()
     }
@@ -151,60 +166,68 @@ export class ChildPins {
       }
     } catch (err) {
       leaveChildPins(err)
-      if (clusterDag !== undefined) await this.#token([clusterDag.cid], this.#newToken(), options)
+      if (clusterDag !== undefined) await this.#lease([clusterDag.cid], this.#newLease(), options)
     }
+    let isRemoved = false
     await this.#remove(childPins, [], options, async () => {
-      if (!isOfOneItem(clusterDag))
-        await this.#shared.exclude(childPins, { ...options, except: item.cid }).catch(leaveChildPins)
-      if ((await unpin())?.reference?.equals(reference) === true) childPins.clear()
+      if (!hasOneRoot(clusterDag))
+        await this.#shared.exclude(childPins, { ...options, except: rootPin.cid }).catch(leaveChildPins)
+      isRemoved = await unpin()
+      if (!isRemoved) childPins.clear()
     })
+    return isRemoved
   }
 
-  /** Marks the child pins of items that are about to be stored in another form. `FormCollector` removes them later. */
-  async markReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
-    await this.#swap(clusterDag, (pin) => withReplacedItems(pin, [...replacedItemsOf(pin), ...items]), {})
+  /** Records in a cluster DAG that its sharded pins are about to be converted. The `unused-shards` controller removes them later. */
+  async recordConverted(clusterDag: CID, rootPins: readonly CID[]): Promise<void> {
+    await this.#swap(clusterDag, (pin) => withConvertedPins(pin, [...convertedPinsOf(pin), ...rootPins]), {})
   }
 
-  /** Changes each shard of an item atomically. */
-  async changeShards(item: Pin, change: (shard: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
-    await changeAll(await Array.fromAsync(this.of(item, options)), (cid) =>
+  /** Changes each shard of a sharded pin atomically. */
+  async changeShards(rootPin: Pin, change: (shard: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
+    await changeAll(await Array.fromAsync(this.of(rootPin, options)), (cid) =>
       this.#swap(cid, (pin) => (pin.type === 'shard-pin' ? change(pin) : pin), options)
     )
   }
 
-  /** Selects the shards of an item that no other item needs. @returns their CIDs as text */
-  async unshared(item: Pin, shards: readonly CID[], options: AbortOptions): Promise<Set<string>> {
+  /** Selects the shards of a sharded pin that no other sharded pin needs. @returns their CIDs as text */
+  async unshared(rootPin: Pin, shards: readonly CID[], options: AbortOptions): Promise<Set<string>> {
     const childPins = new Map(shards.map((cid) => [cidToText(cid), cid]))
-    await this.#shared.exclude(childPins, { ...options, except: item.cid, hasLooseShards: true })
+    await this.#shared.exclude(childPins, { ...options, except: rootPin.cid, hasUnlistedShards: true })
     return new Set(childPins.keys())
   }
 
-  /** Reverts {@link markReplaced} for some items. */
-  async unmarkReplaced(clusterDag: CID, items: readonly CID[]): Promise<void> {
-    const keys = new Set(items.map(cidToText))
-    const others = (pin: Pin): CID[] => replacedItemsOf(pin).filter((item) => !keys.has(cidToText(item)))
-    await this.#swap(clusterDag, (pin) => withReplacedItems(pin, others(pin)), {})
+  /** Reverts {@link recordConverted} for some sharded pins. */
+  async forgetConverted(clusterDag: CID, rootPins: readonly CID[]): Promise<void> {
+    const keys = new Set(rootPins.map(cidToText))
+    const others = (pin: Pin): CID[] => convertedPinsOf(pin).filter((rootPin) => !keys.has(cidToText(rootPin)))
+    await this.#swap(clusterDag, (pin) => withConvertedPins(pin, others(pin)), {})
   }
 
-  /** True if a pinned item needs a cluster DAG, as its current form or a replaced one. */
+  /** True if a sharded pin needs a cluster DAG, now or until its conversion is confirmed. */
   async isNeeded(clusterDag: CID, options: ReleaseOptions): Promise<boolean> {
     const childPins = new Map([[cidToText(clusterDag), clusterDag]])
     await this.#shared.exclude(childPins, options)
     return childPins.size === 0
   }
 
-  /** True while this process is adding or removing the item of this anchor. */
-  isActive(anchor: CID): boolean {
-    return this.#adding.has(anchor) || this.#removing.has(anchor)
+  /** True while this process is adding or removing the sharded pin of this index pin. */
+  isActive(indexPin: CID): boolean {
+    return this.#adding.has(indexPin) || this.#removing.has(indexPin)
+  }
+
+  /** Like {@link sweep} for one pin. Concurrent calls share one search of the pinset. */
+  collect(indexPin: Pin, options: ReleaseOptions): Promise<void> {
+    return this.#sweeps.add({ ...options, indexPin })
   }
 
   /**
-   * Removes the child pins that failed peers have left, or those of a former form of an item.
+   * Removes the child pins that failed peers have left, or those of a converted sharded pin.
    *
-   * @param anchors - pins with the mark of such a peer, or cluster DAGs
+   * @param indexPins - pins with the lease of such a peer, or cluster DAGs
    */
-  async sweep(anchors: readonly Pin[], { released, ...options }: ReleaseOptions): Promise<void> {
-    const orphans = anchors.filter(({ cid }) => !this.isActive(cid))
+  async sweep(indexPins: readonly Pin[], { released, ...options }: ReleaseOptions): Promise<void> {
+    const orphans = indexPins.filter(({ cid }) => !this.isActive(cid))
     if (orphans.length === 0) return
     const childPins = new Map<string, CID>()
     const keys = new Set(orphans.map(({ cid }) => cidToText(cid)))
@@ -222,124 +245,122 @@ export class ChildPins {
         this.#components.log.warn(`could not remove orphaned shards, retrying later: ${messageOf(err)}`)
       }
     }
-    const failedPeers = orphans.flatMap((pin) => pendingOn(pin) ?? [])
-    // The mark of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
-    const hasLooseShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
-    const select = (): Promise<void> => this.#shared.exclude(childPins, { ...options, released, hasLooseShards })
-    const { anchors: marked, token, count } = await this.#remove(childPins, failedPeers, options, select)
-    const staying = marked.filter((cid) => !childPins.has(cidToText(cid)))
-    await this.#unmark(staying, (pin) => removalOf(pin) === token)
+    const failedPeers = orphans.flatMap((pin) => leaseHolderOf(pin) ?? [])
+    // The lease of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
+    const hasUnlistedShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
+    const select = (): Promise<void> => this.#shared.exclude(childPins, { ...options, released, hasUnlistedShards })
+    const { indexPins: leased, lease, count } = await this.#remove(childPins, failedPeers, options, select)
+    const staying = leased.filter((cid) => !childPins.has(cidToText(cid)))
+    await this.#clearLeases(staying, (pin) => removalOf(pin) === lease)
     if (count > 0) this.#components.log.info(`removed ${count} orphaned shards`)
   }
 
   /**
-   * Removes child pins that no item needs. Their anchors are marked before the items are checked: an add that needs one
-   * of them later replaces the mark, and keeps the child pins.
+   * Removes child pins that no sharded pin needs. Their index pins are leased before the sharded pins are checked: an add that needs one
+   * of them later replaces the lease, and keeps the child pins.
    *
    * @param failedPeers - peers whose adds are abandoned
    * @param select - removes the child pins that are needed from the map
-   * @returns the marked anchors, their mark, and the number of removed child pins
+   * @returns the leased index pins, their lease, and the number of removed child pins
    */
   async #remove(
     childPins: Map<string, CID>,
     failedPeers: readonly PeerId[],
     options: AbortOptions,
     select: () => Promise<void>
-  ): Promise<{ anchors: readonly CID[]; token: string; count: number }> {
+  ): Promise<{ indexPins: readonly CID[]; lease: string; count: number }> {
     const { state } = this.#sources
-    const anchors: CID[] = []
+    const indexPins: CID[] = []
     for (const childPin of childPins.values()) {
       const pin = await state.get(childPin, options)
-      if (pin !== undefined && isAnchor(pin)) anchors.push(childPin)
+      if (pin !== undefined && isIndexPin(pin)) indexPins.push(childPin)
     }
-    const token = this.#newToken()
-    this.#removing.add(anchors)
+    const lease = this.#newLease()
+    this.#removing.add(indexPins)
     try {
-      await this.#token(anchors, token, { ...options, failedPeers })
+      await this.#lease(indexPins, lease, { ...options, failedPeers })
       await select()
-      const kept = await this.#unpinChildren(childPins.values(), (anchor) => removalOf(anchor) === token, options)
-      // The item that a child pin was kept for may have been removed by now, which the next sweep checks.
-      await this.#token(
-        anchors.filter((anchor) => kept.has(cidToText(anchor))),
-        this.#newToken(),
+      const kept = await this.#unpinChildren(childPins.values(), (indexPin) => removalOf(indexPin) === lease, options)
+      // The sharded pin that a child pin was kept for may have been removed by now, which the next sweep checks.
+      await this.#lease(
+        indexPins.filter((indexPin) => kept.has(cidToText(indexPin))),
+        this.#newLease(),
         options
       )
-      return { anchors, token, count: childPins.size - kept.size }
+      return { indexPins, lease, count: childPins.size - kept.size }
     } finally {
-      this.#removing.delete(anchors)
+      this.#removing.delete(indexPins)
     }
   }
 
-  #newToken(): string {
-    return removalToken(this.#components.peerId)
+  #newLease(): string {
+    return removalLease(this.#components.peerId)
   }
 
-  /** Marks anchors as being removed, except for those that are being added. */
-  async #token(
-    anchors: readonly CID[],
-    token: string,
+  /** Leases index pins for a removal, except for those that are being added. */
+  async #lease(
+    indexPins: readonly CID[],
+    lease: string,
     { failedPeers = [], ...options }: AbortOptions & { failedPeers?: readonly PeerId[] }
   ): Promise<void> {
     const isAdded = (pin: Pin): boolean => {
       const peer = addingPeer(pin)
       return this.#adding.has(pin.cid) || (peer !== undefined && !failedPeers.includes(peer))
     }
-    await changeAll(anchors, (anchor) =>
-      this.#swap(anchor, (pin) => (isAdded(pin) || removalOf(pin) === token ? pin : asRemoved(pin, token)), options)
+    await changeAll(indexPins, (indexPin) =>
+      this.#swap(
+        indexPin,
+        (pin) => (isAdded(pin) || removalOf(pin) === lease ? pin : withRemovalLease(pin, lease)),
+        options
+      )
     )
     const end = performance.now() + MAX_STATE_LAG
-    for (const anchor of anchors) {
+    for (const indexPin of indexPins) {
       for (;;) {
-        const pin = await this.#sources.state.get(anchor, options)
-        if (pin === undefined || pendingOn(pin) !== undefined || performance.now() > end) break
+        const pin = await this.#sources.state.get(indexPin, options)
+        if (pin === undefined || leaseHolderOf(pin) !== undefined || performance.now() > end) break
         await sleep(STATE_CHECK_INTERVAL, undefined, options)
       }
     }
   }
 
-  async #unmark(anchors: readonly CID[], isMarked: (pin: Pin) => boolean): Promise<void> {
-    const unmark = (pin: Pin): Pin => (pendingOn(pin) !== undefined && isMarked(pin) ? withoutPending(pin) : pin)
-    await changeAll(anchors, (anchor) => this.#swap(anchor, unmark, {}))
+  async #clearLeases(indexPins: readonly CID[], isOurs: (pin: Pin) => boolean): Promise<void> {
+    const clear = (pin: Pin): Pin => (leaseHolderOf(pin) !== undefined && isOurs(pin) ? withoutLease(pin) : pin)
+    await changeAll(indexPins, (indexPin) => this.#swap(indexPin, clear, {}))
   }
 
   /**
-   * Unpins child pins. Anchors are last, so that the others can be found again after an interruption.
+   * Unpins child pins. Index pins are last, so that the others can be found again after an interruption.
    *
-   * @param isOurs - true if the child pins of an anchor may be removed
+   * @param isOurs - true if the child pins of an index pin may be removed
    * @returns child pins that stay
    */
   async #unpinChildren(
     childPins: Iterable<CID>,
-    isOurs: (anchor: Pin) => boolean,
+    isOurs: (indexPin: Pin) => boolean,
     options: AbortOptions
   ): Promise<ReadonlySet<string>> {
-    const { consensus } = this.#components
-    const anchors: CID[] = []
+    const { consensus, writer } = this.#components
+    const indexPins: CID[] = []
     const kept = new Set<string>()
-    const unpin = async (childPin: CID, anchor: CID | null): Promise<void> => {
-      const pin = anchor === null ? undefined : await consensus.state.get(anchor, options)
-      const isRemovable = pin === undefined || !isAnchor(pin) || (isOurs(pin) && !this.#adding.has(pin.cid))
-      if (isRemovable) await consensus.logUnpin(emptyPin(childPin), options)
+    const unpin = async (childPin: CID, indexPin: CID | null): Promise<void> => {
+      const pin = indexPin === null ? undefined : await consensus.state.get(indexPin, options)
+      const isRemovable = pin === undefined || !isIndexPin(pin) || (isOurs(pin) && !this.#adding.has(pin.cid))
+      if (isRemovable) await writer.remove(emptyPin(childPin), options)
       else kept.add(cidToText(childPin))
     }
     await changeAll(childPins, async (childPin) => {
       const pin = await consensus.state.get(childPin, options)
-      if (pin !== undefined && isAnchor(pin)) anchors.push(childPin)
+      if (pin !== undefined && isIndexPin(pin)) indexPins.push(childPin)
       else await unpin(childPin, pin?.reference ?? null)
     })
-    await changeAll(anchors, (anchor) => unpin(anchor, anchor))
+    await changeAll(indexPins, (indexPin) => unpin(indexPin, indexPin))
     return kept
   }
 
   /** Changes a pin atomically. */
   async #swap(cid: CID, change: (pin: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
-    const { consensus } = this.#components
-    for (;;) {
-      const pin = await consensus.state.get(cid, options)
-      if (pin === undefined) return
-      const changed = await change(pin)
-      if (changed === pin || (await consensus.swapPin(pin, changed, options))) return
-    }
+    await this.#components.writer.update(cid, 'edit', async (pin) => pin && change(pin), options)
   }
 }
 

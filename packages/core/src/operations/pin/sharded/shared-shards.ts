@@ -4,10 +4,9 @@ import { GroupCommit, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { hasOwnShards, replacedItemsOf } from '../../../state/child-pin-metadata.ts'
-import { CLUSTER_DAG_TIMEOUT } from '../defaults.ts'
-import type { MetaPinSources } from './meta-pins.ts'
-import { linksOf } from './meta-pins.ts'
+import { CLUSTER_DAG_TIMEOUT, linksOf } from '../../../content/meta-pins.ts'
+import type { MetaPinSources } from '../../../content/meta-pins.ts'
+import { hasOwnShards, convertedPinsOf } from '../../../state/child-pin-metadata.ts'
 
 /** Cluster DAGs that are read at the same time. */
 const READS_AT_ONCE = 8
@@ -19,24 +18,24 @@ const MAX_CACHED_SHARDS = 200_000
 const CACHE_TIME = 60_000
 
 interface Search {
-  /** Child pins by their CIDs as text. The search deletes those that an item needs. */
+  /** Child pins by their CIDs as text. The search deletes those that a sharded pin needs. */
   readonly childPins: Map<string, CID>
-  /** An item that is ignored. */
+  /** A sharded pin that is ignored. */
   readonly except: CID | undefined
   /** CIDs as text. */
   readonly released: ReadonlySet<string>
-  readonly hasLooseShards: boolean
+  readonly hasUnlistedShards: boolean
 }
 
-/** A pinned item that needs the child pins of a cluster DAG. */
+/** A sharded pin that needs the child pins of a cluster DAG. */
 interface Use {
-  readonly item: CID
+  readonly rootPin: CID
   readonly isReplaced: boolean
 }
 
 export interface ReleaseOptions extends AbortOptions {
   /**
-   * Items whose current form is confirmed. Any other item still needs the child pins of its replaced forms.
+   * Converted pins whose replicas are confirmed. Any other still needs its former child pins.
    *
    * @default none
    */
@@ -44,19 +43,19 @@ export interface ReleaseOptions extends AbortOptions {
 }
 
 export interface ExcludeOptions extends ReleaseOptions {
-  /** An item that is ignored. */
+  /** A sharded pin that is ignored. */
   except?: CID
   /**
-   * Set if there may be shards without their cluster DAG among the child pins. The cluster DAGs of erasure-coded items
+   * Set if there may be shards without their cluster DAG among the child pins. The cluster DAGs of erasure-coded pins
    * are read then as well.
    *
    * @default false
    */
-  hasLooseShards?: boolean
+  hasUnlistedShards?: boolean
 }
 
 /**
- * Finds the child pins that pinned items share. Shards are named by their content, so items that begin alike have some
+ * Finds the child pins that sharded pins share. Shards are named by their content, so sharded pins that begin alike have some
  * in common, and only their cluster DAGs tell which.
  *
  * Searches that are requested at the same time share one scan of the pinset, and those of a burst read each cluster
@@ -80,17 +79,20 @@ export class SharedShards {
   }
 
   /**
-   * Deletes from a map the child pins that any pinned item needs, at the time of the call or later.
+   * Deletes from a map the child pins that any sharded pin needs, at the time of the call or later.
    *
    * @param childPins - by their CIDs as text
-   * @throws ClusterError `ERR_IPFS` if the cluster DAG of another item cannot be read
+   * @throws ClusterError `ERR_IPFS` if the cluster DAG of another sharded pin cannot be read
    */
   async exclude(
     childPins: Map<string, CID>,
-    { except, released = [], hasLooseShards = false, ...options }: ExcludeOptions
+    { except, released = [], hasUnlistedShards = false, ...options }: ExcludeOptions
   ): Promise<void> {
     if (childPins.size === 0) return
-    await this.#searches.add({ childPins, except, released: new Set(released.map(cidToText)), hasLooseShards }, options)
+    await this.#searches.add(
+      { childPins, except, released: new Set(released.map(cidToText)), hasUnlistedShards },
+      options
+    )
   }
 
   async #search(searches: readonly Search[]): Promise<void> {
@@ -102,11 +104,11 @@ export class SharedShards {
         else others.push(search)
       }
     }
-    const readsAll = searches.some(({ hasLooseShards }) => hasLooseShards)
+    const readsAll = searches.some(({ hasUnlistedShards }) => hasUnlistedShards)
     clearTimeout(this.#timer)
     try {
       const pins = this.#sources.state.list({ types: PinTypeBits['meta-pin'] | PinTypeBits['clusterdag-pin'] })
-      const forms = pMapIterable(
+      const clusterDags = pMapIterable(
         pins,
         async (pin) => {
           const uses = await this.#usesOf(pin)
@@ -116,7 +118,7 @@ export class SharedShards {
         },
         { concurrency: READS_AT_ONCE }
       )
-      for await (const { uses, childPins } of forms) {
+      for await (const { uses, childPins } of clusterDags) {
         for (const childPin of childPins) excludeChild(childPin, uses, wanted)
         if (searches.every((search) => search.childPins.size === 0)) return
       }
@@ -126,10 +128,10 @@ export class SharedShards {
   }
 
   async #usesOf(pin: Pin): Promise<Use[]> {
-    if (pin.type === 'meta-pin') return [{ item: pin.cid, isReplaced: false }]
+    if (pin.type === 'meta-pin') return [{ rootPin: pin.cid, isReplaced: false }]
     const uses: Use[] = []
-    for (const item of replacedItemsOf(pin))
-      if (await this.#sources.state.has(item)) uses.push({ item, isReplaced: true })
+    for (const rootPin of convertedPinsOf(pin))
+      if (await this.#sources.state.has(rootPin)) uses.push({ rootPin, isReplaced: true })
     return uses
   }
 
@@ -143,7 +145,7 @@ export class SharedShards {
     const key = cidToText(clusterDag)
     const cached = this.#lists.get(key)
     if (cached !== undefined) return cached
-    // An item with its own child pins can share its whole cluster DAG with others, but no single shards.
+    // A sharded pin with its own child pins can share its whole cluster DAG with others, but no single shards.
     if (!readsAll && !wanted.has(key) && hasOwnShards(await state.get(clusterDag))) return []
     const options = { signal: withTimeout(CLUSTER_DAG_TIMEOUT) }
     const childPins = [clusterDag, ...(await linksOf(this.#sources, clusterDag, options))]
@@ -160,7 +162,7 @@ export class SharedShards {
   }
 
   #cache(clusterDag: string, list: readonly string[]): void {
-    // Items with the same cluster DAG may be read at the same time.
+    // Sharded pins with the same cluster DAG may be read at the same time.
     if (this.#lists.has(clusterDag)) return
     if (this.#cachedShards + list.length > MAX_CACHED_SHARDS) this.#clearCache()
     this.#lists.set(clusterDag, list)
@@ -178,11 +180,11 @@ function excludeChild(childPin: string, uses: readonly Use[], wanted: Map<string
   const searches = wanted.get(childPin)
   if (searches === undefined) return
   for (const { childPins, except, released } of searches) {
-    const counts = ({ item, isReplaced }: Use): boolean =>
-      except?.equals(item) !== true && !(isReplaced && released.has(cidToText(item)))
+    const counts = ({ rootPin, isReplaced }: Use): boolean =>
+      except?.equals(rootPin) !== true && !(isReplaced && released.has(cidToText(rootPin)))
     if (uses.some(counts)) childPins.delete(childPin)
   }
-  // Thousands of searches may want a child pin, and each other item with it would go through them again.
+  // Thousands of searches may want a child pin, and each other sharded pin with it would go through them again.
   const open = searches.filter(({ childPins }) => childPins.has(childPin))
   wanted.set(childPin, open)
 }

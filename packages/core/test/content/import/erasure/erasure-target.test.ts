@@ -76,7 +76,7 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
         result.pins.push(pin)
         return true
       },
-      pinItems: async (items) => void result.pins.push(...items),
+      pinRootPins: async (items) => void result.pins.push(...items),
       unpinChildren: async (pins) => void result.unpinned.push(...pins)
     }
   })
@@ -123,7 +123,7 @@ describe('an erasure-coded add', () => {
         maxDepth: 1,
         mode: 'recursive',
         name: `big-shard-${i}`,
-        metadata: { 'erasure-tolerance': '2' },
+        metadata: { 'ipfs-cluster.tolerance': '2' },
         allocations: sinks[i]!.allocations,
         replicationFactorMin: i === 6 ? 3 : 1,
         replicationFactorMax: i === 6 ? 3 : 1,
@@ -144,7 +144,7 @@ describe('an erasure-coded add', () => {
     expect(loads[1]).toEqual({ peer0: 2, peer1: 2, peer2: 2, peer3: 1, peer4: 1, peer5: 1 })
     expect(pins.filter(({ type }) => type === 'shard-pin').length).toBe(14)
     expect(pins.filter(({ type }) => type === 'meta-pin').length).toBe(2)
-    expect(pins.find(({ type }) => type === 'clusterdag-pin')?.metadata).toMatchObject({ items: '2' })
+    expect(pins.find(({ type }) => type === 'clusterdag-pin')?.metadata).toMatchObject({ 'ipfs-cluster.roots': '2' })
   })
 
   it('pins nothing with noPin', async () => {

@@ -72,7 +72,7 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
         if (pin.type === 'shard-pin') for (const peer of pin.allocations ?? []) await ipfsOf(peer).pin(pin)
         return true
       },
-      pinItems: async () => {},
+      pinRootPins: async () => {},
       unpinChildren: async () => {}
     }
   })

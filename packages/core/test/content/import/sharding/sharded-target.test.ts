@@ -45,7 +45,7 @@ async function run(
         result.pins.push(pin)
         return !known(pin)
       },
-      pinItems: async (items) => {
+      pinRootPins: async (items) => {
         for (const item of items) fail?.(item)
         result.pins.push(...items)
       },

@@ -33,7 +33,10 @@ it('restores child pins of a new item that another peer removes', async () => {
       const now = await peer.pinsOf(...CHILD_PINS)
       return childPins.every(({ cid, allocations, metadata }) => {
         const pin = now.get(cidToText(cid))
-        return pin?.allocations?.join() === allocations?.join() && pin?.metadata?.pending === metadata?.pending
+        return (
+          pin?.allocations?.join() === allocations?.join() &&
+          pin?.metadata?.['ipfs-cluster.adding'] === metadata?.['ipfs-cluster.adding']
+        )
       })
     })
   }

@@ -1,0 +1,165 @@
+/**
+ * Control state is the part of a pin that peers write for each other: moves, replacements and leases. It is stored in
+ * the metadata, the only place where Go peers keep data that is new to them (docs/spec/wire.md#control-state).
+ *
+ * `pin update` on a Go peer copies the metadata to another pin, and possibly back. The state therefore names the `cid`
+ * and the `pinUpdate` of its pin, and is ignored on any other. It is also ignored as a whole if a value is malformed.
+ * No controller removes anything because state is absent.
+ */
+import type { CID } from 'multiformats/cid'
+import { cidToText } from '../identifiers/cid-text.ts'
+import { tryParseCid } from '../identifiers/cid.ts'
+import type { PeerId } from '../identifiers/peer.ts'
+import type { Pin } from './pin.ts'
+
+/** Prefix of the metadata keys that clients cannot set. */
+export const CONTROL_PREFIX = 'ipfs-cluster.'
+
+/** Metadata key of the CID that the control state belongs to. Every pin with control state has it. */
+export const CONTROL_CID_KEY = `${CONTROL_PREFIX}cid`
+
+const SOURCE_KEY = `${CONTROL_PREFIX}pin-update`
+
+/** The control state of a pin. Most pins have none. */
+export interface ControlState {
+  /** True if the pin exists only because of pin requests. Followers can read this, so it names no user. */
+  readonly isRequested?: boolean | undefined
+  /** The untrusted peers that a client has chosen as the only ones. The pinset does not store `user_allocations`. */
+  readonly chosen?: readonly PeerId[] | undefined
+  /** Allocations to remove once the others have the content. */
+  readonly leaving?: readonly PeerId[] | undefined
+  /** Number of replicas that a drain or a manual repair has to end with. */
+  readonly replicas?: number | undefined
+  /** A step of a rebalancing, which is reverted if it stalls. `from` or `to` is empty if it adds or removes a replica. */
+  readonly rebalance?: { readonly from: PeerId; readonly to: PeerId } | undefined
+  /**
+   * The pin is removed once `cid` has its replicas. `timesPinned` is the number of times that clients had pinned it
+   * before, which reveals a concurrent re-pin. It is 0 with Raft.
+   */
+  readonly replacedBy?: { readonly cid: CID; readonly timesPinned: number } | undefined
+  /** Of a child pin: the peer that is adding its sharded pin. */
+  readonly adding?: PeerId | undefined
+  /** Of a child pin: the lease of a removal. It is the ID of the peer, a space, and a random ID. */
+  readonly removing?: string | undefined
+  /** Of a cluster DAG that shares no shard with another one: the number of sharded pins that were added with it. */
+  readonly roots?: number | undefined
+  /** Of a cluster DAG: its sharded pins that were converted or added again, and so may no longer need it. */
+  readonly converted?: readonly CID[] | undefined
+  /** Of an erasure-coded shard: the number of peers that its content may lose. */
+  readonly tolerance?: number | undefined
+}
+
+/** The fields of a pin that hold and identify its control state. */
+export type ControlledPin = Pick<Pin, 'cid' | 'metadata' | 'pinUpdate'>
+
+interface Codec<T> {
+  /** @returns undefined if the text is malformed */
+  read(text: string): T | undefined
+  /** @returns an empty text to omit the entry */
+  write(value: T): string
+}
+
+const text: Codec<string> = { read: (value) => value || undefined, write: (value) => value }
+const count: Codec<number> = { read: (value) => (/^\d{1,9}$/.test(value) ? Number(value) : undefined), write: String }
+const peers: Codec<readonly PeerId[]> = { read: (value) => value.split(' '), write: (list) => list.join(' ') }
+
+const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<NonNullable<ControlState[F]>> } = {
+  isRequested: { key: 'requested', read: (value) => value === 'true' || undefined, write: (is) => (is ? 'true' : '') },
+  chosen: { key: 'chosen', ...peers },
+  leaving: { key: 'leaving', ...peers },
+  replicas: { key: 'replicas', ...count },
+  rebalance: {
+    key: 'rebalance',
+    read(value) {
+      const [, from, to = ''] = /^(\w*):(\w*)$/.exec(value) ?? []
+      return from === undefined || (from === to && to !== '') ? undefined : { from, to }
+    },
+    write: ({ from, to }) => `${from}:${to}`
+  },
+  replacedBy: {
+    key: 'replaced-by',
+    read(value) {
+      const [, successor = '', times] = /^(\w+) (\d{1,9})$/.exec(value) ?? []
+      const cid = tryParseCid(successor)
+      return cid && { cid, timesPinned: Number(times) }
+    },
+    write: ({ cid, timesPinned }) => `${cidToText(cid)} ${timesPinned}`
+  },
+  adding: { key: 'adding', ...text },
+  removing: { key: 'removing', ...text },
+  roots: { key: 'roots', ...count },
+  converted: {
+    key: 'converted',
+    read(value) {
+      const cids = value.split(' ').map((each) => tryParseCid(each))
+      return cids.every((cid) => cid !== undefined) ? cids : undefined
+    },
+    write: (cids) => cids.map(cidToText).join(' ')
+  },
+  tolerance: { key: 'tolerance', ...count }
+}
+
+const ENTRIES = (Object.keys(FIELDS) as (keyof ControlState)[]).map((field) => ({
+  field,
+  key: controlKey(field),
+  codec: FIELDS[field] as Codec<unknown>
+}))
+
+/** The metadata key of a field, for scans that skip pins without decoding them. */
+export function controlKey(field: keyof ControlState): string {
+  return CONTROL_PREFIX + FIELDS[field].key
+}
+
+/** Reads the control state. It is empty if it is absent, malformed, or copied from another pin. */
+export function controlOf(pin: ControlledPin | undefined): ControlState {
+  if (pin?.metadata?.[CONTROL_CID_KEY] === undefined) return {}
+  const { cid, metadata } = pin
+  if (metadata[CONTROL_CID_KEY] !== cidToText(cid) || metadata[SOURCE_KEY] !== sourceOf(pin)) return {}
+  const state: Record<string, unknown> = {}
+  for (const { field, key, codec } of ENTRIES) {
+    if (metadata[key] === undefined) continue
+    state[field] = codec.read(metadata[key])
+    if (state[field] === undefined) return {}
+  }
+  return state
+}
+
+/** Changes fields of the control state; `undefined` removes one. Drops state that {@link controlOf} ignores. */
+export function withControl<T extends ControlledPin>(pin: T, changes: ControlState): T {
+  const state = { ...controlOf(pin), ...changes }
+  const entries: Record<string, string> = {}
+  for (const { field, key, codec } of ENTRIES) {
+    const value = state[field] === undefined ? '' : codec.write(state[field])
+    if (value !== '') entries[key] = value
+  }
+  const metadata = clientMetadata(pin.metadata)
+  if (Object.keys(entries).length === 0) return metadata === pin.metadata ? pin : { ...pin, metadata }
+  const source = sourceOf(pin)
+  const identity = { [CONTROL_CID_KEY]: cidToText(pin.cid), ...(source !== undefined && { [SOURCE_KEY]: source }) }
+  return { ...pin, metadata: { ...metadata, ...identity, ...entries } }
+}
+
+/** The metadata without control state. Returns the same object if it has none. */
+export function clientMetadata<T extends Readonly<Record<string, unknown>> | null | undefined>(metadata: T): T {
+  const entries = Object.entries(metadata ?? {})
+  const own = entries.filter(([key]) => !key.startsWith(CONTROL_PREFIX))
+  return own.length === entries.length ? metadata : (Object.fromEntries(own) as T)
+}
+
+const LEAVING_KEY = controlKey('leaving')
+
+/** The allocations that are in {@link ControlState.leaving}. */
+export function leavingPeersOf(pin: ControlledPin & Pick<Pin, 'allocations'>): PeerId[] {
+  if (pin.metadata?.[LEAVING_KEY] === undefined) return []
+  return controlOf(pin).leaving?.filter((peer) => pin.allocations?.includes(peer)) ?? []
+}
+
+/** The allocations without {@link leavingPeersOf}. */
+export function stayingPeersOf(pin: ControlledPin & Pick<Pin, 'allocations'>): PeerId[] {
+  const leaving = leavingPeersOf(pin)
+  return (pin.allocations ?? []).filter((peer) => !leaving.includes(peer))
+}
+
+function sourceOf({ pinUpdate }: ControlledPin): string | undefined {
+  return pinUpdate === null ? undefined : cidToText(pinUpdate)
+}

@@ -1,0 +1,70 @@
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { Records } from '../consensus/records/index.ts'
+import { pinKey } from '../state/codec/index.ts'
+import { applyPolicies } from './allocator/apply-policies.ts'
+import { SpaceGuard } from './allocator/index.ts'
+import type { Allocator } from './allocator/index.ts'
+import { keepHolders } from './allocator/keep-holders.ts'
+import { skipFullPeers } from './allocator/skip-full-peers.ts'
+import type { SpaceGuardComponents } from './allocator/space-guard.ts'
+import { Policies } from './policies/index.ts'
+import { RecordedSizes } from './recorded-sizes.ts'
+
+export interface AllocationDependencies {
+  records: Records
+  metrics: SpaceGuardComponents['metrics']
+  /** Ranks the peers. */
+  allocator: Allocator
+  /** `allocator.balanced.reserve`. @default false */
+  reservesSpace?: boolean | undefined
+  known: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>> }
+}
+
+/** What this directory needs to know about the members, and about their content. */
+export interface AllocationPeers {
+  peers: { nameOf: (peer: PeerId) => string; isTrusted: (peer: PeerId) => boolean }
+  holdings: Pick<SpaceGuardComponents, 'limitedPeers' | 'fullPeers' | 'retainersOf'> & {
+    lastMissing(peer: PeerId): ReadonlySet<string>
+    latest(): { replicasOf(pin: Pin, key: string): Record<'held' | 'presumed', readonly PeerId[]> }
+  }
+}
+
+/** Chooses the peers of a pin. */
+export interface AllocationParts {
+  readonly policies: Policies
+  readonly space: SpaceGuard
+  /** Applies disk space, policies and existing replicas to the ranking. */
+  readonly allocator: Allocator
+}
+
+export function createAllocation(
+  { records, metrics, allocator: ranking, reservesSpace, known }: AllocationDependencies,
+  { peers, holdings }: AllocationPeers
+): AllocationParts {
+  const { nameOf, isTrusted } = peers
+  const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
+  const policies = new Policies(
+    records,
+    () => new Map(Array.from(known.tags(), ([peer, tags]) => [peer, { tags, isTrusted: isTrusted(peer) }]))
+  )
+  const space = new SpaceGuard(
+    {
+      metrics,
+      nameOf,
+      fullPeers,
+      sizes: new RecordedSizes(records),
+      limitedPeers: () => holdings.limitedPeers(),
+      retainersOf: (key) => holdings.retainersOf(key),
+      isMissing: (peer, key) => holdings.lastMissing(peer).has(key)
+    },
+    reservesSpace
+  )
+  const allocator = keepHolders(
+    applyPolicies(skipFullPeers(space.wrap(ranking), fullPeers, nameOf), policies),
+    (pin) => {
+      const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
+      return [...held, ...presumed]
+    }
+  )
+  return { policies, space, allocator }
+}

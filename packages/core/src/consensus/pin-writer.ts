@@ -1,0 +1,80 @@
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
+import type { CID } from 'multiformats/cid'
+import { isSamePin } from '../state/codec/pin.ts'
+import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
+
+/** Each conflict means that another change has succeeded, so only a fault or a very busy pin reaches this. */
+const MAX_ATTEMPTS = 1000
+
+/** Result of {@link PinWriter.update}. */
+export interface Outcome<P extends Pin | undefined> {
+  /** The last result of the edit. */
+  readonly pin: P
+  /** False if the edit has changed nothing. */
+  readonly isWritten: boolean
+}
+
+/**
+ * The only code that changes the pinset; lint forbids other callers of the consensus. `put` and `remove` are
+ * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its result.
+ */
+export class PinWriter {
+  readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
+
+  constructor(consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>) {
+    this.#consensus = consensus
+  }
+
+  /** Adds a pin for a client, in place of any other for its CID. */
+  put(pin: Pin, options?: PutOptions): Promise<void> {
+    return this.#consensus.logPin(pin, options)
+  }
+
+  /**
+   * Removes a pin. Controllers must set `ifUnchanged`, because they decide on a pin that they have read earlier.
+   *
+   * @returns false if that condition was not met
+   */
+  remove(pin: Pin, options?: UnpinOptions): Promise<boolean> {
+    return this.#consensus.logUnpin(pin, options)
+  }
+
+  /**
+   * Reads a pin, edits it and writes it, again until no other change has come in between. An unchanged pin is written only
+   * for the cause `keep`.
+   *
+   * @param cause - a function if the cause depends on the edit
+   * @param edit - receives undefined for an absent or unreadable pin, and returns undefined to write nothing
+   * @throws ClusterError `ERR_BUSY` after 1,000 conflicts, and the errors of `edit` and of the consensus
+   */
+  async update<P extends Pin | undefined>(
+    cid: CID,
+    cause: Cause | ((before: Pin | undefined, after: Pin) => Cause),
+    edit: (pin: Pin | undefined) => P | Promise<P>,
+    options: ChangeOptions = {}
+  ): Promise<Outcome<P>> {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const before = await this.#consensus.state.get(cid, options)
+      const pin = await edit(before)
+      if (pin === undefined) return { pin, isWritten: false }
+      const wanted = typeof cause === 'string' ? cause : cause(before, pin)
+      if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
+      // A concurrent unpin removes the shards of a sharded pin, so only a data pin can outlive it.
+      const allowed = wanted === 'keep' && pin.type !== 'pin' ? 'edit' : wanted
+      if (await this.#consensus.swapPin(before, pin, { ...options, cause: allowed })) return { pin, isWritten: true }
+    }
+    throw new ClusterError('ERR_BUSY', `cannot change ${cidToText(cid)}: other changes keep overwriting it. Try again`)
+  }
+
+  /**
+   * Writes the result of a decision that holds only for the pin as it was read.
+   *
+   * @returns false if the pin has changed since
+   */
+  async swap(before: Pin, after: Pin, cause: Cause, options?: ChangeOptions): Promise<boolean> {
+    const { pin } = await this.update(before.cid, cause, (now) => (isSamePin(now, before) ? after : undefined), options)
+    return pin !== undefined
+  }
+}

@@ -1,0 +1,63 @@
+import type { Pin } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { ContentSource } from '../ipfs/interface.ts'
+import { contentOf, incompleteContent, LostBlocks, ShardRebuilder } from './shards/index.ts'
+import type {
+  CodedContentComponents,
+  LostBlock,
+  RebuildOptions,
+  ShardFinder,
+  ShardsComponents
+} from './shards/index.ts'
+
+/** Reads content from the peers that have it. */
+export interface ClusterContent {
+  /**
+   * Opens the DAG below a CID for one reader.
+   *
+   * @param options - the signal ends the read-ahead
+   */
+  open(root: CID, options?: AbortOptions): ContentSource
+  /**
+   * Like {@link open}, for erasure-coded pins with lost shards, which IPFS nodes would search forever. Undefined for
+   * all other content, which IPFS nodes can fetch themselves.
+   */
+  openIncomplete(root: CID, options?: AbortOptions): Promise<ContentSource | undefined>
+  /**
+   * Rebuilds a lost block of an erasure-coded pin for a reader of this peer's IPFS node.
+   *
+   * @returns undefined if the block is not part of the group
+   * @throws ClusterError `ERR_SHARDS_LOST` if too many shards are lost
+   */
+  rebuildBlock(block: LostBlock, options?: AbortOptions): Promise<Uint8Array | undefined>
+}
+
+export class Content implements ClusterContent {
+  readonly #codedPins: CodedContentComponents
+  readonly #lostBlocks: LostBlocks
+  readonly #rebuilder: ShardRebuilder
+
+  constructor(components: ShardsComponents, finder: ShardFinder) {
+    this.#codedPins = { ...components, finder }
+    this.#lostBlocks = new LostBlocks(components, finder)
+    this.#rebuilder = new ShardRebuilder(components, finder)
+  }
+
+  open(root: CID, options?: AbortOptions): ContentSource {
+    return contentOf(this.#codedPins, root, options)
+  }
+
+  async openIncomplete(root: CID, options?: AbortOptions): Promise<ContentSource | undefined> {
+    return incompleteContent(this.#codedPins, root, options)
+  }
+
+  async rebuildBlock(block: LostBlock, options?: AbortOptions): Promise<Uint8Array | undefined> {
+    return this.#lostBlocks.getBlock(block, options)
+  }
+
+  /** Rebuilds a shard that is allocated to this peer and lost on all others. Does nothing for other pins. */
+  async rebuildLost(pin: Pin, options?: RebuildOptions): Promise<void> {
+    await this.#rebuilder.rebuildLost(pin, options)
+  }
+}

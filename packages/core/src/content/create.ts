@@ -1,0 +1,73 @@
+import type { Datastore } from '@ipfs-cluster/datastore'
+import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { DEFAULT_PING_INTERVAL, pingTtl } from '../allocation/monitor/index.ts'
+import type { Consensus } from '../consensus/index.ts'
+import type { IpfsConnector } from '../ipfs/index.ts'
+import { pinKey } from '../state/codec/index.ts'
+import type { PinTracker } from '../tracker/index.ts'
+import { Content } from './content.ts'
+import { shardsOfClusterDag } from './meta-pins.ts'
+import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
+import { HoldingsWatch } from './replicas/index.ts'
+import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
+import type { ErasureComponents } from './shards/index.ts'
+import type { CodedWatchComponents } from './shards/coded-watch.ts'
+import { DamagedPins, LocalReplicas, verifyPins } from './verify/index.ts'
+import type { VerifyComponents } from './verify/index.ts'
+
+/** What this directory needs from the members of the cluster. */
+export type ContentPeers = Pick<
+  HoldingsWatchComponents,
+  'peerId' | 'volunteers' | 'isTrusted' | 'isTrustedToStore' | 'member'
+> &
+  Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
+  Pick<VerifyComponents, 'everyPeer' | 'holder'>
+
+export interface ContentDependencies {
+  logger: ComponentLogger
+  events: CodedWatchComponents['events']
+  datastore: Datastore
+  ipfs: IpfsConnector
+  consensus: Pick<Consensus, 'state' | 'heads'>
+  tracker: Pick<PinTracker, 'recover'>
+}
+
+/** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
+export interface ContentParts {
+  readonly holdings: HoldingsWatch
+  readonly finder: ShardFinder
+  readonly content: Content
+  readonly shards: LocalShards
+  readonly damaged: DamagedPins
+  readonly replicas: LocalReplicas
+  readonly erasure: Erasure
+  readonly verify: (cid: CID | undefined, options?: AbortOptions) => ReturnType<typeof verifyPins>
+}
+
+export function createContent(
+  { logger, events, datastore, ipfs, consensus, tracker }: ContentDependencies,
+  { peers, reallocateLost }: { peers: ContentPeers; reallocateLost: ErasureComponents['reallocateLost'] },
+  init: { monitorPingInterval?: number; followerMode?: boolean; pinOnlyOnUntrustedPeers?: boolean | undefined }
+): ContentParts {
+  const {
+    monitorPingInterval: interval = DEFAULT_PING_INTERVAL,
+    followerMode = false,
+    pinOnlyOnUntrustedPeers = false
+  } = init
+  const { state } = consensus
+  const holdings = new HoldingsWatch(
+    { ...peers, log: logger.forComponent('cluster'), state, events, datastore, heads: () => consensus.heads ?? [] },
+    { interval, settleTime: pingTtl(interval), isFollower: followerMode, countsUntrusted: pinOnlyOnUntrustedPeers }
+  )
+  const sources = { ...peers, logger, state, ipfs, retainersOf: (shard: CID) => holdings.retainersOf(pinKey(shard)) }
+  const finder = new ShardFinder(sources)
+  const content = new Content(sources, finder)
+  const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
+  const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore })
+  const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
+  const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
+  const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
+  const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)
+  return { holdings, finder, content, shards, damaged, replicas, erasure, verify }
+}

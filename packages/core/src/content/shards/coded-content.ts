@@ -1,0 +1,61 @@
+import { abortable } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { ContentSource, GetContentOptions } from '../../ipfs/interface.ts'
+import { getVerified, readContent } from '../../ipfs/ipfs-content.ts'
+import { ExportedBlocks } from './exported-blocks.ts'
+import type { CodedContentComponents } from './coded-blocks.ts'
+import { CodedBlocks } from './coded-blocks.ts'
+
+/**
+ * Returns a source for the blocks below a root, for one reader. An erasure-coded pin is read from its shards, even if
+ * some are lost, other content from the own IPFS node.
+ *
+ * @param options - the signal aborts the read-ahead
+ */
+export function contentOf(components: CodedContentComponents, root: CID, options: AbortOptions = {}): ContentSource {
+  let codedPin: Promise<CodedBlocks | undefined> | undefined
+  return new CodedContent(
+    components.ipfs,
+    () => (codedPin ??= CodedBlocks.open(components, root, { ...options, usesNode: true }))
+  )
+}
+
+/**
+ * Returns such a source for an erasure-coded pin with lost blocks, which IPFS nodes cannot find. Undefined for all
+ * other content.
+ */
+export async function incompleteContent(
+  components: CodedContentComponents,
+  root: CID,
+  options: AbortOptions = {}
+): Promise<ContentSource | undefined> {
+  const codedPin = await CodedBlocks.open(components, root, { ...options, usesNode: true })
+  if (codedPin === undefined || (await codedPin.isIntact())) return undefined
+  return new CodedContent(components.ipfs, async () => codedPin)
+}
+
+class CodedContent implements ContentSource {
+  readonly #ipfs: CodedContentComponents['ipfs']
+  readonly #codedPin: () => Promise<CodedBlocks | undefined>
+  #exported: ExportedBlocks | undefined
+
+  constructor(ipfs: CodedContentComponents['ipfs'], codedPin: () => Promise<CodedBlocks | undefined>) {
+    this.#ipfs = ipfs
+    this.#codedPin = codedPin
+  }
+
+  readAhead(root: CID, signal: AbortSignal): void {
+    const car = this.#ipfs.exportDag?.(root, { signal })
+    this.#exported = car && new ExportedBlocks(car)
+  }
+
+  async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
+    return readContent(cid, options, async (signal) => {
+      const codedPin = await abortable(this.#codedPin(), { signal })
+      const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
+      if (codedPin !== undefined) return (await codedPin.getBlock(cid, { signal })) ?? fetch()
+      return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
+    })
+  }
+}

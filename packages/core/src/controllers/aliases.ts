@@ -1,0 +1,108 @@
+/**
+ * Activates and prunes the versions of aliases, and follows names.
+ *
+ * States: a version is *pending* until its content is replicated, then *current*, and *obsolete* once enough newer ones are
+ * ready. An alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that
+ * created the newest version acts first: it has the version first, and its IPFS node can resolve the name.
+ *
+ * Invariant: the current version is never pruned, and only replicated content becomes current.
+ *
+ * Restart: the versions are records. Only the result of the previous lookup is lost.
+ */
+import type { FollowedName } from '@ipfs-cluster/api'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { FOLLOW_FAILURES } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import { optionsOf } from '../operations/aliases/aliases.ts'
+import { versionId } from '../operations/aliases/history.ts'
+import type { Version } from '../operations/aliases/history.ts'
+import { parseAliasName } from '../operations/aliases/index.ts'
+import type { Aliases, AliasTable } from '../operations/aliases/index.ts'
+import type { Pinning } from '../operations/pin/pinning.ts'
+import type { Controller } from './runtime/index.ts'
+
+/** Milliseconds until the first lookup after a start, and until the lookup that confirms a change, at most. */
+const MAX_LOOKUP_DELAY = 30_000
+const LOOKUP_TIMEOUT = 60_000
+
+const MAX_ERROR_LENGTH = 500
+
+/** Followed aliases stay in the queue, so it must have space for those of the cluster and of many users. */
+const MAX_FOLLOWED = 100_000
+
+export interface AliasComponents {
+  records: Records
+  table: AliasTable
+  aliases: Pick<Aliases, 'reconcile' | 'deploy'>
+  pinning: Pick<Pinning, 'resolve'>
+}
+
+export function aliasController({ table, aliases }: Pick<AliasComponents, 'table' | 'aliases'>): Controller {
+  const hasWork = (name: string): boolean =>
+    table.history(name).pending.length + table.history(name).obsolete.length > 0
+  const backoff = { initial: 50, max: 10_000 }
+  return {
+    name: 'aliases',
+    needs: ['records'],
+    takeoverAfter: 3000,
+    backoff,
+    watch: (queue) => table.changes.on('change', (name) => void (hasWork(name) && queue.add(name, backoff.initial))),
+    keys: () => table.names().filter(hasWork),
+    async reconcile(name, { signal, age, owns }) {
+      const { newest } = table.history(name)
+      if (newest === undefined) return
+      // A new version is checked often again.
+      age(newest.id)
+      if (owns(newest.cid, [newest.alias.peer])) await aliases.reconcile(name, { signal })
+      return hasWork(name) ? 'wait' : undefined
+    }
+  }
+}
+
+/** Has its own queue, so that slow lookups cannot delay a deployment. */
+export function aliasLookupController({ records, table, aliases, pinning }: AliasComponents): Controller {
+  /** A lookup returns no sequence number, so a stale record looks like a change. */
+  const candidates = new WeakMap<Version, CID>()
+
+  async function lookUp(name: string, newest: Version, follow: FollowedName, signal: AbortSignal): Promise<void> {
+    const previous = candidates.get(newest)
+    candidates.delete(newest)
+    const cid = await withDeadline(LOOKUP_TIMEOUT, signal, (end) => pinning.resolve(follow.path, { signal: end }))
+    if (cid.equals(newest.cid)) return
+    candidates.set(newest, cid)
+    const deployment = { options: optionsOf(newest), keep: newest.alias.keep, follow, ifNewest: newest }
+    if (cid.equals(previous)) await aliases.deploy(parseAliasName(name), cid, deployment, { signal })
+  }
+
+  return {
+    name: 'alias-lookups',
+    capacity: MAX_FOLLOWED,
+    watch(queue) {
+      const schedule = (name: string): void => {
+        const follow = table.history(name).newest?.alias.follow
+        if (follow !== undefined) queue.add(name, Math.min(follow.interval * 1000, MAX_LOOKUP_DELAY))
+      }
+      for (const name of table.names()) schedule(name)
+      return table.changes.on('change', schedule)
+    },
+    keys: () => table.names().filter((name) => table.history(name).newest?.alias.follow !== undefined),
+    async reconcile(name, { signal, owns }) {
+      const { newest } = table.history(name)
+      if (newest?.alias.follow === undefined) return
+      const interval = newest.alias.follow.interval * 1000
+      if (!owns(newest.cid, [newest.alias.peer])) return { after: interval }
+      const hadCandidate = candidates.has(newest)
+      const error = await lookUp(name, newest, newest.alias.follow, signal).catch((err: unknown) =>
+        messageOf(err).slice(0, MAX_ERROR_LENGTH)
+      )
+      signal.throwIfAborted()
+      // A record lets every peer report the failure. It is written once, however long the failure lasts.
+      const [recorded, version] = [await records.get(FOLLOW_FAILURES, name), versionId(newest)]
+      if (error === undefined && recorded !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
+      if (error !== undefined && recorded?.version !== version)
+        await records.change([FOLLOW_FAILURES.put(name, { version, error })])
+      return { after: candidates.has(newest) && !hadCandidate ? Math.min(interval / 4, MAX_LOOKUP_DELAY) : interval }
+    }
+  }
+}

@@ -1,0 +1,153 @@
+import type { Datastore } from '@ipfs-cluster/datastore'
+import type { RpcClient } from '@ipfs-cluster/gorpc'
+import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
+import type { Consensus, Freshness } from '../consensus/index.ts'
+import type { KnownMembers } from '../members/known-members.ts'
+import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
+import type { PinTracker } from '../tracker/index.ts'
+import { aliasController, aliasLookupController } from './aliases.ts'
+import {
+  DEFAULT_GRACE_PERIOD,
+  DEFAULT_PIN_RECOVER_INTERVAL,
+  DEFAULT_RELEASE_AFTER,
+  DEFAULT_STATE_SYNC_INTERVAL
+} from './defaults.ts'
+import { Repair } from './placement/index.ts'
+import type { RepairInit } from './placement/index.ts'
+import { memberCalls } from './placement/member-calls.ts'
+import { expiryController } from './retention/expiry.ts'
+import { orphanedShardsController, recentShardsController } from './retention/orphaned-shards.ts'
+import { pinRequestController, releaseController } from './retention/pin-requests.ts'
+import type { ProvisionalPins } from './retention/provisional-pins.ts'
+import { Removals } from './retention/removals.ts'
+import { replacementController } from './retention/replacements.ts'
+import { unusedShardsController } from './retention/unused-shards.ts'
+import { ControllerRuntime } from './runtime/index.ts'
+import { Scrub } from './scrub.ts'
+import { Sizes } from './sizes/index.ts'
+import { shardPolicyController, Transitions } from './transitions/index.ts'
+import { remoteWebhookPeer, Webhooks } from './webhooks/index.ts'
+import type { Senders } from './webhooks/interface.ts'
+
+export interface ControllersDependencies extends Omit<OperationsDependencies, 'adder' | 'blockWriter'> {
+  datastore: Datastore
+  consensus: Consensus
+  freshness: Freshness
+  tracker: Pick<PinTracker, 'recoverAll'>
+  known: Pick<KnownMembers, 'isForgotten' | 'lacksTrustedMember' | 'tags'>
+  blockWriter: ProvisionalPins
+  /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
+  extensionRpc: RpcClient | undefined
+}
+
+/** See `ClusterInit`. */
+export interface ControllersInit extends RepairInit {
+  followerMode?: boolean
+  stateSyncInterval?: number
+  pinRecoverInterval?: number
+  unpinAfter?: number | undefined
+}
+
+/** Reconciles the cluster with the intent in the replicated stores. */
+export interface ControllersParts {
+  readonly runtime: ControllerRuntime
+  readonly repair: Repair
+  readonly sizes: Sizes
+  readonly transitions: Transitions
+  readonly webhooks: Webhooks
+  /** Periodic work without keys. Starts when the peer is ready. */
+  readonly tasks: readonly Startable[]
+}
+
+/** Registers all controllers. A new one needs its file, and one `runtime.add` here. */
+export function createControllers(
+  dependencies: ControllersDependencies,
+  { peers, allocation, content, members, operations }: Omit<LowerParts, 'access'> & { operations: OperationsParts },
+  init: ControllersInit
+): ControllersParts {
+  const { logger, events, datastore, ipfs, consensus, writer, freshness, records } = dependencies
+  const { metrics, tracker, known, schedulingStates, blockWriter: provisionalPins, extensionRpc } = dependencies
+  const { policies, space, allocator } = allocation
+  const { holdings, finder, replicas } = content
+  const { ownership, statuses, trust } = members
+  const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
+  const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
+  const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
+  const [{ peerId }, { state }, log] = [peers, consensus, logger.forComponent('cluster')]
+
+  const runtime = new ControllerRuntime({ log, state, events, freshness, ownership }, { interval, isFollower })
+  const removals = new Removals(
+    { records, consensus, freshness, writer, policies, known, pinning, requests },
+    init.unpinAfter ?? DEFAULT_GRACE_PERIOD
+  )
+  const sizes = new Sizes(
+    { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, ownership },
+    init
+  )
+  const transitions = new Transitions(
+    { log, state, records, policies, pinning, adder, sizes, confirmations, ownership },
+    interval
+  )
+  const scrub = new Scrub({ log, peerId, state, ipfs, replicas, datastore }, { interval: scrubInterval })
+
+  runtime.add(expiryController({ log, state, removals }))
+  runtime.add(replacementController({ log, state, events, replacements, confirmations, removals }))
+  runtime.add(pinRequestController({ state, records, events, requests, pinning, confirmations, removals }))
+  runtime.add(releaseController({ state, records, events, requests, pinning, confirmations, removals }))
+  runtime.add(unusedShardsController({ state, childPins, confirmations }, releaseAfter))
+  runtime.add(orphanedShardsController({ peerId, state, ownership, known, childPins }))
+  runtime.add(recentShardsController(pinning.recentShards))
+  runtime.add(provisionalPins)
+  runtime.add(transitions)
+  runtime.add(shardPolicyController({ state, policies, childPins }, interval))
+  runtime.add(aliasController({ table, aliases }))
+  runtime.add(aliasLookupController({ records, table, aliases, pinning }))
+  runtime.add(sizes.controller)
+  runtime.add(scrub)
+
+  // Registers `repair`, `moves`, `shard-placement` and `drains`, which pass keys to each other.
+  const repair = new Repair(
+    {
+      ...memberCalls({ peers, consensus, metrics, known, trust, finder }),
+      logger,
+      runtime,
+      consensus,
+      writer,
+      ownership,
+      allocator,
+      policies,
+      space,
+      sizes,
+      schedulingStates,
+      holdings
+    },
+    init
+  )
+  const senders: Senders = {
+    connected: () => schedulingStates.subscribers().filter((peer) => peer !== peerId && peers.isTrusted(peer)),
+    live: () => ownership.writers(),
+    remote: (peer) => remoteWebhookPeer(extensionRpc, peer)
+  }
+  const webhooks = new Webhooks({
+    log,
+    peerId,
+    datastore,
+    state,
+    records,
+    events,
+    confirmations,
+    aliases: table,
+    senders
+  })
+  const recovery = new RepeatingTask({
+    name: 'pin-recovery',
+    interval: init.pinRecoverInterval ?? DEFAULT_PIN_RECOVER_INTERVAL,
+    isScan: true,
+    async run(signal) {
+      for await (const _ of tracker.recoverAll({ signal, isAutomatic: true })) signal.throwIfAborted()
+    },
+    onError: (err) => log.error(messageOf(err))
+  })
+  return { runtime, repair, sizes, transitions, webhooks, tasks: [recovery, scrub, ...(isFollower ? [] : [repair])] }
+}

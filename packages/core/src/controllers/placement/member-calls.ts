@@ -1,0 +1,66 @@
+import { TrackerStatusBits } from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../../consensus/index.ts'
+import type { ShardFinder } from '../../content/shards/index.ts'
+import { MEMBER_TIMEOUT, OVERVIEW_TIMEOUT } from '../../members/defaults.ts'
+import type { PeerDirectory } from '../../members/directory.ts'
+import type { KnownMembers } from '../../members/known-members.ts'
+import type { Member } from '../../members/member.ts'
+import { labelOf } from '../../members/metrics.ts'
+import type { ClusterMetrics } from '../../members/metrics.ts'
+import type { TrustWatch } from '../../members/trust-watch.ts'
+import type { MemberCalls } from './interface.ts'
+
+export interface MemberSources {
+  peers: PeerDirectory
+  consensus: Pick<Consensus, 'peers'>
+  metrics: ClusterMetrics
+  known: Pick<KnownMembers, 'tags'>
+  trust: Pick<TrustWatch, 'refusing'>
+  finder: Pick<ShardFinder, 'neighbours'>
+}
+
+/** Connects the placement of pins with the members of the cluster. */
+export function memberCalls({ peers, consensus, metrics, known, trust, finder }: MemberSources): MemberCalls {
+  const { peerId, member, canRebuild, isTrustedToStore } = peers
+  return {
+    peerId,
+    canRebuild,
+    isTrustedToStore,
+    refusing: () => trust.refusing,
+    latest: (name) => metrics.latest(name),
+    names: () => metrics.names(),
+    label: (peer) => labelOf(metrics, peer),
+    livePeers: async (options) => {
+      const live = new Set(metrics.latest('ping').map(({ peer }) => peer))
+      return (await consensus.peers(options)).filter((peer) => peer === peerId || live.has(peer))
+    },
+    isKnownMember: (peer) => known.tags().has(peer),
+    ids: (options) => member(peerId).peers(options),
+    repoStat: (peer, options) => member(peer).repoStat(options),
+    hasContent: (peer, cid, options) => hasContent(member(peer), cid, options),
+    statusOn: (peer, cid, options) =>
+      member(peer).status(cid, { signal: withTimeout(OVERVIEW_TIMEOUT, options.signal) }),
+    neighbours: (pin, options) => finder.neighbours(pin, options),
+    failedPins: (peer, options) => failedPins(member(peer), options)
+  }
+}
+
+async function hasContent(member: Member, cid: CID, options: AbortOptions = {}): Promise<boolean> {
+  try {
+    const { status } = await member.status(cid, { signal: withTimeout(MEMBER_TIMEOUT, options.signal) })
+    return status === 'pinned'
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    if (isRefusal(err)) throw err
+    return false
+  }
+}
+
+async function* failedPins(member: Member, options: AbortOptions): AsyncGenerator<CID, void, undefined> {
+  const limited = { signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
+  for await (const { cid } of member.statusAll(TrackerStatusBits.pin_error, limited)) yield cid
+}

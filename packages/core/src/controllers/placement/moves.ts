@@ -1,0 +1,222 @@
+/**
+ * Finishes the moves that repair, drains, policies and rebalancing have started. No other background work removes an
+ * allocation.
+ *
+ * States: a moving pin has its new peers beside the old ones, and `ControlState` has the rest of the intent. The owner polls
+ * the new peers, removes the old ones, and clears that state. A step of a rebalancing is optional, so it is reverted if it
+ * stalls. A pin that needs further peers passes back to the `repair` controller.
+ *
+ * Invariant: an allocation that may have the content is removed only after other peers have confirmed their replicas, a
+ * trusted one among them, and only from the version of the pin that was checked.
+ *
+ * Restart: any peer that becomes the owner continues. The time until a step counts as stalled starts again.
+ */
+import { controlOf } from '@ipfs-cluster/api'
+import type { ControlState, PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { estimatedSize } from '../../allocation/allocator/index.ts'
+import { factorsOf } from '../../allocation/policies/index.ts'
+import { trustAdvice } from '../../consensus/index.ts'
+import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { isMoving, isReplicated, withMove } from '../../state/index.ts'
+import type { Attempt, Controller, PinSource, Result } from '../runtime/index.ts'
+import { MAX_PARALLEL_PINS, STALL_TIMEOUT } from './defaults.ts'
+import type { RepairComponents } from './interface.ts'
+import type { PeerStates } from './peer-states.ts'
+import { reallocated } from './placement-rules.ts'
+import type { PlacementRules } from './placement-rules.ts'
+import { trim } from './plan.ts'
+import type { Holder } from './plan.ts'
+import { isFetching } from './transfers.ts'
+import type { Transfers } from './transfers.ts'
+
+/** Milliseconds for which a rebalancing waits to remove a surplus replica. Peers may be processing its previous step. */
+const CONFIRMATION_TIMEOUT = 10_000
+
+type Step = NonNullable<ControlState['rebalance']>
+
+export interface MovesComponents extends RepairComponents {
+  states: PeerStates
+  rules: PlacementRules
+  transfers: Transfers
+  /** Passes the key of a pin to the `repair` controller. */
+  repair: (key: string) => void
+}
+
+export class Moves implements Controller {
+  readonly name = 'moves'
+  readonly concurrency = MAX_PARALLEL_PINS
+  readonly backoff: { initial: number; max: number }
+  readonly pins: PinSource
+  /** Removals of allocations since the start. */
+  trimmed = 0
+  readonly #components: MovesComponents
+  /** Peers that refused to report whether they have the content of a pin. */
+  readonly #refusing = new Set<PeerId>()
+
+  /** @param delay - milliseconds until the first check of a move. Each check queries other peers, so later ones back off */
+  constructor(components: MovesComponents, delay: number) {
+    const { rules } = components
+    this.#components = components
+    this.backoff = { initial: delay, max: 32 * delay }
+    this.pins = {
+      debounce: delay,
+      filter: () => rules.filter(),
+      select: (pin) => (isMoving(pin) || rules.plan(pin).action === 'trim') && rules.isOwner(pin)
+    }
+  }
+
+  async reconcile(key: string, { signal, age }: Attempt): Promise<Result> {
+    const { consensus, rules, transfers } = this.#components
+    const pin = await consensus.state.get(pinKeyToCid(key), { signal })
+    const isDone =
+      pin === undefined || !rules.isOwner(pin) || (await this.#advance(pin, age(pin.allocations?.join()), { signal }))
+    return isDone ? transfers.freeSlot(key) : 'wait'
+  }
+
+  /**
+   * Completes the step of a rebalancing if it is confirmed, and reverts it if it has stalled.
+   *
+   * @param age - milliseconds since its start; Infinity to wait no longer
+   * @returns false if the step has not ended
+   */
+  async endStep(pin: Pin, step: Step, age: number, options: AbortOptions): Promise<boolean> {
+    const { writer, policies } = this.#components
+    const policy = await policies.of(pin, options)
+    // In this order, because a fetch that has just succeeded is no longer running.
+    const isStalled = await this.#isStalled(pin, step, age, options)
+    const isConfirmed = await this.#isConfirmed(pin, step, policy, options)
+    if (!isConfirmed && !isStalled) return false
+    const allocations = pin.allocations ?? []
+    const kept = allocations.filter((peer) => peer !== (isConfirmed ? step.from : step.to))
+    const changed = { ...pin, ...(isConfirmed && factorsAfter(pin, step, policy, kept)) }
+    const isEnough = kept.length >= Math.max(1, changed.replicationFactorMin)
+    const ended = reallocated(isEnough ? changed : pin, isEnough ? kept : allocations, { rebalance: undefined })
+    return writer.swap(pin, ended, 'placement', options)
+  }
+
+  /** Explains why peers do not confirm their replicas. */
+  refusals(): string[] {
+    const { peerId, label } = this.#components
+    return [...this.#refusing]
+      .filter((peer) => this.#components.states.isOnline(peer))
+      .map(
+        (peer) =>
+          `${label(peer)} does not trust this peer, so it does not report which pins it has. ` +
+          `To fix that, ${trustAdvice('that peer', [peerId], this.#components.consensus.quorum !== undefined)}`
+      )
+  }
+
+  /** @returns false if the pin has to be checked again */
+  async #advance(pin: Pin, age: number, options: AbortOptions): Promise<boolean> {
+    const { writer, rules, repair } = this.#components
+    const { rebalance } = controlOf(pin)
+    if (rebalance !== undefined) return this.endStep(pin, rebalance, age, options)
+    const { action } = rules.plan(pin)
+    if (action === 'allocate') repair(pinKey(pin.cid))
+    if (action === 'trim') return this.#trim(pin, options)
+    return action === 'allocate' || !isMoving(pin) || writer.swap(pin, withMove(pin, {}), 'placement', options)
+  }
+
+  async #trim(pin: Pin, options: AbortOptions): Promise<boolean> {
+    const { writer, rules } = this.#components
+    const replicas = rules.replicas(pin)
+    const holders = await this.#holders(pin, replicas, options)
+    const kept = trim(pin, holders, replicas)
+    if (kept.length === holders.length || kept.length === 0) return false
+    const trimmed = reallocated(pin, kept)
+    const isDone = rules.plan(trimmed).action === 'none'
+    if (!(await writer.swap(pin, isDone ? withMove(trimmed, {}) : trimmed, 'placement', options))) return false
+    this.trimmed++
+    return isDone
+  }
+
+  /** A new peer has to confirm its replica. Without one, the minimum of the policy among the other peers has to. */
+  async #isConfirmed(
+    pin: Pin,
+    { from, to }: Step,
+    policy: Policy | undefined,
+    options: AbortOptions
+  ): Promise<boolean> {
+    const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
+    const others = (pin.allocations ?? []).filter((peer) => peer !== from)
+    if (to !== '' && !(others.includes(to) && (await this.#hasContent(to, pin.cid, options)))) return false
+    if (from === '' || (to !== '' && (isTrusted(to) || !isTrusted(from)))) return true
+    const answers = await Promise.all(others.map((peer) => this.#hasContent(peer, pin.cid, options)))
+    const confirmed = others.filter((_, i) => answers[i])
+    return confirmed.length >= (policy ? factorsOf(policy) : pin).replicationFactorMin && confirmed.some(isTrusted)
+  }
+
+  async #isStalled(pin: Pin, { to }: Step, age: number, options: AbortOptions): Promise<boolean> {
+    if (to === '') return age > CONFIRMATION_TIMEOUT
+    if (age === Infinity || this.#refusing.has(to) || pin.allocations?.includes(to) !== true) return true
+    if (age <= STALL_TIMEOUT) return false
+    const bytes = await estimatedSize(this.#components.sizes, pin, options)
+    return !(await isFetching(this.#components, { cid: pin.cid, to, bytes, since: performance.now() - age }, options))
+  }
+
+  /**
+   * The peers that a pin is allocated to. Those allocated last are queried first, since the others probably have the
+   * content. The queries end as soon as no peer can be removed, whatever the others would reply.
+   */
+  async #holders(pin: Pin, replicas: number, options: AbortOptions): Promise<Holder[]> {
+    const holders = await Promise.all(
+      (pin.allocations ?? []).map(async (peer): Promise<Holder> => {
+        const state = this.#components.rules.stateOf(pin, peer)
+        const lacksContent = state === 'leaving' && (await this.#lacksContent(peer, pin.cid, options))
+        // Assumes that all peers have the content, until they are queried.
+        return {
+          peer,
+          state,
+          isPinned: state === 'online',
+          lacksContent,
+          isUntrusted: !this.#components.isTrustedToStore(peer, pin)
+        }
+      })
+    )
+    for (const [i, holder] of [...holders.entries()].reverse()) {
+      if (trim(pin, holders, replicas).length === holders.length) break
+      if (holder.isPinned) holders[i] = { ...holder, isPinned: await this.#hasContent(holder.peer, pin.cid, options) }
+    }
+    return holders
+  }
+
+  /** True if a peer reported that it lacks the content, and has not pinned it since. It may be down by now. */
+  async #lacksContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
+    const { holdings, states } = this.#components
+    if (!holdings.lastMissing(peer).has(pinKey(cid))) return false
+    return !states.isOnline(peer) || !(await this.#hasContent(peer, cid, options))
+  }
+
+  /** False as well for a peer that refuses to reply, so that a replica that may be the last one is not removed. */
+  async #hasContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
+    try {
+      const hasContent = await this.#components.hasContent(peer, cid, options)
+      this.#refusing.delete(peer)
+      return hasContent
+    } catch (err) {
+      if (!isRefusal(err)) throw err
+      this.#refusing.add(peer)
+      return false
+    }
+  }
+}
+
+/** A pin gets the factors of its policy only once its allocations match them, so an interrupted correction stays visible. */
+function factorsAfter(
+  pin: Pin,
+  { from, to }: Step,
+  policy: Policy | undefined,
+  { length }: readonly PeerId[]
+): Partial<Pin> {
+  if (policy === undefined || !isReplicated(pin)) return {}
+  const factors = factorsOf(policy)
+  if (length >= factors.replicationFactorMin && length <= factors.replicationFactorMax) return factors
+  // Otherwise, repair would undo this step before the next one.
+  if (from === '') return { replicationFactorMax: Math.max(pin.replicationFactorMax, length) }
+  return to === ''
+    ? { replicationFactorMin: Math.min(pin.replicationFactorMin, factors.replicationFactorMin, length) }
+    : {}
+}

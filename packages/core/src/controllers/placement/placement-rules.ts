@@ -1,0 +1,120 @@
+import { controlOf, leavingPeersOf, stayingPeersOf, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import { DEFAULT_PING_INTERVAL } from '../../allocation/monitor/index.ts'
+import { spreadDeficit } from '../../allocation/policies/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import {
+  byPlacement,
+  isCodedShard,
+  isMoving,
+  isReplicated,
+  mayBeMoving,
+  moveOf,
+  policyNameOf,
+  withMove
+} from '../../state/index.ts'
+import type { MoveState, PinView } from '../../state/index.ts'
+import { MERGE_FAILURE_MARGIN } from './defaults.ts'
+import type { RepairComponents, RepairInit } from './interface.ts'
+import type { PeerStates } from './peer-states.ts'
+import { planPin, replicasToKeep } from './plan.ts'
+import type { PeerState, PinPlan } from './plan.ts'
+
+/** Applies the pure functions of `plan.ts` to the current states of the peers. */
+export class PlacementRules {
+  readonly #components: RepairComponents & { states: PeerStates }
+  readonly isRepinning: boolean
+  readonly rebuildsShards: boolean
+  /** Milliseconds before its report of a failed merge from which a peer may lack changes. */
+  readonly #mergeMargin: number
+
+  constructor(components: RepairComponents & { states: PeerStates }, init: RepairInit) {
+    this.#components = components
+    this.isRepinning = !(init.disableRepinning ?? true)
+    this.rebuildsShards = init.repair?.rebuildShards ?? true
+    // A peer notices the failure when it is polled.
+    this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
+  }
+
+  /** The next step for a pin. An intended surplus is always part of a move, so repair can remove any other. */
+  plan(pin: Pin): PinPlan {
+    const repairs = this.repairs(pin)
+    return planPin(pin, {
+      stateOf: (peer) => this.stateOf(pin, peer),
+      isTrusted: (peer) => this.#components.isTrustedToStore(peer, pin),
+      hasLostSpread: () => this.spreadDeficit(pin) > 0,
+      repairs,
+      trims: repairs || isMoving(pin),
+      ...(isMoving(pin) && { replicas: this.replicas(pin) })
+    })
+  }
+
+  /** Returns a test that is false for pins that need no step. These are nearly all, and a scan does not decode them. */
+  filter(): (view: PinView) => boolean {
+    const { states, holdings, policies, isTrustedToStore: isTrusted } = this.#components
+    const isOverloaded = (peer: PeerId): boolean =>
+      holdings.fullPeers().includes(peer) &&
+      (holdings.lastMissing(peer).size > 0 || holdings.mergeFailedAt(peer) !== undefined)
+    const unsettled = (forShards: boolean): ((view: PinView) => boolean) =>
+      byPlacement((placement) => {
+        const stateOf = (peer: PeerId): PeerState => states.get(peer, performance.now(), forShards)
+        const repairs = forShards ? this.rebuildsShards : this.isRepinning
+        // The policy of the pin is unknown here, so any may apply.
+        const rules = { stateOf, isTrusted, hasLostSpread: () => policies.isEnabled, repairs, trims: repairs }
+        return (
+          placement.allocations?.some(isOverloaded) === true ||
+          planPin({ ...placement, type: 'pin' }, rules).action !== 'none'
+        )
+      })
+    const [asReplicas, asShard] = [unsettled(false), unsettled(true)]
+    return (view) => mayBeMoving(view) || asReplicas(view) || (view.type === 'shard-pin' && asShard(view))
+  }
+
+  /** True if the lost replicas of a pin are replaced automatically. */
+  repairs(pin: Pin): boolean {
+    return isCodedShard(pin) ? this.rebuildsShards : this.isRepinning
+  }
+
+  isOwner(pin: Pin): boolean {
+    return this.#components.ownership.isOwner(unitOf(pin))
+  }
+
+  /** Number of replicas to keep while peers are leaving. */
+  replicas(pin: Pin): number {
+    // The successors of the leaving peers that the pin names are allocated already.
+    const current = stayingPeersOf(pin).filter((peer) => this.stateOf(pin, peer) !== 'down').length
+    return replicasToKeep(pin, controlOf(pin).replicas ?? current)
+  }
+
+  stateOf(pin: Pin, peer: PeerId): PeerState {
+    const { states, holdings } = this.#components
+    if (leavingPeersOf(pin).includes(peer)) return 'leaving'
+    const state = states.get(peer, performance.now(), isCodedShard(pin))
+    if (state !== 'online') return state
+    // A full peer keeps what it has, and gives up what it cannot store.
+    if (!holdings.fullPeers().includes(peer)) return state
+    const mayBeUnmerged =
+      pin.timestamp.toMilliseconds() > (holdings.mergeFailedAt(peer) ?? Infinity) - this.#mergeMargin
+    return mayBeUnmerged || holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
+  }
+
+  /** Number of values of the `spread` tag that a pin lacks without its peers that are down, and with further ones. */
+  spreadDeficit(pin: Pin, further: readonly PeerId[] = []): number {
+    const { policies } = this.#components
+    const policy = policies.find(policyNameOf(pin))
+    if (policy?.spread === undefined || !isReplicated(pin)) return 0
+    const remaining = (pin.allocations ?? []).filter((peer) => this.stateOf(pin, peer) !== 'down')
+    return spreadDeficit(policy, policies.peers(), [...remaining, ...further])
+  }
+}
+
+/** One peer handles all shards of a group, which are identified by their index shard. */
+export function unitOf({ cid, type, reference }: Pin): CID {
+  return type === 'shard-pin' ? (reference ?? cid) : cid
+}
+
+/** The pin with other allocations, and changes to its move. */
+export function reallocated(pin: Pin, allocations: PeerId[], move: MoveState = {}): Pin {
+  return withMove({ ...pin, allocations, timestamp: Time.now() }, { ...moveOf(pin), ...move })
+}

@@ -1,0 +1,98 @@
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { Store } from '../../consensus/index.ts'
+import type { PinView } from '../../state/index.ts'
+
+/**
+ * Background work that brings one key at a time to the state that the replicated stores call for. A controller has no
+ * timer, queue or retry set of its own, and keeps in memory only what a resync can rebuild. Times are in milliseconds.
+ *
+ * @example
+ * runtime.add({
+ *   name: 'unnamed',
+ *   pins: { filter: () => (view) => view.type === 'pin', select: (pin) => pin.name === '' },
+ *   async reconcile(key, { signal, owns }) {
+ *     const cid = pinKeyToCid(key)
+ *     if (owns(cid)) await writer.update(cid, 'edit', (pin) => pin && { ...pin, name: pin.name || 'unnamed' }, { signal })
+ *   }
+ * })
+ */
+export interface Controller extends QueueOptions {
+  /** Set if the controller changes only this peer. Followers run no others. @default false */
+  readonly isLocal?: boolean
+  /** Stores that must be up to date. The controller is paused otherwise. @default none */
+  readonly needs?: readonly Store[]
+  /** Time that each peer leaves to the one before it, see {@link Attempt.owns}. @default only the owner acts */
+  readonly takeoverAfter?: number
+  /** Queues the keys of pins when they change, and at each resync. */
+  readonly pins?: PinSource
+  /** Queues keys on other events. Called at the start. @returns a function that unsubscribes */
+  watch?(queue: Queue): () => void
+  /** Lists keys at each resync, after the scan for `pins`. Those that are queued already keep their time. */
+  keys?(resync: Resync): AsyncIterable<string> | Iterable<string>
+  /** Time between two resyncs. @default `state_sync_interval`, together with the other controllers */
+  readonly resyncInterval?: number
+  /**
+   * Must read the current state, because the key can be outdated or queued needlessly. Never runs twice at once for a key.
+   * An error is reported, and the key is retried with backoff.
+   */
+  reconcile(key: string, attempt: Attempt): Promise<Result>
+}
+
+export interface QueueOptions {
+  /** Name in `ipfs-cluster-ctl health workers`: lowercase words with hyphens. */
+  readonly name: string
+  /** Keys that are reconciled at once. @default 16 */
+  readonly concurrency?: number
+  /** Keys that are due, and also keys that are due later. A resync finds those that do not fit. @default 10,000 */
+  readonly capacity?: number
+  /** Bounds of the delay after an error or `wait`. @default 1 second to 5 minutes */
+  readonly backoff?: { readonly initial: number; readonly max: number }
+}
+
+/** Nothing if the key is settled, `wait` to check it again after half of its age, or the time until the next check. */
+export type Result = void | 'wait' | { readonly after: number }
+
+export interface PinSource {
+  /** Returns a test that spares a scan from decoding settled pins. It can cache results, because each scan gets a new one. */
+  filter(): (view: PinView) => boolean
+  /** @returns true to queue the pin, or the time until it is due */
+  select(pin: Pin): boolean | number
+  /** Time from a change of a pin until it is due, because changes often come in groups. @default 0 */
+  readonly debounce?: number
+}
+
+/** One call of {@link Controller.reconcile}. */
+export interface Attempt {
+  /** Aborts when the peer stops. */
+  readonly signal: AbortSignal
+  /** Time since the first attempt for the key, or since `version` has changed. Starts again after a restart. */
+  readonly age: (version?: string) => number
+  /**
+   * True if this peer should act: it is the owner, or the peers before it have each had `takeoverAfter`.
+   *
+   * @param preferred - see `Ownership.rank`
+   */
+  readonly owns: (cid: CID, preferred?: readonly PeerId[] | null) => boolean
+}
+
+/** One call of {@link Controller.keys}. */
+export interface Resync {
+  readonly signal: AbortSignal
+  /** Joins the shared scan of the pinset. Call it before any other `await`, or it needs a scan of its own. */
+  readonly scan: (visit: (views: readonly PinView[]) => void | Promise<void>) => Promise<void>
+}
+
+/** The queue of a controller. */
+export interface Queue {
+  /** Keys that are due, running or due later. */
+  readonly size: number
+  /** Keys whose last attempt has failed. */
+  readonly failing: number
+  /** The errors of the first few of these keys, each after its CID or name. */
+  failures(): string[]
+  /** Queues a key, or brings it forward. If it is running, it runs again. @param delay - defaults to 0 */
+  add(key: string, delay?: number): void
+  /** Requests a resync, after an event that can affect any key. */
+  resync(): void
+}

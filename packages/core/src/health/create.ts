@@ -1,0 +1,72 @@
+import type { PeerId, Time } from '@ipfs-cluster/api'
+import type { AccessParts } from '../access/create.ts'
+import { EVERYBODY } from '../consensus/crdt/index.ts'
+import { lacksChanges } from '../consensus/index.ts'
+import type { Consensus } from '../consensus/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import type { ContentParts } from '../content/create.ts'
+import type { ControllersParts } from '../controllers/create.ts'
+import type { Disk } from '../members/disk-usage.ts'
+import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
+import type { ClusterNetwork } from '../members/member.ts'
+import type { PinTracker } from '../tracker/index.ts'
+import * as checks from './peer-checks.ts'
+import { HealthRegistry } from './registry.ts'
+
+/** Milliseconds for which a pin can be queued. */
+const MAX_WAIT = 6 * 3_600_000
+
+export interface HealthDependencies {
+  peerId: PeerId
+  disk: Disk
+  network: Pick<ClusterNetwork, 'isIsolated'>
+  consensus: Consensus
+  records: Records
+  tracker: PinTracker
+  swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
+}
+
+/** Registers the checks that a peer makes of itself. Those of the whole cluster are listed in `cluster-checks.ts`. */
+export function createHealth(
+  { peerId, disk, network, consensus, records, tracker, swarm }: HealthDependencies,
+  { access, content, controllers }: { access: AccessParts; content: ContentParts; controllers: ControllersParts }
+): HealthRegistry {
+  const health = new HealthRegistry()
+  health.register(checks.ipfs)
+  health.register({ ...checks.consensus, isFailing: () => consensus.stalled?.includes(peerId) === true })
+  health.register(checks.disk)
+  health.register({ ...checks.checksums, isFailing: () => disk.hasUnverifiedTables() })
+  health.register({ ...checks.datastore, isFailing: () => disk.isDamaged() })
+  health.register(checks.capacity)
+  health.register(checks.storage)
+  health.register(checks.bucket)
+  health.register(checks.bucketGc)
+  health.register(checks.swarmKey)
+  health.register({ ...checks.swarm, isFailing: () => swarm.hasUnconnectedMembers })
+  health.register(checks.network)
+  health.register(checks.reachable)
+  health.register(checks.address)
+  health.register(checks.announce)
+  health.register(checks.gateway)
+  health.register(checks.sites)
+  health.register({ ...checks.sync, isFailing: () => lacksChanges(consensus) })
+  health.register(checks.history)
+  health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })
+  health.register({ ...checks.blocks, isFailing: async () => (await content.replicas.damaged()).length > 0 })
+  health.register({ ...checks.queue, isFailing: () => isStuck(tracker.queuedSince()) })
+  health.register({ ...checks.discovery, isFailing: () => network.isIsolated?.() === true })
+  health.register({ ...checks.webhooks, isFailing: () => controllers.webhooks.hasProblems })
+  health.register(checks.api)
+  health.register({ ...checks.denylist, isFailing: () => access.denials.hasProblem })
+  health.register({
+    ...checks.wildcard,
+    isFailing: () => records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY)
+  })
+  health.register({ ...checks.records, isFailing: () => records.isStalled })
+  health.register({ ...checks.tokens, isFailing: () => records.hasLoss() })
+  return health
+}
+
+function isStuck(queuedSince: Time | undefined): boolean {
+  return queuedSince !== undefined && Date.now() - queuedSince.toMilliseconds() > MAX_WAIT
+}

@@ -1,0 +1,64 @@
+import { quote, Time } from '@ipfs-cluster/api'
+import type { Check, PeerCheck, PeerFacts } from './interface.ts'
+import { namesOf } from './names.ts'
+
+/** The checks that this peer makes of itself. Other peers receive only the names of those that fail. */
+export class HealthRegistry {
+  readonly #checks = new Map<string, PeerCheck>()
+  /** Unix milliseconds since which each check has been failing. */
+  readonly #since = new Map<string, number>()
+
+  /** Problems of the same severity are shown in the order of these calls. @throws Error if the name is taken */
+  register(check: PeerCheck): void {
+    if (this.#checks.has(check.name)) throw new Error(`two health checks have the name ${quote(check.name)}`)
+    this.#checks.set(check.name, check)
+  }
+
+  /** Each check for the whole cluster, with all peers that fail it. */
+  get checks(): Check[] {
+    return Array.from(this.#checks.values(), acrossPeers)
+  }
+
+  /** The problems that another peer reports, without those of checks that only other releases have. */
+  known(problems: Readonly<Record<string, Time>>): Record<string, Time> {
+    return Object.fromEntries(Object.entries(problems).filter(([name]) => this.#checks.has(name)))
+  }
+
+  /**
+   * @param now - Unix milliseconds
+   * @returns the start of each problem that has lasted long enough to count, by check
+   */
+  async evaluate(facts: PeerFacts, now: number = Date.now()): Promise<Record<string, Time>> {
+    const problems: Record<string, Time> = {}
+    for (const { name, after = 0, isFailing } of this.#checks.values()) {
+      const hasFailed = await Promise.resolve(facts)
+        .then(isFailing)
+        .catch(() => true)
+      const since = Math.min(this.#since.get(name) ?? now, now)
+      if (hasFailed) this.#since.set(name, since)
+      else this.#since.delete(name)
+      if (hasFailed && now - since >= after) problems[name] = Time.fromDate(new Date(since)).truncate()
+    }
+    return problems
+  }
+}
+
+function acrossPeers({ name, severity, needsNode = false, ok, detail, text, advice }: PeerCheck): Check {
+  return {
+    name,
+    ok,
+    detail,
+    find({ peers }) {
+      const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
+      const names = namesOf(failing)
+      const isUnknown = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
+      if (failing.length === 0) return isUnknown ? 'unknown' : undefined
+      return {
+        state: typeof severity === 'string' ? severity : severity(failing),
+        text: text(names, failing),
+        advice: advice(names, failing),
+        peers: failing.map(({ id }) => id)
+      }
+    }
+  }
+}

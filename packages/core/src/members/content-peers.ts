@@ -1,0 +1,79 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PinInfo } from '@ipfs-cluster/api'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import { withTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { failureDomainsOf } from '../allocation/failure-domains.ts'
+import type { ContentPeers } from '../content/create.ts'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { reportedShares } from '../tracker/volunteer/index.ts'
+import { MEMBER_TIMEOUT } from './defaults.ts'
+import type { PeerDirectory } from './directory.ts'
+import type { KnownMembers } from './known-members.ts'
+import type { Member } from './member.ts'
+import { labelOf, peernameOf } from './metrics.ts'
+import type { ClusterMetrics } from './metrics.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
+
+export interface ContentPeersComponents {
+  ipfs: Pick<IpfsConnector, 'getBlock'>
+  metrics: ClusterMetrics
+  known: Pick<KnownMembers, 'down'>
+  schedulingStates: Pick<SchedulingStates, 'kindOf'>
+}
+
+/** Gives the `content` directory its access to the members of the cluster. */
+export function contentPeers(
+  { ipfs, metrics, known, schedulingStates }: ContentPeersComponents,
+  peers: PeerDirectory
+): ContentPeers {
+  const { member } = peers
+  return {
+    ...peers,
+    isMaintained: (peer) => schedulingStates.kindOf(peer) === 'maintenance',
+    label: (peer) => labelOf(metrics, peer, known.down()),
+    hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
+      try {
+        return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
+      } catch (err) {
+        signal?.throwIfAborted()
+        return isRefusal(err) ? false : undefined
+      }
+    },
+    readBlock: (peer, cid, options) => readBlock(member(peer), ipfs, cid, options),
+    holder: member,
+    peername: (peer) => peernameOf(metrics, peer, known.down()),
+    domain: (peer) => {
+      const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
+      return domains.join(', ').replaceAll('tag:', '')
+    },
+    everyPeer: () => {
+      // A volunteer stores only a share of these pins.
+      const volunteers = reportedShares(metrics)
+      return [...peers.livePeers(), ...known.down().map(({ id }) => id)].filter((id) => !volunteers.has(id))
+    }
+  }
+}
+
+function isPinned({ status }: PinInfo): boolean {
+  return status === 'pinned'
+}
+
+/**
+ * Reads a block from the IPFS node of a peer. Go peers do not support that, so the IPFS node of this peer fetches it.
+ */
+async function readBlock(
+  member: Member,
+  ipfs: Pick<IpfsConnector, 'getBlock'>,
+  cid: CID,
+  options: AbortOptions
+): Promise<Uint8Array> {
+  const limited = { signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
+  try {
+    return await member.getBlock(cid, limited)
+  } catch (err) {
+    if (!(err instanceof ClusterError) || err.code !== 'ERR_RPC_SERVER') throw err
+    return ipfs.getBlock(cid, limited)
+  }
+}

@@ -1,0 +1,55 @@
+import type { PeerId } from '@ipfs-cluster/api'
+import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
+import { pingTtl } from '../allocation/monitor/index.ts'
+import type { Consensus } from '../consensus/index.ts'
+import type { ContentParts } from '../content/create.ts'
+import { DEFAULT_PEER_WATCH_INTERVAL } from './defaults.ts'
+import type { PeerDirectory } from './directory.ts'
+import type { ClusterEvents } from './events.ts'
+import { labelOf } from './metrics.ts'
+import type { ClusterMetrics } from './metrics.ts'
+import { Ownership } from './ownership.ts'
+import { RemovalWatch } from './removal-watch.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
+import { Statuses } from './status/statuses.ts'
+import { TrustWatch } from './trust-watch.ts'
+
+export interface MembersDependencies {
+  logger: ComponentLogger
+  events: EventBus<ClusterEvents>
+  consensus: Consensus
+  metrics: ClusterMetrics
+  schedulingStates: SchedulingStates
+}
+
+/** Watches and queries the other peers, and divides work among them. */
+export interface MembersParts {
+  readonly trust: TrustWatch
+  readonly removal: RemovalWatch
+  readonly ownership: Ownership
+  readonly statuses: Statuses
+}
+
+export function createMembers(
+  { logger, events, consensus, metrics, schedulingStates }: MembersDependencies,
+  { peers, content }: { peers: PeerDirectory; content: ContentParts },
+  init: { followerMode?: boolean; peerWatchInterval?: number; monitorPingInterval?: number }
+): MembersParts {
+  const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
+  const { peerId, member, livePeers, onCutOff, limits } = peers
+  const { holdings, erasure } = content
+  const log = logger.forComponent('cluster')
+  const label = (peer: PeerId): string => labelOf(metrics, peer)
+  return {
+    trust: new TrustWatch({ log, peerId, consensus, member, label }, { interval, followerMode }),
+    removal: new RemovalWatch({ log, peerId, consensus, events }, interval),
+    ownership: new Ownership(
+      { peerId, consensus, schedulingStates, holdings, livePeers },
+      pingTtl(init.monitorPingInterval)
+    ),
+    statuses: new Statuses(
+      { log, peerId, state: consensus.state, metrics, consensus, erasure, member, onCutOff },
+      { followerMode, limits }
+    )
+  }
+}

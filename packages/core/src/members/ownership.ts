@@ -1,0 +1,104 @@
+import { BoundedCache, peerIdToBytes } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { blake2b } from '@noble/hashes/blake2.js'
+import type { CID } from 'multiformats/cid'
+import type { Consensus } from '../consensus/index.ts'
+import type { ClusterHoldings } from '../content/replicas/index.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
+
+/** Every ranking needs the hashes of all candidates. */
+const peerHashes = new BoundedCache<PeerId, Uint8Array>(4096)
+
+/** Later peers share this rank, so that none keeps work in memory for long. */
+const LAST_RANK = 5
+
+export interface OwnershipComponents {
+  peerId: PeerId
+  consensus: Pick<Consensus, 'isTrusted' | 'leader'>
+  /** Go peers and followers do not subscribe to the scheduling states. */
+  schedulingStates: Pick<SchedulingStates, 'subscribers'>
+  holdings: Pick<ClusterHoldings, 'mergeFailedAt' | 'nodeDownFor'>
+  /** Members with a valid ping, including this peer. */
+  livePeers: () => readonly PeerId[]
+}
+
+/**
+ * The one rule for which peer does the work for a CID, without communication. The candidates are ranked by
+ * {@link byDistance}, after the Raft leader. The first is the owner. Peers can disagree about who is up, so the rule
+ * avoids duplicate work, but is no lock.
+ */
+export class Ownership {
+  readonly #components: OwnershipComponents
+  readonly #nodeTimeout: number
+  #candidates: readonly PeerId[] | undefined
+
+  /** @param nodeTimeout - milliseconds for which an IPFS node is down before other peers take over from its peer */
+  constructor(components: OwnershipComponents, nodeTimeout: number) {
+    this.#components = components
+    this.#nodeTimeout = nodeTimeout
+  }
+
+  /** The trusted peers of this implementation that are up, including this one. Sorted. */
+  writers(): PeerId[] {
+    const { peerId, consensus, schedulingStates, livePeers } = this.#components
+    const subscribers = new Set(schedulingStates.subscribers())
+    const others = livePeers().filter((peer) => peer !== peerId && subscribers.has(peer) && consensus.isTrusted(peer))
+    return [peerId, ...others].sort()
+  }
+
+  /** The writers that can merge changes and have an IPFS node. If there are none, each peer works alone. */
+  candidates(): readonly PeerId[] {
+    if (this.#candidates !== undefined) return this.#candidates
+    const { peerId, holdings } = this.#components
+    const able = this.writers().filter(
+      (peer) => holdings.mergeFailedAt(peer) === undefined && holdings.nodeDownFor(peer) < this.#nodeTimeout
+    )
+    // A scan ranks a whole batch of pins at once.
+    queueMicrotask(() => (this.#candidates = undefined))
+    return (this.#candidates = able.length > 0 ? able : [peerId])
+  }
+
+  isOwner(cid: CID): boolean {
+    return this.rank(cid) === 0
+  }
+
+  /**
+   * The position of this peer among the candidates, from 0 for the owner to 5.
+   *
+   * @param preferred - peers that come first, because the work is cheaper for them
+   */
+  rank(cid: CID, preferred: readonly PeerId[] | null = null): number {
+    const { peerId, consensus } = this.#components
+    const priority = (peer: PeerId): number =>
+      2 * Number(preferred?.includes(peer) === true) + Number(peer === consensus.leader)
+    const ranked = byDistance(cid.bytes, this.candidates()).sort((a, b) => priority(b) - priority(a))
+    return ranked.includes(peerId) ? Math.min(ranked.indexOf(peerId), LAST_RANK) : LAST_RANK
+  }
+}
+
+/** Sorts peers by the distance of their hashes to that of a key, as Go peers do (docs/spec/wire.md#95-repinning). */
+export function byDistance(key: Uint8Array, peers: readonly PeerId[]): PeerId[] {
+  if (peers.length < 2) return [...peers]
+  const target = hash(key)
+  return peers.toSorted((a, b) => (isCloser(hashOfPeer(a), hashOfPeer(b), target) ? -1 : 1))
+}
+
+function hashOfPeer(peer: PeerId): Uint8Array {
+  const digest = peerHashes.get(peer) ?? hash(peerIdToBytes(peer))
+  peerHashes.set(peer, digest)
+  return digest
+}
+
+function hash(bytes: Uint8Array): Uint8Array {
+  return blake2b(bytes, { dkLen: 32 })
+}
+
+/** Compares XOR distances as big-endian numbers. */
+function isCloser(a: Uint8Array, b: Uint8Array, target: Uint8Array): boolean {
+  for (let i = 0; i < target.length; i++) {
+    const byte = target[i] ?? 0
+    const difference = ((a[i] ?? 0) ^ byte) - ((b[i] ?? 0) ^ byte)
+    if (difference !== 0) return difference < 0
+  }
+  return true
+}

@@ -1,0 +1,123 @@
+import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
+import type { AccessParts } from '../access/create.ts'
+import type { AllocationParts } from '../allocation/create.ts'
+import type { Consensus, PinWriter } from '../consensus/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import type { ContentParts } from '../content/create.ts'
+import type { IpfsConnector } from '../ipfs/index.ts'
+import type { MembersParts } from '../members/create.ts'
+import type { PeerDirectory } from '../members/directory.ts'
+import type { ClusterEvents } from '../members/events.ts'
+import type { SchedulingStates } from '../members/scheduling-states.ts'
+import { ClusterAdder } from './add/cluster-adder.ts'
+import type { ClusterAdderComponents } from './add/cluster-adder.ts'
+import { untilPinned } from './add/converting.ts'
+import { Aliases, AliasTable } from './aliases/index.ts'
+import { Confirmations } from './pin/confirmations.ts'
+import { DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
+import { Pinning } from './pin/pinning.ts'
+import type { PinningInit } from './pin/pinning.ts'
+import { Replacements } from './pin/replacements.ts'
+import { ChildPins } from './pin/sharded/child-pins.ts'
+import { PinRequests, Reservations } from './requests/index.ts'
+
+export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
+  logger: ComponentLogger
+  events: EventBus<ClusterEvents>
+  ipfs: IpfsConnector
+  consensus: Pick<Consensus, 'state' | 'versions'>
+  writer: PinWriter
+  records: Records
+  schedulingStates: SchedulingStates
+}
+
+/** The directories that operations and controllers build on. */
+export interface LowerParts {
+  peers: PeerDirectory
+  allocation: AllocationParts
+  access: AccessParts
+  content: ContentParts
+  members: MembersParts
+}
+
+/** Carries out the calls of clients, by recording their intent in the replicated stores. */
+export interface OperationsParts {
+  readonly confirmations: Confirmations
+  readonly childPins: ChildPins
+  readonly pinning: Pinning
+  readonly replacements: Replacements
+  readonly adder: ClusterAdder
+  readonly requests: PinRequests
+  readonly reservations: Reservations
+  readonly aliasTable: AliasTable
+  readonly aliases: Aliases
+}
+
+export function createOperations(
+  dependencies: OperationsDependencies,
+  parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
+  init: Partial<PinningInit>
+): OperationsParts {
+  const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, blockWriter } = dependencies
+  const {
+    peers,
+    allocation: { policies, space, allocator },
+    access: { users, denials },
+    content: { finder, content },
+    members: { statuses },
+    recordSize
+  } = parts
+  const { peerId, isTrustedToStore } = peers
+  const { state } = consensus
+  const { followerMode = false, disableRepinning = true } = init
+  const { replicationFactorMin = DEFAULT_REPLICATION_FACTOR, replicationFactorMax = DEFAULT_REPLICATION_FACTOR } = init
+  const log = logger.forComponent('cluster')
+
+  // The replica of a follower is never the last trusted one.
+  const confirmations = new Confirmations({
+    ...peers,
+    state,
+    ipfs,
+    ...(followerMode && { isTrustedToStore: () => true })
+  })
+  const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs })
+  const pinning = new Pinning(
+    {
+      log,
+      consensus,
+      writer,
+      ipfs,
+      policies,
+      denials,
+      schedulingStates,
+      isTrustedToStore,
+      childPins,
+      allocator: space.reserving(allocator),
+      goPeers: () => peers.livePeers().filter((peer) => peers.isTrusted(peer) && !peers.canRebuild(peer)),
+      untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
+    },
+    { followerMode, disableRepinning, replicationFactorMin, replicationFactorMax }
+  )
+  const replacements = new Replacements({ log, consensus, writer, events })
+  const adder = new ClusterAdder({
+    ...peers,
+    adder: dependencies.adder,
+    log,
+    ipfs,
+    blockWriter,
+    metrics,
+    policies,
+    space,
+    denials,
+    finder,
+    content,
+    pinning,
+    childPins,
+    recordSize
+  })
+  const requests = new PinRequests({ records, denials, users, policies, state, pinning })
+  const reservations = new Reservations(records, users)
+  const table = new AliasTable(records, events)
+  const aliases = new Aliases({ peerId, records, table, requests, state, pinning, denials, policies, confirmations })
+  return { confirmations, childPins, pinning, replacements, adder, requests, reservations, aliasTable: table, aliases }
+}

@@ -1,0 +1,115 @@
+import { cidToText, ClusterError, controlOf, withControl } from '@ipfs-cluster/api'
+import type { Pin, ReplacementInfo } from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Consensus, PinWriter } from '../../consensus/index.ts'
+import type { ClusterEvents } from '../../members/events.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import { isChildPin } from '../../state/index.ts'
+
+/** Pending replacements of the cluster. Each peer has a list of them in memory. */
+export const MAX_REPLACEMENTS = 50_000
+
+export interface ReplacementsComponents {
+  log: Logger
+  consensus: Pick<Consensus, 'versions'>
+  writer: PinWriter
+  events: EventSource<ClusterEvents>
+}
+
+/** A replacement as this peer has last seen it. */
+export interface PendingReplacement extends ReplacementInfo {
+  /** True if the successor was unpinned since. That cancels the replacement, even if it is pinned again. */
+  hasLostSuccessor?: boolean
+}
+
+/**
+ * Starts, cancels and lists the replacements of `pin update --unpin`. Each is stored in the old pin, as
+ * `ControlState.replacedBy`, and the `replacements` controller finishes it. The list is only an index of the pinset.
+ */
+export class Replacements {
+  readonly #components: ReplacementsComponents
+  /** By the key of the old pin. */
+  readonly #pending = new Map<string, PendingReplacement>()
+  /** The same, by the key of the successor. */
+  readonly #bySuccessor = new Map<string, Set<PendingReplacement>>()
+
+  constructor(components: ReplacementsComponents) {
+    this.#components = components
+    components.events.on('pin:put', ({ pin }) => void this.index(pin.cid, pin))
+    components.events.on('pin:delete', ({ cid }) => {
+      this.index(cid, undefined)
+      for (const pending of this.predecessorsOf(cid)) pending.hasLostSuccessor = true
+    })
+  }
+
+  list(): ReplacementInfo[] {
+    return Array.from(this.#pending.values(), ({ from, to, reason }) => ({ from, to, reason }))
+  }
+
+  predecessorsOf(cid: CID): PendingReplacement[] {
+    return this.#pending.size === 0 ? [] : [...(this.#bySuccessor.get(pinKey(cid)) ?? [])]
+  }
+
+  /** Updates the list with the current pin of a CID. @returns its replacement, if it has one */
+  index(from: CID, pin: Pin | undefined): PendingReplacement | undefined {
+    const to = pin === undefined || isChildPin(pin) ? undefined : controlOf(pin).replacedBy?.cid
+    const known = this.#pending.size === 0 ? undefined : this.#pending.get(pinKey(from))
+    if (known?.to.equals(to) === true) return known
+    if (known !== undefined) {
+      this.#pending.delete(pinKey(from))
+      const siblings = this.#bySuccessor.get(pinKey(known.to))
+      siblings?.delete(known)
+      if (siblings?.size === 0) this.#bySuccessor.delete(pinKey(known.to))
+    }
+    const pending = to && { from, to, reason: '' }
+    if (pending === undefined || this.#pending.size >= MAX_REPLACEMENTS) return pending
+    this.#pending.set(pinKey(from), pending)
+    this.#bySuccessor.set(pinKey(pending.to), (this.#bySuccessor.get(pinKey(pending.to)) ?? new Set()).add(pending))
+    return pending
+  }
+
+  /** @throws ClusterError `ERR_BUSY` if too many replacements are pending */
+  checkLimit(): void {
+    if (this.#pending.size < MAX_REPLACEMENTS) return
+    throw new ClusterError('ERR_BUSY', `too many pending replacements: the limit is ${MAX_REPLACEMENTS}`)
+  }
+
+  /** Call it after the successor is pinned. It overrides an earlier replacement of the same pin. */
+  async start(old: CID, successor: CID): Promise<void> {
+    await this.#components.writer.update(
+      old,
+      'edit',
+      async (pin) =>
+        pin && withControl(pin, { replacedBy: { cid: successor, timesPinned: await this.timesPinned(old) } })
+    )
+  }
+
+  /** Keeps the old pin, unless it has another successor by now. */
+  async cancel(replacement: ReplacementInfo, reason: string, options?: AbortOptions): Promise<void> {
+    if (await this.redirect(replacement, undefined, options))
+      this.#components.log.info(`${cidToText(replacement.from)} is no longer being replaced: ${reason}`)
+  }
+
+  /** Changes or removes the successor. @returns false if the replacement no longer exists */
+  async redirect({ from, to }: ReplacementInfo, cid: CID | undefined, options?: AbortOptions): Promise<boolean> {
+    const edit = (pin: Pin | undefined): Pin | undefined => {
+      const { replacedBy } = controlOf(pin)
+      return pin && replacedBy?.cid.equals(to)
+        ? withControl(pin, { replacedBy: cid && { ...replacedBy, cid } })
+        : undefined
+    }
+    return (await this.#components.writer.update(from, 'edit', edit, options)).isWritten
+  }
+
+  /**
+   * Counts the versions with which clients have pinned a CID. Later versions inherit the replacement or cancel it, so the
+   * count grows beside it only through a concurrent re-pin. That of a sharded pin looks like any edit, so all of them count.
+   */
+  async timesPinned(cid: CID): Promise<number> {
+    const versions = (await this.#components.consensus.versions?.(cid)) ?? []
+    return versions.filter(
+      ({ pin, survivesUnpin }) => (survivesUnpin || pin.type !== 'pin') && !controlOf(pin).replacedBy
+    ).length
+  }
+}

@@ -1,0 +1,323 @@
+/** The first step of `createPeer`: the components that `PeerInit.overrides` can replace, in three groups. */
+import { readFile } from 'node:fs/promises'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import type { Datastore } from '@ipfs-cluster/datastore'
+import { abortable, messageOf, nullLogger, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventBus, Startable } from '@ipfs-cluster/runtime'
+import { metricsAllocator } from '../allocation/allocator/index.ts'
+import { StartupAllocator } from '../allocation/allocator/startup-allocator.ts'
+import { informersOf } from '../allocation/informer/informers.ts'
+import { DEFAULT_PING_INTERVAL, monitor, pingTtl } from '../allocation/monitor/index.ts'
+import type { Monitor } from '../allocation/monitor/index.ts'
+import { EVERYBODY } from '../consensus/crdt/index.ts'
+import { Freshness, lacksChanges, PinWriter } from '../consensus/index.ts'
+import type { ConsensusHooks } from '../consensus/index.ts'
+import { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
+import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
+import { DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from '../members/defaults.ts'
+import { diskUsageOf } from '../members/disk-usage.ts'
+import type { ClusterEvents } from '../members/events.ts'
+import { IpfsIdentity } from '../members/ipfs-identity.ts'
+import { IpfsSwarm } from '../members/ipfs-swarm.ts'
+import { KnownMembers } from '../members/known-members.ts'
+import { NO_NETWORK } from '../members/member.ts'
+import type { Member } from '../members/member.ts'
+import { formatPing } from '../members/metrics.ts'
+import { openConnections } from '../members/rpc/connections.ts'
+import type { Connections } from '../members/rpc/connections.ts'
+import { SchedulingStates } from '../members/scheduling-states.ts'
+import { pinTracker } from '../tracker/index.ts'
+import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
+import { Share, shareInformer } from '../tracker/volunteer/index.ts'
+import type { PeerComponents } from './components.ts'
+import { crdtSetup, raftSetup } from './consensus-setup.ts'
+import type { ConsensusComponents, ConsensusSetup, DatastoreFiles } from './consensus-setup.ts'
+import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
+import type { PeerInit } from './init.ts'
+import { PinTraces, tracesTopic } from './pin-traces.ts'
+import { recordsSetup } from './records-setup.ts'
+import type { UseCases } from './use-cases.ts'
+import { reads } from './views/bound-methods.ts'
+
+/** Parts that are created after one that calls them. They are usable once the peer starts. */
+export interface LaterParts {
+  tracking(): Tracking
+  monitoring(): Monitoring
+  useCases(): UseCases
+}
+
+interface Stores extends Pick<
+  PeerComponents,
+  'network' | 'extensionRpc' | 'datastore' | 'disk' | 'consensus' | 'writer' | 'records' | 'freshness'
+> {
+  connections: Connections | undefined
+  setup: ConsensusSetup
+  recordsStore: Startable
+  traces: PinTraces | undefined
+}
+
+interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter'> {
+  connector: Startable
+  capacity: Capacity
+  identity: IpfsIdentity
+  share: Share | undefined
+}
+
+interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'clocks'> {
+  metrics: Monitor
+  allocator: StartupAllocator
+  known: KnownMembers
+  swarm: IpfsSwarm
+}
+
+/** The network, the datastore, and the two replicated stores. */
+export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, later: LaterParts): Stores {
+  const { peerId, logger = nullLogger, metrics, tracer, overrides = {} } = init
+  if (overrides.network !== undefined && init.connections === undefined)
+    throw new ClusterError(
+      'ERR_MISSING_COMPONENT',
+      'overrides.network needs the private key of the peer: pass it in the "connections" option'
+    )
+  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const isMember = (peer: PeerId): boolean => later.monitoring().known.isMember(peer)
+  const pinCount = (): Promise<number> => consensus.state.count()
+  const connections =
+    init.connections &&
+    openConnections(init.connections, { logger, metrics, peerId, tracer, isTrusted, pinCount }, overrides.network)
+  const network = connections?.network
+  for (const peer of configuredPeers(init)) network?.protect(peer)
+  const { datastore, files } = createDatastore(init, (reason) => setup.onDamage?.(reason))
+  const setup: ConsensusSetup = (overrides.consensus ?? defaultConsensus(init, files))({
+    datastore,
+    peerId,
+    logger,
+    metrics,
+    connections,
+    isMember,
+    hooks: consensusHooks(init, events, later),
+    members: (metric) => Array.from(later.monitoring().metrics.latest(metric), ({ peer }) => peer)
+  })
+  const { consensus } = setup
+  const checkWritable = (): void => later.useCases().pinning.checkWritable()
+  const { records, store: recordsStore } = recordsSetup(init, {
+    datastore,
+    network,
+    isTrusted,
+    isMember,
+    checkWritable
+  })
+  const topic = tracer && network?.pubsub.topic(tracesTopic(init.connections?.clusterName ?? ''))
+  const traces = tracer && new PinTraces({ log: logger.forComponent('tracing'), tracer, events, isTrusted, topic })
+  return {
+    connections,
+    setup,
+    datastore,
+    consensus,
+    records,
+    recordsStore,
+    traces,
+    network: connections?.members ?? NO_NETWORK,
+    extensionRpc: connections?.extensions.rpc,
+    writer: new PinWriter(traces?.ofChanges(consensus) ?? consensus),
+    freshness: new Freshness({ consensus, records }),
+    disk: {
+      usage: async () => files && diskUsageOf(datastore, files.location, init.raft?.dataFolder),
+      hasUnverifiedTables: () => files?.datastore.hasUnverifiedTables === true,
+      isDamaged: () => setup.isDamaged?.() === true
+    }
+  }
+}
+
+/** The IPFS connector, and the pin tracker that drives it. */
+export function createTracking(
+  init: PeerInit,
+  events: EventBus<ClusterEvents>,
+  { datastore, consensus, freshness, traces }: Stores,
+  later: LaterParts
+): Tracking {
+  const { peerId, logger = nullLogger, metrics, tracer, overrides = {} } = init
+  const { peername, followerMode = false, pinRecoverInterval: recoverInterval } = init.cluster
+  const { state } = consensus
+  const log = logger.forComponent('pintracker')
+  const triggerInformers = (): void => later.monitoring().metrics.measureNow()
+  const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({ logger, metrics, tracer, triggerInformers })
+  const onChange = (isFull: boolean): void => {
+    triggerInformers()
+    if (!isFull) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
+  }
+  const capacity = new Capacity({ log: logger.forComponent('ipfshttp'), ipfs: connector, onChange }, init.limits)
+  const { ipfs } = capacity
+  const identity = new IpfsIdentity(ipfs)
+  const budget = followerMode ? init.volunteer : undefined
+  const isBehind = (): boolean => lacksChanges(consensus)
+  const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
+  const pinCalls: PinTrackerComponents['ipfs'] = {
+    ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready'),
+    pin: (pin, options = {}) => share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, options),
+    unpin: (cid, options) => (share ?? ipfs).unpin(cid, options)
+  }
+  const trackerInit = { ...(recoverInterval !== undefined && { recoverInterval }), ...init.stateless }
+  const tracker: PinTracker = (overrides.tracker ?? pinTracker({ ...trackerInit, recoversAtStart: true }))({
+    logger,
+    peerId,
+    peername,
+    state,
+    share,
+    events,
+    datastore,
+    ipfs: traces?.ofCalls(pinCalls) ?? pinCalls,
+    ipfsIdentity: () => identity.last,
+    checkRelease: (pin, options) => later.useCases().checkRelease(pin, options),
+    rebuildLost: (pin, options) => later.useCases().content.rebuildLost(pin, options)
+  })
+  const blockWriter = new ProvisionalPins({
+    log: logger.forComponent('adder'),
+    peerId,
+    state,
+    ipfs,
+    datastore,
+    events,
+    consensus,
+    freshness,
+    isDown: (peer, since) => later.monitoring().known.isDown(peer, since),
+    release: (pin) => tracker.track(pin, true)
+  })
+  return { connector, capacity, ipfs, identity, share, tracker, blockWriter }
+}
+
+/** The metrics of all peers, and the components that follow them. */
+export function createMonitoring(
+  init: PeerInit,
+  events: EventBus<ClusterEvents>,
+  { connections, datastore, consensus, setup: { peerset } }: Stores,
+  { ipfs, identity, tracker, share }: Tracking,
+  later: LaterParts
+): Monitoring {
+  const { peerId, logger = nullLogger, overrides = {} } = init
+  const { peername, followerMode = false, monitorPingInterval: pingInterval = DEFAULT_PING_INTERVAL } = init.cluster
+  const { peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init.cluster
+  const log = logger.forComponent('cluster')
+  const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
+    logger,
+    peerId,
+    peerset,
+    isTrusted,
+    pubsub: connections?.network.pubsub,
+    ping: (options) => readPing(peername, identity, pingInterval / 2, options),
+    informers: [
+      ...informersOf(init.informers, { ipfs, tracker, share }),
+      ...(share ? [shareInformer(share, pingTtl(pingInterval))] : []),
+      ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
+    ]
+  })
+  // Metrics measured before the IPFS node was available are invalid, and the next pin needs valid ones.
+  events.on('ready', () => metrics.measureNow())
+  metrics.on('alert', (alert) => events.emit('alert', alert))
+  const ranking = (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted })
+  const allocator = new StartupAllocator(ranking, () => knowsOthers(init))
+  const topic = followerMode ? undefined : connections?.schedulingTopic
+  const schedulingStates = new SchedulingStates({ logger, datastore, isTrusted, topic })
+  // A Raft peer trusts no other peer until it has joined.
+  if (init.raft !== undefined) events.on('ready', () => void schedulingStates.requestAll())
+  const known = new KnownMembers(
+    { log, metrics, schedulingStates, datastore, isTrusted, peerset },
+    { interval, pingTtl: pingTtl(pingInterval) }
+  )
+  const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
+  const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
+  const { connectSwarmsDelay: delay = IPFS_HTTP_DEFAULTS.connectSwarmsDelay } = init.ipfsHttp ?? {}
+  const swarm = new IpfsSwarm(
+    { log, peerId, metrics, ipfs, isTrusted, member, connectedAddresses },
+    { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
+  )
+  return { metrics, allocator, schedulingStates, known, swarm, clocks: () => metrics.clockWarnings() }
+}
+
+function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, later: LaterParts): ConsensusHooks {
+  return {
+    onPut(pin) {
+      const { tracker, blockWriter } = later.tracking()
+      tracker.track(pin, blockWriter.has(pin.cid))
+      events.emit('pin:put', { pin })
+    },
+    onDelete(cid) {
+      later.tracking().tracker.untrack(cid)
+      events.emit('pin:delete', { cid })
+    },
+    onHalt: (reason) => events.emit('halted', { reason }),
+    outbox(changes) {
+      const unpins = later.tracking().tracker.outbox(changes)
+      // A follower cannot request confirmations.
+      return cluster.followerMode === true
+        ? unpins
+        : unpins.concat(later.useCases().webhooks.publisher.pins.outbox(changes))
+    }
+  }
+}
+
+async function retryFailed(tracker: PinTracker): Promise<void> {
+  for await (const _ of tracker.recoverAll());
+}
+
+/** Peers that the configuration names. Their connections are protected, since the cluster relies on them. */
+function configuredPeers({ peerId, raft, crdt }: PeerInit): PeerId[] {
+  const peers = (raft === undefined ? crdt?.trustedPeers : raft.initPeerset) ?? []
+  return peers.filter((peer) => peer !== EVERYBODY && peer !== peerId)
+}
+
+/** True if the configuration or the peerstore names other peers. */
+async function knowsOthers(init: PeerInit): Promise<boolean> {
+  const { bootstrap = [], peerAddresses = [], peerstorePath } = init.connections ?? {}
+  if (bootstrap.length + peerAddresses.length + configuredPeers(init).length > 0) return true
+  const peerstore = peerstorePath === undefined ? '' : await readFile(peerstorePath, 'utf8').catch(() => '')
+  return peerstore.trim() !== ''
+}
+
+function createDatastore(
+  { datastore: settings, overrides, logger = nullLogger, metrics }: PeerInit,
+  onDamage: (reason: string) => void
+): { datastore: Datastore; files?: DatastoreFiles } {
+  if (overrides?.datastore !== undefined) return { datastore: overrides.datastore({ logger, metrics }) }
+  if (settings === undefined) {
+    throw new ClusterError('ERR_MISSING_COMPONENT', 'the peer has no datastore: set datastore or overrides.datastore')
+  }
+  const datastore = levelDatastore({
+    compactsLargeTables: true,
+    ...settings,
+    metrics,
+    onDamage: (error) => {
+      settings.onDamage?.(error)
+      onDamage(messageOf(error))
+    }
+  })
+  return { datastore, files: { datastore, location: settings.location } }
+}
+
+function defaultConsensus(
+  { raft, crdt, cluster: { followerMode = false }, connections }: PeerInit,
+  files: DatastoreFiles | undefined
+): (components: ConsensusComponents) => ConsensusSetup {
+  const { clusterName = DEFAULT_CLUSTER_NAME, bootstrap } = connections ?? {}
+  if (raft !== undefined) return (components) => raftSetup({ raft, bootstrap, files }, components)
+  return (components) => crdtSetup({ crdt: { ...crdt, followerMode }, clusterName, files }, components)
+}
+
+/**
+ * The ping of this peer. While the IPFS node is unavailable, its last known ID is sent.
+ *
+ * @param timeout - milliseconds to wait for the IPFS node
+ */
+async function readPing(
+  peername: string,
+  identity: IpfsIdentity,
+  timeout: number,
+  options: AbortOptions
+): Promise<string> {
+  const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
+  // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
+  await withDeadline(timeout, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
+  return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
+}

@@ -1,0 +1,182 @@
+import { defaultPinOptions, emptyPin, parseCid } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { memoryDatastore } from '@ipfs-cluster/datastore'
+import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
+import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import type { CID } from 'multiformats/cid'
+import { Denials } from '../../src/access/denylist/index.ts'
+import { Users } from '../../src/access/index.ts'
+import { Policies } from '../../src/allocation/policies/index.ts'
+import { Records } from '../../src/consensus/records/index.ts'
+import { aliasController, aliasLookupController } from '../../src/controllers/aliases.ts'
+import { aliasProblem } from '../../src/health/alias-check.ts'
+import type { ClusterEvents } from '../../src/members/events.ts'
+import { Aliases, AliasTable, parseAliasName } from '../../src/operations/aliases/index.ts'
+import type { Deployment } from '../../src/operations/aliases/index.ts'
+import { PinRequests } from '../../src/operations/requests/index.ts'
+import { pinKey } from '../../src/state/codec/index.ts'
+import { testFreshness, testOwnership, TestRuntime } from '../helpers/controllers.ts'
+
+const [A, B] = [parseCid('bafkqaalb'), parseCid('bafkqaalc')]
+const SELF = 'QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc' as PeerId
+const OTHER = 'QmUZ13osndQ5uL4tPWHXe3iBgBgq9gfewcBMSCAuMBsDJ6' as PeerId
+const MINUTE = 60_000
+const follow = { path: '/ipns/docs.example', interval: 600 }
+
+const services: Startable[] = []
+
+/** In steps, because a commit of the records takes several turns of the real event loop. */
+async function advance(milliseconds: number): Promise<void> {
+  for (let i = 0; i < 50; i++) {
+    await jest.advanceTimersByTimeAsync(milliseconds / 50)
+    await new Promise(setImmediate)
+  }
+}
+
+beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }))
+afterEach(async () => {
+  await stopAll(services.splice(0))
+  jest.useRealTimers()
+})
+
+/** Real records and requests. The test controls the replicas and the name. */
+async function setUp(creator = SELF) {
+  const datastore = memoryDatastore()
+  const records = new Records({ datastore, logger: nullLogger })
+  const events = new EventBus<ClusterEvents>(() => {})
+  const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A) }
+  const pinOf = async (cid: CID) => emptyPin(cid)
+  const log = nullLogger.forComponent('')
+  const base = {
+    records,
+    denials: new Denials({ records, log }),
+    users: new Users(records),
+    policies: new Policies(records, () => new Map()),
+    table: new AliasTable(records, events),
+    state: { get: pinOf },
+    pinning: { pinRequested: pinOf, resolve: world.resolve, checkWritable: () => {}, checkFactors: () => {} }
+  }
+  const requests = new PinRequests(base)
+  const confirm = async ({ cid }: { cid: CID }) =>
+    world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
+  const aliases = new Aliases({ ...base, peerId: creator, requests, confirmations: { confirm } })
+  services.push(datastore, records, base.table)
+  await startAll(services)
+  const runtime = new TestRuntime({
+    freshness: testFreshness({ records }),
+    ownership: testOwnership(SELF, () => world.writers)
+  })
+  services.push(runtime.run(aliasController({ ...base, aliases }), aliasLookupController({ ...base, aliases })))
+  const changes: unknown[] = []
+  events.on('alias:changed', ({ cid }) => changes.push(cid))
+  const deploy = (cid: CID, settings: Partial<Deployment> = {}, name = 'www') =>
+    aliases.deploy(parseAliasName(name), cid, { options: defaultPinOptions(), ...settings }, {})
+  const problem = async () => aliasProblem((await base.table.describe())[0]!)
+  return { ...base, world, requests, changes, deploy, problem }
+}
+
+it.each([SELF, OTHER])('switches only when a version of the peer %s is replicated', async (creator) => {
+  const { world, deploy, changes, table, problem } = await setUp(creator)
+  world.replicated = [A]
+  await deploy(A)
+  await deploy(B, { keep: 1 })
+  await advance(11 * MINUTE)
+  expect(changes).toEqual([A])
+  expect(await problem()).toMatch(/lacked replicas/)
+  world.replicated = [A, B]
+  await advance(MINUTE)
+  expect(changes).toEqual([A, B])
+  expect(table.history('www').versions).toHaveLength(1)
+})
+
+it('keeps the current version if a replicated one turns out to exceed the quota', async () => {
+  const { users, requests, deploy, changes, problem } = await setUp()
+  await users.add('ci', { maxBytes: 10 })
+  for (const cid of [A, B]) {
+    await deploy(cid, { keep: 1 }, 'ci:www')
+    await advance(MINUTE)
+    await requests.charge(pinKey(cid), 8)
+    await advance(MINUTE)
+  }
+  expect(changes).toEqual([A])
+  expect(await problem()).toMatch(/quota exceeded/)
+})
+
+it('does not switch to a version while it is denied', async () => {
+  const { world, denials, deploy, changes } = await setUp()
+  world.replicated = [A]
+  await deploy(A)
+  await deploy(B, { keep: 1 })
+  await denials.add(B, undefined)
+  world.replicated = [A, B]
+  await advance(MINUTE)
+  expect(changes).toEqual([A])
+  await denials.remove(B)
+  await advance(MINUTE)
+  expect(changes).toEqual([A, B])
+})
+
+it('follows a change within two intervals, but not a single stale response', async () => {
+  const { world, deploy, changes } = await setUp()
+  await deploy(A, { follow })
+  await advance(MINUTE)
+  world.resolve.mockResolvedValue(B)
+  await advance(20 * MINUTE)
+  expect(changes).toEqual([A, B])
+  world.resolve.mockResolvedValueOnce(A)
+  await advance(60 * MINUTE)
+  expect(changes).toEqual([A, B])
+})
+
+it('changes nothing during an hour without DNS, and reports the failure while it lasts', async () => {
+  const { world, deploy, changes, problem, records } = await setUp()
+  await deploy(A, { follow })
+  const writes = jest.spyOn(records, 'change')
+  world.resolve.mockRejectedValue(new Error('ETIMEOUT'))
+  await advance(60 * MINUTE)
+  expect(await problem()).toBe('cannot follow /ipns/docs.example: ETIMEOUT')
+  expect(writes).toHaveBeenCalledTimes(1)
+  world.resolve.mockResolvedValue(A)
+  await advance(20 * MINUTE)
+  expect(await problem()).toBeUndefined()
+  expect(changes).toEqual([A])
+})
+
+it('takes over a name from a peer that is down, until a deployment ends the following', async () => {
+  const { world, deploy, changes } = await setUp(OTHER)
+  await deploy(A, { follow })
+  world.resolve.mockResolvedValue(B)
+  await advance(30 * MINUTE)
+  expect(world.resolve).not.toHaveBeenCalled()
+  world.writers = [SELF]
+  await advance(20 * MINUTE)
+  await deploy(A)
+  await advance(30 * MINUTE)
+  expect(changes).toEqual([A, B, A])
+})
+
+it('numbers a version only after the missing records have arrived', async () => {
+  jest.useRealTimers()
+  const { deploy, records, requests, table } = await setUp()
+  await deploy(A)
+  const first = table.history('www').current!
+  const isComplete = jest.spyOn(records, 'isComplete', 'get').mockReturnValue(false)
+  const deployment = deploy(B)
+  await requests.put(first.owner, A, () => first, { isSeparate: true, alias: { ...first.alias, number: 5 } })
+  isComplete.mockRestore()
+  await deployment
+  expect(await table.resolve('www')).toEqual(B)
+})
+
+it('serves a removed version while its successor can be among the missing records', async () => {
+  const { deploy, records, requests, table } = await setUp()
+  await deploy(A)
+  const isComplete = jest.spyOn(records, 'isComplete', 'get').mockReturnValue(false)
+  await requests.remove(table.history('www').versions)
+  await advance(1000)
+  expect(await table.resolve('www')).toEqual(A)
+  isComplete.mockRestore()
+  await advance(1000)
+  expect(await table.resolve('www')).toBeUndefined()
+})

@@ -1,0 +1,73 @@
+import { EventBus, nullLogger } from '@ipfs-cluster/runtime'
+import { Users } from '../../../src/access/index.ts'
+import { PinWriter } from '../../../src/consensus/index.ts'
+import type { Consensus } from '../../../src/consensus/index.ts'
+import { Records } from '../../../src/consensus/records/index.ts'
+import { Removals } from '../../../src/controllers/retention/removals.ts'
+import { replacementController } from '../../../src/controllers/retention/replacements.ts'
+import type { ClusterEvents } from '../../../src/members/events.ts'
+import type { Confirmations } from '../../../src/operations/pin/confirmations.ts'
+import { Pinning } from '../../../src/operations/pin/pinning.ts'
+import { Replacements } from '../../../src/operations/pin/replacements.ts'
+import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
+import { PinRequests } from '../../../src/operations/requests/index.ts'
+import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
+import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
+import { scratchDatastore } from '../../helpers/datastore.ts'
+import { FakeIpfsNode } from '../../peer/fakes.ts'
+import { PEER } from '../../tracker/fakes.ts'
+
+/** The parts of a peer that start and finish replacements. */
+export interface ReplacingPeer {
+  writer: PinWriter
+  pinning: Pinning
+  replacements: Replacements
+  runtime: TestRuntime
+}
+
+/** Its runtime is not started. */
+export function replacingPeer(
+  consensus: Consensus,
+  confirm: Confirmations['confirm'],
+  events = new EventBus<ClusterEvents>(),
+  ownership = testOwnership()
+): ReplacingPeer {
+  const base = {
+    consensus,
+    events,
+    ownership,
+    peerId: PEER,
+    state: consensus.state,
+    log: nullLogger.forComponent(''),
+    writer: new PinWriter(consensus),
+    freshness: testFreshness({
+      consensus: {
+        get progress() {
+          return consensus.progress!
+        }
+      }
+    }),
+    ipfs: new FakeIpfsNode(),
+    policies: NO_POLICIES,
+    records: new Records({ datastore: scratchDatastore(), logger: nullLogger }),
+    denials: { check: async () => {}, checkPath: async () => {} }
+  }
+  const pinning = new Pinning(
+    {
+      ...base,
+      goPeers: () => [],
+      allocator: { allocate: async ({ pin }) => pin.userAllocations ?? [PEER] },
+      childPins: new ChildPins(base),
+      schedulingStates: { list: () => [] },
+      isTrustedToStore: () => true,
+      untilPinned: async () => {}
+    },
+    { disableRepinning: true, followerMode: false, replicationFactorMin: 1, replicationFactorMax: 2 }
+  )
+  const requests = new PinRequests({ ...base, pinning, users: new Users(base.records) })
+  const removals = new Removals({ ...base, pinning, requests, known: { lacksTrustedMember: () => false } }, 0)
+  const replacements = new Replacements(base)
+  const runtime = new TestRuntime(base)
+  runtime.add(replacementController({ ...base, replacements, removals, confirmations: { confirm } }))
+  return { writer: base.writer, pinning, replacements, runtime }
+}

@@ -1,0 +1,25 @@
+import { PolicyUsage } from '@ipfs-cluster/api'
+import type { PolicyReport } from '../../src/allocation/policies/index.ts'
+import { createHealth } from '../../src/health/create.ts'
+import type { HealthRegistry } from '../../src/health/index.ts'
+
+/** The checks of a peer whose components are healthy, except for the given properties. */
+export function testHealth(faults: object = {}): HealthRegistry {
+  const no = (): boolean => false
+  const part = {
+    hasUnverifiedTables: no,
+    isDamaged: no,
+    hasLoss: no,
+    isTrusted: () => true,
+    operationTotals: () => ({ failed: 0 }),
+    queuedSince: () => undefined,
+    damaged: () => [],
+    ...faults
+  }
+  return createHealth(
+    { disk: part, network: part, consensus: part, records: part, tracker: part, swarm: part } as never,
+    { access: { denials: part }, content: { replicas: part }, controllers: { webhooks: part } } as never
+  )
+}
+
+export const EMPTY_POLICY_REPORT: PolicyReport = { policies: [], unknown: PolicyUsage.zero() }

@@ -1,0 +1,58 @@
+import { parseCid } from '@ipfs-cluster/api'
+import { describe, expect, it } from '@jest/globals'
+import type { OwnershipComponents } from '../../src/members/ownership.ts'
+import { testOwnership } from '../helpers/controllers.ts'
+import { readVector } from '../helpers/vectors.ts'
+import { OTHER_PEER, PEER, testCid } from '../tracker/fakes.ts'
+
+interface Vector {
+  name: string
+  json_value: { cid: string; closest: string; distances: Record<string, string> }
+}
+
+const vectors = await readVector<Vector[]>('closest_peer.json')
+
+const CIDS = Array.from({ length: 20 }, (_, n) => testCid(n))
+
+describe('Ownership', () => {
+  it.each(vectors)('selects the same peer as the Go release: $name', ({ json_value: { cid, closest, distances } }) => {
+    const peers = Object.keys(distances)
+    const chosen = peers.filter((peer) => testOwnership(peer, () => peers).isOwner(parseCid(cid)))
+    expect(chosen).toEqual([closest])
+  })
+
+  it('selects this peer if there are no others', () => {
+    expect(testOwnership().isOwner(testCid(1))).toBe(true)
+  })
+
+  it('selects the leader for all CIDs', () => {
+    const others = ['12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW']
+    const chosenBy = (leader?: string): Set<boolean> =>
+      new Set(
+        Array.from({ length: 20 }, (_, n) =>
+          testOwnership(PEER, () => others, { consensus: { isTrusted: () => true, leader } }).isOwner(testCid(n))
+        )
+      )
+    expect(chosenBy()).toEqual(new Set([true, false]))
+    expect(chosenBy(PEER)).toEqual(new Set([true]))
+    expect(chosenBy(others[0])).toEqual(new Set([false]))
+  })
+
+  it('ranks preferred peers before the leader', () => {
+    const ownership = testOwnership(PEER, () => [OTHER_PEER], {
+      consensus: { isTrusted: () => true, leader: OTHER_PEER }
+    })
+    for (const cid of CIDS) expect([ownership.rank(cid), ownership.rank(cid, [PEER])]).toEqual([1, 0])
+  })
+
+  it.each<[string, Partial<OwnershipComponents>]>([
+    ['is down', { livePeers: () => [PEER] }],
+    ['is untrusted', { consensus: { isTrusted: () => false } }],
+    ['is a Go peer or a follower', { schedulingStates: { subscribers: () => [] } }],
+    ['cannot merge', { holdings: { mergeFailedAt: (peer) => (peer === PEER ? undefined : 1), nodeDownFor: () => 0 } }],
+    ['has no IPFS node, like this one', { holdings: { mergeFailedAt: () => undefined, nodeDownFor: () => 20 } }]
+  ])('leaves nothing to a peer that %s', (_, components) => {
+    const ownership = testOwnership(PEER, () => [PEER, OTHER_PEER], components)
+    expect(CIDS.filter((cid) => !ownership.isOwner(cid))).toEqual([])
+  })
+})
