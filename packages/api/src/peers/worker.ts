@@ -8,7 +8,7 @@ export interface WorkerStatus extends Infer<typeof WorkerStatus> {}
 export const WorkerStatus = struct('WorkerStatus', {
   /** Name of the worker, such as `placement`. */
   name: field('name', text),
-  /** `paused` if the worker has work, but must wait for `reason`. */
+  /** `paused` if the worker cannot run because of `reason`. */
   state: field('state', word('idle', 'busy', 'paused')),
   /** Why the worker is paused. */
   reason: optional('reason', text),

@@ -32,11 +32,8 @@ export interface ControlState {
   readonly replicas?: number | undefined
   /** A step of a rebalancing, which is reverted if it stalls. `from` or `to` is empty if it adds or removes a replica. */
   readonly rebalance?: { readonly from: PeerId; readonly to: PeerId } | undefined
-  /**
-   * The pin is removed once `cid` has its replicas. `timesPinned` is the number of times that clients had pinned it
-   * before, which reveals a concurrent re-pin. It is 0 with Raft.
-   */
-  readonly replacedBy?: { readonly cid: CID; readonly timesPinned: number } | undefined
+  /** The pin is removed once another one has its replicas. */
+  readonly replacedBy?: Replacement | undefined
   /** Of a child pin: the peer that is adding its sharded pin. */
   readonly adding?: PeerId | undefined
   /** Of a child pin: the lease of a removal. It is the ID of the peer, a space, and a random ID. */
@@ -47,6 +44,16 @@ export interface ControlState {
   readonly converted?: readonly CID[] | undefined
   /** Of an erasure-coded shard: the number of peers that its content may lose. */
   readonly tolerance?: number | undefined
+}
+
+/** A pending replacement, with the facts that reveal a re-pin which has not removed it. */
+export interface Replacement {
+  /** The successor. */
+  readonly cid: CID
+  /** Number of times that clients had pinned the old CID. A concurrent re-pin adds to it. 0 with Raft. */
+  readonly timesPinned: number
+  /** Timestamp of the old pin in Unix seconds. A Go peer that stores the same metadata again does not update it. */
+  readonly timestamp: number
 }
 
 /** The fields of a pin that hold and identify its control state. */
@@ -79,11 +86,11 @@ const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<No
   replacedBy: {
     key: 'replaced-by',
     read(value) {
-      const [, successor = '', times] = /^(\w+) (\d{1,9})$/.exec(value) ?? []
+      const [, successor = '', times, seconds] = /^(\w+) (\d{1,9}) (-?\d{1,12})$/.exec(value) ?? []
       const cid = tryParseCid(successor)
-      return cid && { cid, timesPinned: Number(times) }
+      return cid && { cid, timesPinned: Number(times), timestamp: Number(seconds) }
     },
-    write: ({ cid, timesPinned }) => `${cidToText(cid)} ${timesPinned}`
+    write: ({ cid, timesPinned, timestamp }) => `${cidToText(cid)} ${timesPinned} ${timestamp}`
   },
   adding: { key: 'adding', ...text },
   removing: { key: 'removing', ...text },

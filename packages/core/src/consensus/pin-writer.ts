@@ -3,6 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
 import type { CID } from 'multiformats/cid'
 import { isSamePin } from '../state/codec/pin.ts'
+import { restamped } from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
 /** Each conflict means that another change has succeeded, so only a fault or a very busy pin reaches this. */
@@ -63,7 +64,8 @@ export class PinWriter {
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
       // A concurrent unpin removes the shards of a sharded pin, so only a data pin can outlive it.
       const allowed = wanted === 'keep' && pin.type !== 'pin' ? 'edit' : wanted
-      if (await this.#consensus.swapPin(before, pin, { ...options, cause: allowed })) return { pin, isWritten: true }
+      if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: allowed }))
+        return { pin, isWritten: true }
     }
     throw new ClusterError('ERR_BUSY', `cannot change ${cidToText(cid)}: other changes keep overwriting it. Try again`)
   }

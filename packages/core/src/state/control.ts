@@ -55,6 +55,13 @@ export function withLabels(pin: Pin, version: Pin): Pin {
   )
 }
 
+/** Keeps the replacement of a pin valid when a peer changes the timestamp of its earlier version. */
+export function restamped(pin: Pin, earlier: Pin | undefined): Pin {
+  const { replacedBy } = controlOf(pin)
+  if (replacedBy === undefined || replacedBy.timestamp !== earlier?.timestamp.seconds) return pin
+  return withControl(pin, { replacedBy: { ...replacedBy, timestamp: pin.timestamp.seconds } })
+}
+
 /** False for the pin of an operator, which pin requests never remove. */
 export function isRequested(pin: Pin): boolean {
   return controlOf(pin).isRequested === true

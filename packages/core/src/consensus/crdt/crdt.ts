@@ -1,4 +1,4 @@
-import { ClusterError, withControl } from '@ipfs-cluster/api'
+import { ClusterError, controlOf, withControl } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { DatastoreReader } from '@ipfs-cluster/datastore'
 import { CrdtKeys, DEFAULT_NAMESPACE, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
@@ -9,8 +9,7 @@ import type {
   MerkleCrdt,
   ReplaceOptions,
   StoredChange,
-  SyncProgress,
-  Winner
+  SyncProgress
 } from '@ipfs-cluster/merkle-crdt'
 import { limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
@@ -36,6 +35,7 @@ import type {
   Trust,
   UnpinOptions
 } from '../interface.ts'
+import { isRepinned } from '../repins.ts'
 import { Batcher } from './batcher.ts'
 import { ContestedKeys } from './contested-keys.ts'
 import { DEFAULT_MAX_QUEUE_SIZE, DEFAULT_PEERSET_METRIC, EVERYBODY, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
@@ -46,8 +46,8 @@ import { setChange } from './local-changes.ts'
 import type { LocalChange } from './local-changes.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
-import { liveValues, Reconciler } from './reconciler.ts'
-import { asKept, haveSamePlacement, isRevision, revisionOf } from './revision.ts'
+import { Reconciler, versionsIn } from './reconciler.ts'
+import { asKept, haveSamePlacement, isRevision } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
@@ -268,7 +268,16 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
     const values = { before: before && encodePin(before), value: after && encodePin(after) }
-    await this.#change({ type: 'swap', key, ...values, cause, onChanged }, options)
+    const swap = { type: 'swap', key, ...values, cause, onChanged } as const
+    if (before === undefined || after !== undefined || controlOf(before).replacedBy === undefined)
+      await this.#change(swap, options)
+    else {
+      // A re-pin that has just lost a merge leaves the value as it is, but a removal would revoke it.
+      await this.set.commit(async (view) => {
+        isSwapped = !isRepinned(before, await versionsIn(view, before.cid))
+        return isSwapped ? [setChange(swap)] : []
+      })
+    }
     return isSwapped
   }
 
@@ -282,15 +291,12 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   }
 
   async versions(cid: CID): Promise<PinVersion[]> {
-    const key = pinKey(cid)
-    let values: Winner[] = []
+    let versions: PinVersion[] = []
     await this.set.commit(async (view) => {
-      values = (await liveValues([key], view)).get(key) ?? []
+      versions = await versionsIn(view, cid)
       return []
     })
-    return values
-      .sort((a, b) => b.priority - a.priority)
-      .map(({ value }) => ({ pin: decodePin(value, cid), survivesUnpin: revisionOf(value).survivesUnpin }))
+    return versions
   }
 
   /** Sorted by the bytes of the peer IDs. */

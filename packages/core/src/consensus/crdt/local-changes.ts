@@ -76,13 +76,17 @@ function repin(key: string, value: Uint8Array): Change {
 /** The revision after a change. Both values must be pins. */
 function revisionAfter(current: Uint8Array, value: Uint8Array, cause: Cause): Revision {
   const [before, after] = [decodePin(current), decodePin(value)]
-  const isReplaced = controlOf(after).replacedBy !== undefined
-  const revision = { ...revisionOf(current), survivesUnpin: cause === 'keep', isReplaced }
+  const [former, replacement] = [controlOf(before).replacedBy, controlOf(after).replacedBy]
+  const revision = {
+    ...revisionOf(current),
+    survivesUnpin: cause === 'keep',
+    isReplaced: replacement !== undefined,
+    setsReplacement: String(former?.cid) !== String(replacement?.cid)
+  }
   if (cause === 'placement') return revisionAfterPlacement(revision, before, after)
-  const isCanceled = !isReplaced && controlOf(before).replacedBy !== undefined
   return {
     ...revision,
-    ...((isCanceled || !haveSamePlacement(before, after)) && { placements: revision.placements + 1, moves: 0 }),
+    ...(!haveSamePlacement(before, after) && { placements: revision.placements + 1, moves: 0 }),
     ...(!haveSameLabels(before, after) && { edits: revision.edits + 1 })
   }
 }
@@ -98,13 +102,15 @@ function revisionAfterPlacement(revision: Revision, before: Pin, after: Pin): Re
   return { ...revision, moves: revision.moves + (hasNewFactors ? 2 : 1) }
 }
 
-/** A value that is replaced within its commit gets no element of its own, so the new one inherits `survivesUnpin`. */
+/** A value that is replaced within its commit gets no element of its own, so the new one inherits its flags. */
 function revise(current: Uint8Array, isCommitted: boolean, value: Uint8Array, revision: Revision): Uint8Array {
   if (isCommitted) return withRevision(value, revision)
   if (!isRevision(current)) return value
+  const { survivesUnpin, setsReplacement } = revisionOf(current)
   return withRevision(value, {
     ...revision,
-    survivesUnpin: revision.survivesUnpin || revisionOf(current).survivesUnpin
+    ...(survivesUnpin && { survivesUnpin }),
+    ...(setsReplacement && { setsReplacement })
   })
 }
 

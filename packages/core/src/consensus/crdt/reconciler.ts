@@ -3,6 +3,9 @@ import { liveIds } from '@ipfs-cluster/merkle-crdt'
 import type { BlockId, Change, MerkleCrdt, SetView, Winner } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { decodePin, pinKey } from '../../state/codec/index.ts'
+import type { PinVersion } from '../interface.ts'
 import type { ContestedKeys } from './contested-keys.ts'
 import { RECONCILE_DELAY } from './defaults.ts'
 import { asKept, covers, isRevision, mergeValues, revisionOf } from './revision.ts'
@@ -165,4 +168,12 @@ export async function liveValues(keys: readonly string[], set: SetView): Promise
     for (const [key, addition] of await set.additions(id, [...added])) live.get(key)?.push(addition)
   }
   return live
+}
+
+/** See `Consensus.versions`. */
+export async function versionsIn(set: SetView, cid: CID): Promise<PinVersion[]> {
+  const [values = []] = (await liveValues([pinKey(cid)], set)).values()
+  return values
+    .sort((a, b) => b.priority - a.priority)
+    .map(({ value }) => ({ pin: decodePin(value, cid), survivesUnpin: revisionOf(value).survivesUnpin }))
 }

@@ -6,7 +6,7 @@ import { beats } from '@ipfs-cluster/merkle-crdt'
 import type { Winner } from '@ipfs-cluster/merkle-crdt'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { decodePin, encodePin } from '../../state/codec/index.ts'
-import { moveOf, withLabels } from '../../state/index.ts'
+import { moveOf, restamped, withLabels } from '../../state/index.ts'
 
 /**
  * Position of a value in the history of a pin (docs/decisions/0015-conflict-resolution.md).
@@ -18,7 +18,7 @@ import { moveOf, withLabels } from '../../state/index.ts'
 export interface Revision {
   /** Short hash of the original, in hex. */
   readonly original: string
-  /** Number of changes of the placement by clients: conversions, new replication factors, and canceled replacements. */
+  /** Number of changes of the placement by clients: conversions, and new replication factors. */
   readonly placements: number
   /** Number of reallocations since the last of those. */
   readonly moves: number
@@ -26,8 +26,10 @@ export interface Revision {
   readonly edits: number
   /** True if a user asked to keep the pin, so that it survives a concurrent unpin. Set for every original. */
   readonly survivesUnpin: boolean
-  /** True if the pin has a pending replacement. Starting one changes no counter, so it undoes no concurrent change. */
+  /** True if the pin has a pending replacement. */
   readonly isReplaced: boolean
+  /** True if this change has set or canceled the replacement. That changes no counter, so it undoes no other change. */
+  readonly setsReplacement: boolean
 }
 
 /** The Go release never writes this field. It stores and forwards it, and ignores it otherwise. */
@@ -37,7 +39,7 @@ const REVISION_FIELD = 1000
 const HASH_SIZE = 8
 /** The hash, three counters of 32 bits, and a byte of flags. */
 const RECORD_SIZE = HASH_SIZE + 13
-const Flags = { survivesUnpin: 1, isReplaced: 2 }
+const Flags = { survivesUnpin: 1, isReplaced: 2, setsReplacement: 4 }
 const MAX_COUNT = 2 ** 32 - 1
 
 /** Tag and length of the field, which is the last one of a value. */
@@ -52,7 +54,15 @@ export function revisionOf(value: Uint8Array): Revision {
   const record = readRecord(value)
   if (record === undefined) {
     const original = hash('sha256', value, 'buffer').toString('hex', 0, HASH_SIZE)
-    return { original, placements: 0, moves: 0, edits: 0, survivesUnpin: true, isReplaced: false }
+    return {
+      original,
+      placements: 0,
+      moves: 0,
+      edits: 0,
+      survivesUnpin: true,
+      isReplaced: false,
+      setsReplacement: false
+    }
   }
   const flags = record.readUInt8(HASH_SIZE + 12)
   return {
@@ -61,19 +71,21 @@ export function revisionOf(value: Uint8Array): Revision {
     moves: record.readUInt32BE(HASH_SIZE + 4),
     edits: record.readUInt32BE(HASH_SIZE + 8),
     survivesUnpin: (flags & Flags.survivesUnpin) !== 0,
-    isReplaced: (flags & Flags.isReplaced) !== 0
+    isReplaced: (flags & Flags.isReplaced) !== 0,
+    setsReplacement: (flags & Flags.setsReplacement) !== 0
   }
 }
 
 /** @param pin - an encoded pin without a revision */
 export function withRevision(pin: Uint8Array, revision: Revision): Uint8Array {
-  const { original, placements, moves, edits, survivesUnpin, isReplaced } = revision
+  const { original, placements, moves, edits } = revision
   const record = Buffer.alloc(RECORD_SIZE)
   record.write(original, 'hex')
   for (const [i, count] of [placements, moves, edits].entries()) {
     record.writeUInt32BE(Math.min(count, MAX_COUNT), HASH_SIZE + 4 * i)
   }
-  record[HASH_SIZE + 12] = (survivesUnpin ? Flags.survivesUnpin : 0) | (isReplaced ? Flags.isReplaced : 0)
+  const flags = Object.keys(Flags) as (keyof typeof Flags)[]
+  record[HASH_SIZE + 12] = flags.reduce((byte, flag) => (revision[flag] ? byte | Flags[flag] : byte), 0)
   return Buffer.concat([pin, fieldOf(record)])
 }
 
@@ -84,8 +96,9 @@ export function asKept(revision: Uint8Array): Uint8Array {
 
 /** True if `a` has all changes that `b` has, or concurrent ones that are as recent. */
 export function covers(a: Revision, b: Revision): boolean {
-  const lacksReplacement = b.isReplaced && !a.isReplaced && a.placements === b.placements
-  return a.original === b.original && !lacksReplacement && comparePlacements(a, b) >= 0 && a.edits >= b.edits
+  return (
+    a.original === b.original && a.isReplaced === b.isReplaced && comparePlacements(a, b) >= 0 && a.edits >= b.edits
+  )
 }
 
 /** True if two pins are stored in the same way on the same peers. */
@@ -102,7 +115,7 @@ export function haveSameLabels(a: Pin, b: Pin): boolean {
 
 /**
  * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result has
- * the newest placement among these, and the newest name, metadata and expiry, and a replacement that was not canceled.
+ * the newest placement among these, and the newest name, metadata and expiry, and the latest replacement.
  *
  * @returns a revision; undefined if no user has asked to keep the pin
  */
@@ -116,15 +129,16 @@ export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
   const placed = family.reduce((best, each) => (comparePlacements(each, best) > 0 ? each : best))
   // In a tie, the policy in the metadata stays with the placement that was chosen for it.
   const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best), placed)
-  const replaced = family.find(({ isReplaced, placements }) => isReplaced && placements === placed.placements) ?? placed
-  const revision = { ...placed, edits: edited.edits, survivesUnpin: false, isReplaced: replaced.isReplaced }
+  const replaced = family.find(({ setsReplacement }) => setsReplacement) ?? placed
+  const flags = { survivesUnpin: false, isReplaced: replaced.isReplaced, setsReplacement: false }
+  const revision = { ...placed, edits: edited.edits, ...flags }
   return withRevision(combine(placed.value, edited.value, replaced.value), revision)
 }
 
 function combine(placed: Uint8Array, edited: Uint8Array, replaced: Uint8Array): Uint8Array {
   try {
-    const { replacedBy } = controlOf(decodePin(replaced))
-    return encodePin(withControl(withLabels(decodePin(placed), decodePin(edited)), { replacedBy }))
+    const [merged, source] = [withLabels(decodePin(placed), decodePin(edited)), decodePin(replaced)]
+    return encodePin(restamped(withControl(merged, { replacedBy: controlOf(source).replacedBy }), source))
   } catch {
     // Another peer may have written a value that is no pin.
     return withoutRecord(placed)

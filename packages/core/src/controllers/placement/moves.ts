@@ -88,7 +88,7 @@ export class Moves implements Controller {
     // In this order, because a fetch that has just succeeded is no longer running.
     const isStalled = await this.#isStalled(pin, step, age, options)
     const isConfirmed = await this.#isConfirmed(pin, step, policy, options)
-    if (!isConfirmed && !isStalled) return false
+    if (!isConfirmed && !isStalled && !this.#refusing.has(step.to)) return false
     const allocations = pin.allocations ?? []
     const kept = allocations.filter((peer) => peer !== (isConfirmed ? step.from : step.to))
     const changed = { ...pin, ...(isConfirmed && factorsAfter(pin, step, policy, kept)) }
@@ -151,7 +151,7 @@ export class Moves implements Controller {
 
   async #isStalled(pin: Pin, { to }: Step, age: number, options: AbortOptions): Promise<boolean> {
     if (to === '') return age > CONFIRMATION_TIMEOUT
-    if (age === Infinity || this.#refusing.has(to) || pin.allocations?.includes(to) !== true) return true
+    if (age === Infinity || pin.allocations?.includes(to) !== true) return true
     if (age <= STALL_TIMEOUT) return false
     const bytes = await estimatedSize(this.#components.sizes, pin, options)
     return !(await isFetching(this.#components, { cid: pin.cid, to, bytes, since: performance.now() - age }, options))

@@ -3,7 +3,8 @@
  *
  * States: a pin with `replacedBy` waits until its successor has its minimum of replicas, and is then removed, or handed
  * over to its pin requests. Its own predecessors get its successor first. Pinning it again, also concurrently, or
- * unpinning the successor cancels the replacement. Moves, edits and transitions do not.
+ * unpinning the successor cancels the replacement. Moves, edits and transitions do not, unless they look like a
+ * re-pin (see `isRepinned`).
  *
  * Invariant: a pin is removed only while the successor is confirmed. Replacements that lead into a cycle remove nothing.
  *
@@ -20,7 +21,7 @@ import { MAX_REPLACEMENTS } from '../../operations/pin/replacements.ts'
 import type { PendingReplacement, Replacements } from '../../operations/pin/replacements.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
-import type { Attempt, Controller, Result } from '../runtime/index.ts'
+import type { Attempt, Controller } from '../runtime/index.ts'
 import type { Removals } from './removals.ts'
 
 const KEY = controlKey('replacedBy')
@@ -55,22 +56,22 @@ export function replacementController(components: ReplacementComponents): Contro
 
   async function whyCanceled(pin: Pin, { to, hasLostSuccessor }: PendingReplacement): Promise<string | undefined> {
     if (hasLostSuccessor === true || !(await state.has(to))) return `${cidToText(to)} was unpinned`
-    const isRepinned = (await replacements.timesPinned(pin.cid)) > (controlOf(pin).replacedBy?.timesPinned ?? 0)
-    return isRepinned ? 'it was pinned again' : undefined
+    return (await replacements.isRepinned(pin)) ? 'it was pinned again' : undefined
   }
 
-  async function advance(pin: Pin, pending: PendingReplacement, { signal, owns }: Attempt): Promise<Result> {
+  async function advance(pin: Pin, pending: PendingReplacement, { signal, owns }: Attempt): Promise<void> {
     const obstacle = await findObstacle(pending.to, { signal })
     pending.reason = obstacle ?? ''
     // Only this peer may have seen that the successor was absent for a moment.
-    if (!owns(pin.cid) && pending.hasLostSuccessor !== true) return 'wait'
+    if (!owns(pin.cid) && pending.hasLostSuccessor !== true) return
     const cancellation = await whyCanceled(pin, pending)
     if (cancellation !== undefined) return replacements.cancel(pending, cancellation, { signal })
-    if (obstacle !== undefined || !isIndexed) return 'wait'
+    if (obstacle !== undefined || !isIndexed) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
     const result = await removals.retire(pin, { signal })
-    if (result === 'deferred') return 'wait'
+    if (result === 'deferred')
+      return void (pending.reason = 'waiting for the latest changes to the pin and its pin requests')
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`
     log.info(result === 'kept' ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)
   }
@@ -98,10 +99,12 @@ export function replacementController(components: ReplacementComponents): Contro
       const pin = await state.get(cid)
       const pending = replacements.index(cid, pin)
       if (pin === undefined || pending === undefined) return
-      return advance(pin, pending, attempt).catch((err: unknown) => {
+      await advance(pin, pending, attempt).catch((err: unknown) => {
         pending.reason = messageOf(err)
         throw err
       })
+      // Also after the end, which the next attempt removes from the list.
+      return 'wait'
     }
   }
 }

@@ -25,6 +25,8 @@ export class PinsetScan {
     maxWaiting: Infinity
   })
 
+  #window: Promise<undefined> | undefined
+
   constructor(state: Pick<PinState, 'listLines'>) {
     this.#state = state
   }
@@ -37,7 +39,9 @@ export class PinsetScan {
    */
   visit(after: string, visit: Visitor['visit'], signal: AbortSignal): Promise<void> {
     const done = Promise.withResolvers<void>()
-    this.#scans.add({ after, signal, visit, done }).then(done.resolve, done.reject)
+    // The timers of the controllers fire a moment apart.
+    this.#window ??= new Promise((resolve) => setTimeout(resolve, SLICE)).then(() => (this.#window = undefined))
+    this.#window.then(() => this.#scans.add({ after, signal, visit, done })).then(done.resolve, done.reject)
     return done.promise
   }
 

@@ -586,5 +586,8 @@ function isExtended(before: Pin, after: Pin): boolean {
 function withMoveOf(existing: Pin | undefined, pin: Pin): Pin {
   if (existing === undefined) return pin
   const hasSamePeers = pin.allocations?.toSorted().join() === existing.allocations?.toSorted().join()
-  return withMove(pin, hasSamePeers && haveSameFactors(pin, existing) ? moveOf(existing) : {})
+  if (hasSamePeers && haveSameFactors(pin, existing)) return withMove(pin, moveOf(existing))
+  // The allocator keeps peers that are down, even beyond the maximum.
+  const { allocations, replicationFactorMax: max } = pin
+  return withMove(pin, max > 0 && (allocations ?? []).length > max ? { replicas: max } : {})
 }

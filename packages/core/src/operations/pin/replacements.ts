@@ -2,6 +2,7 @@ import { cidToText, ClusterError, controlOf, withControl } from '@ipfs-cluster/a
 import type { Pin, ReplacementInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { isRepinned, timesPinned } from '../../consensus/index.ts'
 import type { Consensus, PinWriter } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import { pinKey } from '../../state/codec/index.ts'
@@ -77,12 +78,11 @@ export class Replacements {
 
   /** Call it after the successor is pinned. It overrides an earlier replacement of the same pin. */
   async start(old: CID, successor: CID): Promise<void> {
-    await this.#components.writer.update(
-      old,
-      'edit',
-      async (pin) =>
-        pin && withControl(pin, { replacedBy: { cid: successor, timesPinned: await this.timesPinned(old) } })
-    )
+    const { consensus, writer } = this.#components
+    await writer.update(old, 'edit', async (pin) => {
+      const replacement = { cid: successor, timesPinned: timesPinned(await consensus.versions?.(old)) }
+      return pin && withControl(pin, { replacedBy: { ...replacement, timestamp: pin.timestamp.seconds } })
+    })
   }
 
   /** Keeps the old pin, unless it has another successor by now. */
@@ -102,14 +102,8 @@ export class Replacements {
     return (await this.#components.writer.update(from, 'edit', edit, options)).isWritten
   }
 
-  /**
-   * Counts the versions with which clients have pinned a CID. Later versions inherit the replacement or cancel it, so the
-   * count grows beside it only through a concurrent re-pin. That of a sharded pin looks like any edit, so all of them count.
-   */
-  async timesPinned(cid: CID): Promise<number> {
-    const versions = (await this.#components.consensus.versions?.(cid)) ?? []
-    return versions.filter(
-      ({ pin, survivesUnpin }) => (survivesUnpin || pin.type !== 'pin') && !controlOf(pin).replacedBy
-    ).length
+  /** True if a client may have pinned a CID again without removing its replacement. */
+  async isRepinned(pin: Pin): Promise<boolean> {
+    return isRepinned(pin, await this.#components.consensus.versions?.(pin.cid))
   }
 }

@@ -1,0 +1,20 @@
+import { controlOf } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import type { PinVersion } from './interface.ts'
+
+/**
+ * Counts the versions with which clients have pinned a CID. Later versions inherit a replacement or cancel it, so the count
+ * grows beside it only through a concurrent re-pin. That of a sharded pin looks like any edit, so all of these count.
+ */
+export function timesPinned(versions: readonly PinVersion[] = []): number {
+  return versions.filter(
+    ({ pin, survivesUnpin }) => (survivesUnpin || pin.type !== 'pin') && !controlOf(pin).replacedBy
+  ).length
+}
+
+/** True if a pin still has its replacement, although a client may have pinned it again since. */
+export function isRepinned(pin: Pin, versions: readonly PinVersion[] | undefined): boolean {
+  const { replacedBy } = controlOf(pin)
+  if (replacedBy === undefined) return false
+  return replacedBy.timestamp !== pin.timestamp.seconds || timesPinned(versions) > replacedBy.timesPinned
+}
