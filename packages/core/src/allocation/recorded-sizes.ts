@@ -5,13 +5,17 @@ import type { PinSizes } from './allocator/index.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { SIZES } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
-import { isMeasurable } from '../controllers/sizes/measure.ts'
 
 /** Pins whose sizes are read at once. */
 const BATCH_SIZE = 1000
 
 /** Bytes to assume for a pin while no size is recorded. */
 const DEFAULT_AVERAGE = 1 << 20
+
+/** True for a pin that has a size record. A direct pin has none, because it covers only the root of the DAG. */
+export function isMeasurable({ type, maxDepth }: Pin): boolean {
+  return type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)
+}
 
 /** Reads the sizes of pins from the records. */
 export class RecordedSizes implements PinSizes {

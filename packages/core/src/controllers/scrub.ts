@@ -11,7 +11,7 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { BurstLog, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { withPause } from '../content/shards/index.ts'
 import type { ReadOptions } from '../content/shards/index.ts'
@@ -24,7 +24,7 @@ import { isCodedShard, Ledger } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { isRemotePin } from '../tracker/index.ts'
-import type { Attempt, Controller, Result } from './runtime/index.ts'
+import type { Attempt, Controller } from './runtime/index.ts'
 
 const DAY = 24 * 60 * 60_000
 const DEFAULT_INTERVAL = 30 * DAY
@@ -113,7 +113,7 @@ export class Scrub implements Controller, Startable {
     yield* (await this.#components.replicas.damaged()).map(pinKey)
   }
 
-  async reconcile(key: string, { signal, age }: Attempt): Promise<Result> {
+  async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
     const { replicas } = this.#components
     const cid = pinKeyToCid(key)
     const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE

@@ -10,7 +10,7 @@ import { TestPeer } from '../peer/fakes.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../tracker/fakes.ts'
 
 const [A, B] = [testCid(1), testCid(2)]
-const STATE = { replicas: 2, replacedBy: { cid: B, timesPinned: 1 } }
+const STATE = { replicas: 2, replacedBy: { cid: B, timesPinned: 1, timestamp: 0 } }
 const PIN = withControl(testPin(A, { metadata: { app: 'x' } }), STATE)
 
 describe('control state', () => {
@@ -24,7 +24,7 @@ describe('control state', () => {
         leaving: peers,
         replicas: count,
         rebalance: fc.record({ from: fc.constantFrom('', PEER), to: fc.constantFrom('', OTHER_PEER) }),
-        replacedBy: fc.record({ cid, timesPinned: count }),
+        replacedBy: fc.record({ cid, timesPinned: count, timestamp: count }),
         adding: peer,
         removing: peer.map((id) => `${id} lease`),
         roots: count,

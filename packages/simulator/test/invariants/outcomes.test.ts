@@ -37,7 +37,7 @@ async function setup() {
       change.successor = String(cidOf(NEW))
       Object.assign(pin, {
         name: [...change.overrides].at(-1)!.name,
-        metadata: withControl(pin, { replacedBy: { cid: cidOf(NEW), timesPinned: 0 } }).metadata
+        metadata: withControl(pin, { replacedBy: { cid: cidOf(NEW), timesPinned: 0, timestamp: 0 } }).metadata
       })
     }
     if (kind === 'unpin') pinset.delete(cid)

@@ -14,14 +14,14 @@
 import { controlOf } from '@ipfs-cluster/api'
 import type { ControlState, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { estimatedSize } from '../../allocation/allocator/index.ts'
 import { factorsOf } from '../../allocation/policies/index.ts'
 import { trustAdvice } from '../../consensus/index.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isMoving, isReplicated, withMove } from '../../state/index.ts'
-import type { Attempt, Controller, PinSource, Result } from '../runtime/index.ts'
+import type { Attempt, Controller, PinSource } from '../runtime/index.ts'
 import { MAX_PARALLEL_PINS, STALL_TIMEOUT } from './defaults.ts'
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
@@ -68,7 +68,7 @@ export class Moves implements Controller {
     }
   }
 
-  async reconcile(key: string, { signal, age }: Attempt): Promise<Result> {
+  async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
     const { consensus, rules, transfers } = this.#components
     const pin = await consensus.state.get(pinKeyToCid(key), { signal })
     const isDone =

@@ -13,7 +13,7 @@
 import { leavingPeersOf, quote, withControl } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { eligiblePeers, factorsOf } from '../../allocation/policies/index.ts'
@@ -23,7 +23,7 @@ import type { SchedulingState } from '../../members/scheduling-state.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isCodedShard, isReplicated, keyOfCid, policyNameOf, withMove } from '../../state/index.ts'
 import type { CidKey } from '../../state/index.ts'
-import type { Controller, PinSource, Result } from '../runtime/index.ts'
+import type { Controller, PinSource } from '../runtime/index.ts'
 import { LATECOMER_TIME, MAX_PARALLEL_PINS, MAX_PARALLEL_RESTORED, OVERDUE_AFTER } from './defaults.ts'
 import { minimumAdvice } from './drain-reasons.ts'
 import type { RepairComponents } from './interface.ts'
@@ -69,7 +69,10 @@ export class Reallocator implements Controller {
   }
 
   /** @param options - `isUrgent` ignores the limits */
-  async reconcile(key: string, { signal, isUrgent = false }: AbortOptions & { isUrgent?: boolean }): Promise<Result> {
+  async reconcile(
+    key: string,
+    { signal, isUrgent = false }: AbortOptions & { isUrgent?: boolean }
+  ): Promise<WorkResult> {
     const { consensus, rules, finish } = this.#components
     const pin = await consensus.state.get(pinKeyToCid(key), { signal })
     if (pin === undefined || !rules.isOwner(pin)) return

@@ -12,7 +12,7 @@
  */
 import { Time } from '@ipfs-cluster/api'
 import type { PinRequest } from '@ipfs-cluster/api'
-import type { EventSource } from '@ipfs-cluster/runtime'
+import type { EventSource, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { RELEASES, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
@@ -24,7 +24,7 @@ import type { PinRequests } from '../../operations/requests/index.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isRequested, neverExpires } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
-import type { Attempt, Controller, Result } from '../runtime/index.ts'
+import type { Attempt, Controller } from '../runtime/index.ts'
 import type { Removals } from './removals.ts'
 
 /** Milliseconds between two listings of the due work, and of all releases. */
@@ -105,8 +105,8 @@ function reconcilePin(
   key: string,
   hasLostRequest: boolean,
   { signal, owns }: Attempt
-): Promise<Result> {
-  return requests.exclusively(key, async (): Promise<Result> => {
+): Promise<WorkResult> {
+  return requests.exclusively(key, async (): Promise<WorkResult> => {
     const cid = pinKeyToCid(key)
     const [pin, owners, isReleased] = await Promise.all([
       state.get(cid, { signal }),
@@ -134,7 +134,7 @@ async function removeIfEnded(
   { state, records, requests, confirmations }: PinRequestComponents,
   id: string,
   { signal, owns }: Attempt
-): Promise<Result> {
+): Promise<WorkResult> {
   const request = await records.get(REQUESTS, id)
   if (request === undefined) return
   if (!owns(request.cid)) return 'wait'

@@ -12,16 +12,16 @@
  * Restart: the first scan finds the candidates, and their grace period starts again.
  */
 import type { Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import { MAX_PARALLEL_CHANGES } from '../../operations/pin/defaults.ts'
 import type { ChildPins } from '../../operations/pin/sharded/child-pins.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import { isSamePin } from '../../state/codec/pin.ts'
-import { hasOwnShards, hasOneRoot, leaseHolderOf, convertedPinsOf } from '../../state/index.ts'
+import { convertedPinsOf, hasOneRoot, hasOwnShards, leaseHolderOf } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
-import type { Controller, Result } from '../runtime/index.ts'
+import type { Controller } from '../runtime/index.ts'
 
 /** Milliseconds between two checks during the grace period, and at most afterwards. */
 const BACKOFF = { initial: 2000, max: 60_000 }
@@ -44,7 +44,7 @@ export function unusedShardsController(
     released: readonly CID[],
     pinned: readonly CID[],
     options: AbortOptions
-  ): Promise<Result> {
+  ): Promise<WorkResult> {
     let isUsed = false
     for (const cid of pinned) {
       const root = await state.get(cid, options)

@@ -1,15 +1,14 @@
 import { quote } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { pauseAfterScan } from '@ipfs-cluster/runtime'
-import type { EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import { pauseAfterScan, WorkQueue } from '@ipfs-cluster/runtime'
+import type { EventSource, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
 import type { Freshness } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { Ownership } from '../../members/ownership.ts'
-import { pinKey } from '../../state/codec/index.ts'
+import { cidTextOfKey, isPinKey, pinKey } from '../../state/codec/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
-import type { Controller, PinSource, Queue, Result, Resync } from './interface.ts'
+import type { Controller, PinSource, Queue, Resync } from './interface.ts'
 import { PinsetScan } from './pinset-scan.ts'
-import { WorkQueue } from './work-queue.ts'
 
 export interface ControllerRuntimeComponents {
   log: Logger
@@ -58,6 +57,7 @@ export class ControllerRuntime implements Startable {
       backoff: { initial: Math.min(1000, interval), max: Math.min(30_000, interval) },
       process: (name, { signal }) => this.#resync(name, signal),
       whyPaused: () => this.#whyPaused,
+      label: String,
       requestResync: () => {}
     })
   }
@@ -80,6 +80,7 @@ export class ControllerRuntime implements Startable {
           owns: (cid, preferred) => ownership.rank(cid, preferred) <= age() / takeoverAfter
         }),
       whyPaused: () => this.#whyPaused ?? freshness.whyStale(...needs),
+      label: (key) => (isPinKey(key) ? cidTextOfKey(key) : key),
       requestResync: (delay) => this.#resyncs.add(name, delay)
     })
     if (!this.#isFollower || controller.isLocal === true) this.#controllers.set(name, { controller, queue })
@@ -110,7 +111,7 @@ export class ControllerRuntime implements Startable {
     await Promise.all([this.#resyncs.stop(), ...this.#controllers.values().map(({ queue }) => queue.stop())])
   }
 
-  async #resync(name: string, signal: AbortSignal): Promise<Result> {
+  async #resync(name: string, signal: AbortSignal): Promise<WorkResult> {
     const { controller, queue } = this.#controllers.get(name) ?? {}
     if (controller === undefined || queue === undefined) return
     queue.onResync()

@@ -1,4 +1,5 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import type { QueueOptions, WorkAttempt, WorkQueue, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Store } from '../../consensus/index.ts'
 import type { PinView } from '../../state/index.ts'
@@ -36,22 +37,8 @@ export interface Controller extends QueueOptions {
    * Must read the current state, because the key can be outdated or queued needlessly. Never runs twice at once for a key.
    * An error is reported, and the key is retried with backoff.
    */
-  reconcile(key: string, attempt: Attempt): Promise<Result>
+  reconcile(key: string, attempt: Attempt): Promise<WorkResult>
 }
-
-export interface QueueOptions {
-  /** Name in `ipfs-cluster-ctl health workers`: lowercase words with hyphens. */
-  readonly name: string
-  /** Keys that are reconciled at once. @default 16 */
-  readonly concurrency?: number
-  /** Keys that are due, and also keys that are due later. A resync finds those that do not fit. @default 10,000 */
-  readonly capacity?: number
-  /** Bounds of the delay after an error or `wait`. @default 1 second to 5 minutes */
-  readonly backoff?: { readonly initial: number; readonly max: number }
-}
-
-/** Nothing if the key is settled, `wait` to check it again after half of its age, or the time until the next check. */
-export type Result = void | 'wait' | { readonly after: number }
 
 export interface PinSource {
   /** Returns a test that spares a scan from decoding settled pins. It can cache results, because each scan gets a new one. */
@@ -63,11 +50,7 @@ export interface PinSource {
 }
 
 /** One call of {@link Controller.reconcile}. */
-export interface Attempt {
-  /** Aborts when the peer stops. */
-  readonly signal: AbortSignal
-  /** Time since the first attempt for the key, or since `version` has changed. Starts again after a restart. */
-  readonly age: (version?: string) => number
+export interface Attempt extends WorkAttempt {
   /**
    * True if this peer should act: it is the owner, or the peers before it have each had `takeoverAfter`.
    *
@@ -84,15 +67,4 @@ export interface Resync {
 }
 
 /** The queue of a controller. */
-export interface Queue {
-  /** Keys that are due, running or due later. */
-  readonly size: number
-  /** Keys whose last attempt has failed. */
-  readonly failing: number
-  /** The errors of the first few of these keys, each after its CID or name. */
-  failures(): string[]
-  /** Queues a key, or brings it forward. If it is running, it runs again. @param delay - defaults to 0 */
-  add(key: string, delay?: number): void
-  /** Requests a resync, after an event that can affect any key. */
-  resync(): void
-}
+export type Queue = Pick<WorkQueue, 'add' | 'resync' | 'size' | 'failing' | 'failures'>

@@ -6,11 +6,6 @@ import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 import { readManifest } from '../../content/shards/manifest.ts'
 import type { SizesComponents } from './interface.ts'
 
-/** True for a pin that has a size record. A direct pin has none, because it covers only the root of the DAG. */
-export function isMeasurable({ type, maxDepth }: Pin): boolean {
-  return type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)
-}
-
 /** Measures a pin without downloading its content. Returns undefined if the IPFS node has not pinned it. */
 export async function measureStored(
   components: SizesComponents,

@@ -17,7 +17,8 @@ import { operationFor } from '../../tracker/index.ts'
 import type { Controller } from '../runtime/index.ts'
 import { FetchGuard } from './fetch-guard.ts'
 import type { SizesComponents } from './interface.ts'
-import { isMeasurable, measureStored } from './measure.ts'
+import { isMeasurable } from '../../allocation/recorded-sizes.ts'
+import { measureStored } from './measure.ts'
 import type { SizeRecorder } from './size-recorder.ts'
 
 /** CIDs that are listed each second. */

@@ -93,13 +93,9 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     ['is canceled by a concurrent re-pin', [pin, replace, pin], {}, true],
     ['is canceled by a concurrent re-pin with other factors', [pin, replace, renew], {}, true],
     ['stays canceled despite a concurrent edit', [replace, cancel, edit], { name: 'new' }, true],
-    ['stays canceled despite a concurrent move', [replace, cancel, move], {}, true],
-    [
-      'stays canceled by an unpin despite a concurrent change of factors',
-      [replace, (peer) => cancel(peer).then(() => peer.pinning.unpin(NEXT)), resize],
-      {},
-      true
-    ],
+    ['stays canceled despite a concurrent move', [replace, cancel, move], { allocations: [PEER_B] }, true],
+    ['stays canceled despite a concurrent change of factors', [replace, cancel, resize], {}, true],
+    ['survives a concurrent change of factors', [pin, replace, resize], { replicationFactorMax: 3 }, false],
     ['stays canceled by a re-pin despite a concurrent move', [replace, pin, move], {}, true],
     ['stays canceled by a re-pin despite a concurrent change of factors', [replace, pin, resize], {}, true]
   ])('%s', async (_, [before, onA, onB], merged, isKept) => {
@@ -116,6 +112,9 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     // A swap resolves the conflict first, even if it is refused.
     await a.swapPin(pinOf(CID, 'outdated'), pinOf(CID))
     expect(await read(a)).toMatchObject(merged)
+    // The commit itself refuses to remove a pin that was pinned again.
+    if (onA === replace && onB === pin)
+      expect(await a.logUnpin((await a.state.get(CID))!, { ifUnchanged: true })).toBe(false)
     first.runtime.run()
     await until('the replacement has ended', async () => controlOf(await a.state.get(CID)).replacedBy === undefined)
     await first.runtime.stop()

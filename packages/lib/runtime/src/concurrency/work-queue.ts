@@ -1,9 +1,14 @@
 import { setMaxListeners } from 'node:events'
-import { abortable, backoff, BurstLog, FifoSet, messageOf, WorkerStats, yieldIfDue } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
-import { cidTextOfKey, isPinKey } from '../../state/codec/index.ts'
+import { messageOf } from '../errors.ts'
+import { FifoSet } from '../fifo-set.ts'
+import { BurstLog } from '../logging/burst-log.ts'
+import type { Logger } from '../logging/logger.ts'
+import type { AbortOptions } from '../startable.ts'
+import { backoff } from './backoff.ts'
 import { DueTimes } from './due-times.ts'
-import type { Attempt, Queue, QueueOptions, Result } from './interface.ts'
+import { abortable } from './signals.ts'
+import { yieldIfDue } from './time-slice.ts'
+import { WorkerStats } from './workers.ts'
 
 const DEFAULTS = { concurrency: 16, capacity: 10_000, backoff: { initial: 1000, max: 5 * 60_000 } }
 
@@ -15,9 +20,34 @@ const MAX_TIMER = 86_400_000
 
 const MAX_LISTED_FAILURES = 5
 
+/** Times are in milliseconds. */
+export interface QueueOptions {
+  /** Name in `ipfs-cluster-ctl health workers`: lowercase words with hyphens. */
+  readonly name: string
+  /** Keys that are processed at once. @default 16 */
+  readonly concurrency?: number
+  /** Keys that are due, and also keys that are due later. A resync finds those that do not fit. @default 10,000 */
+  readonly capacity?: number
+  /** Bounds of the delay after an error or `wait`. @default 1 second to 5 minutes */
+  readonly backoff?: { readonly initial: number; readonly max: number }
+}
+
+/** Nothing if the key is settled, `wait` to check it again after half of its age, or the time until the next check. */
+export type WorkResult = void | 'wait' | { readonly after: number }
+
+/** One run for a key. */
+export interface WorkAttempt {
+  /** Aborts when the queue stops. */
+  readonly signal: AbortSignal
+  /** Milliseconds since the first attempt for the key, or since `version` has changed. */
+  readonly age: (version?: string) => number
+}
+
 export interface WorkQueueInit extends QueueOptions {
   log: Logger
-  process(key: string, attempt: Omit<Attempt, 'owns'>): Promise<Result>
+  process(key: string, attempt: WorkAttempt): Promise<WorkResult>
+  /** Names a key in errors. */
+  label(key: string): string
   /** @returns why no key can be started now */
   whyPaused(): string | undefined
   /** Asks for all keys to be added again after some milliseconds, because some have not fit. */
@@ -41,7 +71,7 @@ interface History {
  *
  * Times are on the clock of `performance.now`.
  */
-export class WorkQueue implements Queue {
+export class WorkQueue {
   readonly #init: Required<WorkQueueInit>
   readonly #stats: WorkerStats
   readonly #log: BurstLog
@@ -70,10 +100,12 @@ export class WorkQueue implements Queue {
     setMaxListeners(0, this.#stopping.signal)
   }
 
+  /** Keys that are delayed, ready or running. */
   get size(): number {
     return this.#delayed.size + this.#ready.size + this.#running.size
   }
 
+  /** Keys whose last attempt has failed. */
   get failing(): number {
     return this.#failures.size + this.#droppedFailures
   }
@@ -83,6 +115,7 @@ export class WorkQueue implements Queue {
     return this.#ready.size >= this.#init.capacity / 2
   }
 
+  /** The first few errors, each after the label of its key. */
   failures(): string[] {
     return [...this.#failures.values().take(MAX_LISTED_FAILURES)]
   }
@@ -106,6 +139,7 @@ export class WorkQueue implements Queue {
     return this.#ready.has(key) || this.#running.has(key) || this.#delayed.get(key) !== undefined
   }
 
+  /** Queues a key, or brings it forward. @param delay - milliseconds */
   add(key: string, delay = 0): void {
     const dueAt = performance.now() + delay
     const again = this.#running.get(key)
@@ -118,6 +152,7 @@ export class WorkQueue implements Queue {
     this.#wake(dueAt)
   }
 
+  /** Requests a resync, after an event that can affect any key. */
   resync(): void {
     this.#init.requestResync(0)
   }
@@ -197,7 +232,7 @@ export class WorkQueue implements Queue {
       return performance.now() - history.since
     }
     const withKey = (cause: unknown): never => {
-      throw new Error(`${isPinKey(key) ? cidTextOfKey(key) : key}: ${messageOf(cause)}`, { cause })
+      throw new Error(`${this.#init.label(key)}: ${messageOf(cause)}`, { cause })
     }
     try {
       const result = await this.#stats.record(() => this.#init.process(key, { signal, age }).catch(withKey), signal)

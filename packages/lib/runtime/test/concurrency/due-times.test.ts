@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { DueTimes } from '../../../src/controllers/runtime/due-times.ts'
+import { DueTimes } from '../../src/concurrency/due-times.ts'
 
 function drain(due: DueTimes<string>, now: number): string[] {
   const keys: string[] = []
