@@ -1,4 +1,4 @@
-import { cidToText, defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor } from '../access/admission/gate.ts'
@@ -96,8 +96,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     call({ kind: 'unpin', cid }, options, async () => {
       if (options?.isTakedown !== true) await useCases.aliases.checkUnpin(cid)
       pinning.checkWritable()
-      for (const pending of replacements.predecessorsOf(cid))
-        await replacements.cancel(pending, `${cidToText(cid)} was unpinned`, options)
+      await replacements.keepPredecessors(cid, options)
       const removed = await pinning.unpin(cid, options)
       await requests.failAll(cid, TAKEDOWN)
       return removed

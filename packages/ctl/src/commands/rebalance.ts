@@ -6,7 +6,7 @@ import { namesFor } from '../peer-names.ts'
 const flags = {
   plan: bool({ summary: 'show the rebalancing plan without starting it' }),
   apply: bool({ summary: 'start rebalancing in the background' }),
-  stop: bool({ summary: 'stop rebalancing after the moves that are in progress' })
+  stop: bool({ summary: 'stop the plan of this peer, and revert its unfinished moves' })
 }
 
 export class RebalanceCommand extends CtlCommand {

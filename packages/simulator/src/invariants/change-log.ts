@@ -49,6 +49,10 @@ export class ChangeLog {
   readonly #confirmed = new Set<string>()
   /** The cluster DAG of a sharded pin on each machine, by the changes of the pin. */
   readonly #clusterDags = new Map<Change[], Map<Machine, string | undefined>>()
+  /** The pending replacements on each machine: the successor by the old CID. */
+  readonly #successors = new Map<Machine, Map<string, string>>()
+  /** By CID, a request that has kept a pin by unpinning its successor, with the changes of the pin that it had seen. */
+  readonly #kept = new Map<string, { origin: Machine; seen: Change[] }>()
   /** The running machines that lack each acknowledged change. */
   readonly #propagating = new Map<Change, Set<Machine>>()
   readonly #catchingUp = new Map<Machine, { since: number; missing: Set<Change> }>()
@@ -103,6 +107,7 @@ export class ChangeLog {
       appliedOn: new Set<Machine>()
     }
     earlier.push(change)
+    if (kind === 'unpin' && !isRaft) this.#keepPredecessors(earlier, machine)
     this.#origins.set(change, machine)
     this.#byName.set(name, change)
     return change
@@ -154,8 +159,27 @@ export class ChangeLog {
   /** Yields the differences between a converged pinset and the acknowledged requests. */
   *check(pinset: ReadonlyMap<string, Pin>, checks = new Checks()): Generator<string, void> {
     for (const [cid, changes] of this.byCid) {
+      const kept = pinset.has(cid) ? this.#kept.get(cid) : undefined
+      const isDefeated = (each: Change): boolean =>
+        each.kind === 'replacement' ||
+        (each.kind === 'unpin' && each.origin !== kept?.origin && !kept?.seen.includes(each))
+      // The pin survives a concurrent removal, in the version of the peer that has kept it.
+      if (
+        kept &&
+        !checks.applies('acknowledged', { 'canceled-replacement': this.#effective(changes).some(isDefeated) })
+      )
+        continue
       const problem = checkPin(this.#effective(changes), pinset.get(cid)?.name, checks)
       if (problem !== undefined) yield `${cid} ${problem}`
+    }
+  }
+
+  #keepPredecessors(unpinned: readonly Change[], origin: Machine): void {
+    for (const [cid, kept] of this.#kept)
+      if (kept.origin === origin && this.byCid.get(cid) === unpinned) this.#kept.delete(cid)
+    for (const [cid, successor] of this.#successors.get(origin) ?? []) {
+      if (this.byCid.get(successor) !== unpinned) continue
+      this.#kept.set(cid, { origin, seen: this.byCid.get(cid)?.filter(({ appliedOn }) => appliedOn.has(origin)) ?? [] })
     }
   }
 
@@ -186,6 +210,10 @@ export class ChangeLog {
 
   #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
     const changes = this.byCid.get(cid) ?? []
+    const replacedBy = controlOf(pin).replacedBy?.cid.toString()
+    if (replacedBy === undefined) this.#successors.get(machine)?.delete(cid)
+    else
+      this.#successors.set(machine, (this.#successors.get(machine) ?? new Map<string, string>()).set(cid, replacedBy))
     if (pin === undefined) {
       // A removal can be attributed only if a single request explains it.
       const [removal, ...others] = changes.filter(
@@ -198,7 +226,6 @@ export class ChangeLog {
       const clusterDags = this.#clusterDags.get(changes) ?? new Map<Machine, string | undefined>()
       this.#clusterDags.set(changes, clusterDags.set(machine, pin.reference?.toString()))
     }
-    const replacedBy = controlOf(pin).replacedBy?.cid.toString()
     const replacement = changes.findLast(({ successor }) => successor !== undefined && successor === replacedBy)
     for (const change of [this.#byName.get(pin.name), replacement]) if (change) this.#onApplied(machine, change)
   }

@@ -152,6 +152,7 @@ export class Moves implements Controller {
   async #isStalled(pin: Pin, { to }: Step, age: number, options: AbortOptions): Promise<boolean> {
     if (to === '') return age > CONFIRMATION_TIMEOUT
     if (age === Infinity || pin.allocations?.includes(to) !== true) return true
+    if (this.#components.rules.stateOf(pin, to) === 'leaving') return true
     if (age <= STALL_TIMEOUT) return false
     const bytes = await estimatedSize(this.#components.sizes, pin, options)
     return !(await isFetching(this.#components, { cid: pin.cid, to, bytes, since: performance.now() - age }, options))

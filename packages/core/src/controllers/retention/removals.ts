@@ -41,9 +41,8 @@ export class Removals {
 
   /** Removes a pin that has expired. */
   async expire(pin: Pin, options: AbortOptions): Promise<RemovalResult> {
-    const { records, requests, consensus, freshness, pinning, known } = this.#components
-    // With CRDT, the removal of shards wins over a concurrent pin request, which a peer that is offline may have accepted.
-    const isFinal = pin.type === 'meta-pin' && isRequested(pin) && consensus.versions !== undefined
+    const { records, requests, freshness, pinning, known } = this.#components
+    const isFinal = isRequested(pin) && this.#isFinal(pin)
     if (isFinal && known.lacksTrustedMember()) return 'deferred'
     if (isRequested(pin)) {
       if (freshness.whyStale('pinset', 'records') !== undefined) return 'deferred'
@@ -63,7 +62,8 @@ export class Removals {
 
   /** Removes a pin whose successor has its replicas. */
   async retire(pin: Pin, options: AbortOptions): Promise<RemovalResult> {
-    const { records, requests, freshness } = this.#components
+    const { records, requests, freshness, known } = this.#components
+    if (this.#isFinal(pin) && known.lacksTrustedMember()) return 'deferred'
     if (records.tracksRequests && freshness.whyStale('records') !== undefined) return 'deferred'
     const key = pinKey(pin.cid)
     return requests.exclusively(key, async () =>
@@ -80,6 +80,11 @@ export class Removals {
 
   async #remove(pin: Pin, options: AbortOptions): Promise<RemovalResult> {
     return (await this.#components.pinning.remove(pin, { ...options, ifUnchanged: true })) ? 'removed' : 'deferred'
+  }
+
+  /** With CRDT, the removal of shards wins over a concurrent pin, which a peer that is offline may have accepted. */
+  #isFinal(pin: Pin): boolean {
+    return pin.type === 'meta-pin' && this.#components.consensus.versions !== undefined
   }
 
   async #hasOwners(key: string): Promise<boolean> {

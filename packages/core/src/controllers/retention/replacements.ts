@@ -48,7 +48,8 @@ export function replacementController(components: ReplacementComponents): Contro
     if (next === undefined) return 'the new pin is absent or unreadable'
     let further = controlOf(next).replacedBy
     for (let length = 0; further !== undefined; length++) {
-      if (length === MAX_CHAIN) return 'the replacements form a cycle. Pin the CID that you want to keep again'
+      if (length === MAX_CHAIN)
+        throw new Error('the replacements form a cycle. Pin the CID that you want to keep again')
       further = controlOf(await state.get(further.cid, options)).replacedBy
     }
     return (await confirmations.confirm(next, options))?.reason
@@ -60,13 +61,14 @@ export function replacementController(components: ReplacementComponents): Contro
   }
 
   async function advance(pin: Pin, pending: PendingReplacement, { signal, owns }: Attempt): Promise<void> {
+    // Only this peer may have seen that the successor was absent for a moment.
+    const isActing = owns(pin.cid) || pending.hasLostSuccessor === true
+    const cancellation = isActing ? await whyCanceled(pin, pending) : undefined
+    if (cancellation !== undefined) return replacements.cancel(pending, cancellation, { signal })
     const obstacle = await findObstacle(pending.to, { signal })
     pending.reason = obstacle ?? ''
-    // Only this peer may have seen that the successor was absent for a moment.
-    if (!owns(pin.cid) && pending.hasLostSuccessor !== true) return
-    const cancellation = await whyCanceled(pin, pending)
-    if (cancellation !== undefined) return replacements.cancel(pending, cancellation, { signal })
-    if (obstacle !== undefined || !isIndexed) return
+    // The successor can be unpinned while its peers are queried.
+    if (!isActing || obstacle !== undefined || !isIndexed || (await whyCanceled(pin, pending))) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
     const result = await removals.retire(pin, { signal })

@@ -3,7 +3,7 @@ import type { Pin, ReplacementInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isRepinned, timesPinned } from '../../consensus/index.ts'
-import type { Consensus, PinWriter } from '../../consensus/index.ts'
+import type { Cause, Consensus, PinWriter } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { isChildPin } from '../../state/index.ts'
@@ -17,6 +17,8 @@ export interface ReplacementsComponents {
   writer: PinWriter
   events: EventSource<ClusterEvents>
 }
+
+type EditOptions = AbortOptions & { cause?: Cause }
 
 /** A replacement as this peer has last seen it. */
 export interface PendingReplacement extends ReplacementInfo {
@@ -85,21 +87,29 @@ export class Replacements {
     })
   }
 
+  /** Call it before a client unpins a CID. The old pins survive even if another peer removes them concurrently. */
+  async keepPredecessors(cid: CID, options?: AbortOptions): Promise<void> {
+    for (const pending of this.predecessorsOf(cid))
+      await this.cancel(pending, `${cidToText(cid)} was unpinned`, { ...options, cause: 'keep' })
+  }
+
   /** Keeps the old pin, unless it has another successor by now. */
-  async cancel(replacement: ReplacementInfo, reason: string, options?: AbortOptions): Promise<void> {
+  async cancel(replacement: ReplacementInfo, reason: string, options?: EditOptions): Promise<void> {
     if (await this.redirect(replacement, undefined, options))
       this.#components.log.info(`${cidToText(replacement.from)} is no longer being replaced: ${reason}`)
   }
 
   /** Changes or removes the successor. @returns false if the replacement no longer exists */
-  async redirect({ from, to }: ReplacementInfo, cid: CID | undefined, options?: AbortOptions): Promise<boolean> {
+  async redirect({ from, to }: ReplacementInfo, next: CID | undefined, options?: EditOptions): Promise<boolean> {
+    // Opposite replacements can overlap, and the pin that remains must not replace itself.
+    const cid = from.equals(next) ? undefined : next
     const edit = (pin: Pin | undefined): Pin | undefined => {
       const { replacedBy } = controlOf(pin)
       return pin && replacedBy?.cid.equals(to)
         ? withControl(pin, { replacedBy: cid && { ...replacedBy, cid } })
         : undefined
     }
-    return (await this.#components.writer.update(from, 'edit', edit, options)).isWritten
+    return (await this.#components.writer.update(from, options?.cause ?? 'edit', edit, options)).isWritten
   }
 
   /** True if a client may have pinned a CID again without removing its replacement. */

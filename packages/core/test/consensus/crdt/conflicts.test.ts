@@ -1,7 +1,7 @@
-import { controlOf, defaultPinOptions } from '@ipfs-cluster/api'
+import { controlOf, defaultPinOptions, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
-import { afterEach, describe, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { reallocated } from '../../../src/controllers/placement/placement-rules.ts'
 import { replacingPeer } from '../../controllers/retention/replacing-peer.ts'
@@ -85,6 +85,14 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
   const renew = ({ pinning }: ReplacingPeer): Promise<Pin> =>
     pinning.pin(CID, { ...defaultPinOptions(), replicationFactorMax: 3 })
   const resize = ({ pinning }: ReplacingPeer): Promise<Pin> => pinning.change(CID, { replicationFactorMax: 3 })
+  const keep = ({ replacements }: ReplacingPeer): Promise<void> => {
+    replacements.index(CID, withControl(pinOf(CID), { replacedBy: { cid: NEXT, timesPinned: 1, timestamp: 0 } }))
+    return replacements.keepPredecessors(NEXT)
+  }
+  const finish = async ({ pinning }: ReplacingPeer): Promise<void> =>
+    expect(await pinning.remove(await pinning.get(CID), { ifUnchanged: true })).toBe(true)
+  const loop = ({ replacements }: ReplacingPeer): Promise<boolean> =>
+    replacements.redirect({ from: CID, to: NEXT, reason: '' }, CID)
   type Step = (peer: ReplacingPeer) => Promise<unknown>
 
   it.each<[string, Step[], Partial<Pin>, boolean]>([
@@ -92,6 +100,8 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     ['survives a concurrent move', [pin, replace, move], { allocations: [PEER_B] }, false],
     ['is canceled by a concurrent re-pin', [pin, replace, pin], {}, true],
     ['is canceled by a concurrent re-pin with other factors', [pin, replace, renew], {}, true],
+    ['is undone if the successor is unpinned concurrently', [replace, keep, finish], {}, true],
+    ['ends if it leads back to the old pin', [replace, loop, edit], {}, true],
     ['stays canceled despite a concurrent edit', [replace, cancel, edit], { name: 'new' }, true],
     ['stays canceled despite a concurrent move', [replace, cancel, move], { allocations: [PEER_B] }, true],
     ['stays canceled despite a concurrent change of factors', [replace, cancel, resize], {}, true],
@@ -121,4 +131,15 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     await b.syncFrom(a.heads, PEER_A, 60_000)
     expect([await a.state.has(CID), await b.state.has(CID)]).toEqual([isKept, isKept])
   })
+})
+
+it.each([
+  ['meta-pin', true, 'deferred'],
+  ['meta-pin', false, 'removed'],
+  ['pin', true, 'removed']
+] as const)('a replaced %s, with a trusted peer offline: %s, is %s', async (type, isOffline, result) => {
+  const { removals, known, pinning } = replacingPeer(await start(new TestBlocks()), async () => undefined)
+  known.lacksTrustedMember = () => isOffline
+  jest.spyOn(pinning, 'remove').mockResolvedValue(true)
+  expect(await removals.retire({ ...pinOf(CID), type }, {})).toBe(result)
 })

@@ -42,3 +42,8 @@ it('another peer reverts the move of a rebalancing once it has stalled', async (
   await elapse(60_000)
   expect([await cluster.allocations(cid), controlOf(cluster.state.now(cid))]).toEqual([[A, B], {}])
 })
+
+it('reverts the move of a rebalancing without waiting if its target is drained', async () => {
+  await Promise.all([cluster.of(B).drain(C), elapse(60_000)])
+  expect([await cluster.allocations(cid), controlOf(cluster.state.now(cid))]).toEqual([[A, B], {}])
+})

@@ -23,6 +23,8 @@ export interface ReplacingPeer {
   pinning: Pinning
   replacements: Replacements
   runtime: TestRuntime
+  removals: Removals
+  known: { lacksTrustedMember: () => boolean }
 }
 
 /** Its runtime is not started. */
@@ -65,9 +67,10 @@ export function replacingPeer(
     { disableRepinning: true, followerMode: false, replicationFactorMin: 1, replicationFactorMax: 2 }
   )
   const requests = new PinRequests({ ...base, pinning, users: new Users(base.records) })
-  const removals = new Removals({ ...base, pinning, requests, known: { lacksTrustedMember: () => false } }, 0)
+  const known = { lacksTrustedMember: () => false }
+  const removals = new Removals({ ...base, pinning, requests, known }, 0)
   const replacements = new Replacements(base)
   const runtime = new TestRuntime(base)
   runtime.add(replacementController({ ...base, replacements, removals, confirmations: { confirm } }))
-  return { writer: base.writer, pinning, replacements, runtime }
+  return { writer: base.writer, pinning, replacements, runtime, removals, known }
 }

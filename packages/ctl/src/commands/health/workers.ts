@@ -17,7 +17,7 @@ const COLUMNS: Columns = {
 
 const printer: Printer<readonly WorkerStatus[]> = {
   json: (workers) => workers.map((worker) => WorkerStatus.toJSON(worker)),
-  view: (workers) => [{ columns: COLUMNS, rows: workers.map(rowOf) }]
+  view: (workers) => [{ columns: COLUMNS, rows: workers.toSorted((a, b) => b.failing - a.failing).map(rowOf) }]
 }
 
 function rowOf(worker: WorkerStatus): Cell[] {
@@ -37,9 +37,10 @@ export class HealthWorkersCommand extends CtlCommand {
 Shows the queue, last run and last error of each background worker of the
 contacted peer. Workers of the embedded IPFS node start with "node-".
 
-QUEUED counts the keys, such as CIDs, that are waiting or running. FAILING
-counts the keys or periodic tasks whose last attempt failed. The last error
-remains after a worker has recovered.
+QUEUED counts the keys, such as CIDs, that are running, waiting or scheduled
+for later. "resync" always has one for each controller. FAILING counts the keys
+or periodic tasks whose last attempt failed, and those workers come first. The
+last error remains after a worker has recovered.
 `
 
   async run(): Promise<number> {

@@ -640,7 +640,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PeerApi.tags": "Map from the name of each tag of the peer to its value.",
   "WorkerStatus": "The state of one kind of background work on a peer. Counts start at 0 when the peer starts.",
   "WorkerStatus.name": "Name of the worker, such as `placement`.",
-  "WorkerStatus.state": "`paused` if the worker has work, but must wait for `reason`.",
+  "WorkerStatus.state": "`paused` if the worker cannot run because of `reason`.",
   "WorkerStatus.reason": "Why the worker is paused.",
   "WorkerStatus.queued": "Number of keys that are waiting or running, including those that are due later. 0 for a periodic task.",
   "WorkerStatus.failing": "Number of keys whose last attempt failed. For a periodic task, 1 if its last run failed.",
