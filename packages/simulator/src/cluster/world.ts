@@ -1,4 +1,4 @@
-import { cidToText, controlKey } from '@ipfs-cluster/api'
+import { cidToText, controlKey, controlOf } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
@@ -37,8 +37,8 @@ export interface WorldEvents {
   'directory:erased': Machine
   /** A power loss has dropped the datastore writes since a virtual millisecond. */
   'directory:rollback': { machine: Machine; since: number }
-  /** A peer has changed its pinset. `pin` is absent for a removal. */
-  pinset: { machine: Machine; cid: string; pin?: Pin }
+  /** A peer has changed its pinset. `pin` is absent for a removal. `replacedBy` is the CID of its successor. */
+  pinset: { machine: Machine; cid: string; pin?: Pin; replacedBy?: string | undefined }
   /** A peer has responded with a pin to a request that must apply its policy. */
   placed: Pin
   /** An operator is about to set this version of a policy. */
@@ -220,7 +220,7 @@ export class World {
       'pinset',
       pin === undefined ? `removed ${cid}` : `put ${cid} ${describePin(pin)}`
     )
-    this.eventsOf(machine).emit('pinset', change)
+    this.eventsOf(machine).emit('pinset', { ...change, replacedBy: controlOf(pin).replacedBy?.cid.toString() })
   }
 
   #loggerOf(machine: Machine): ComponentLogger {

@@ -1,4 +1,3 @@
-import { controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
@@ -208,9 +207,8 @@ export class ChangeLog {
     return changes
   }
 
-  #onPinsetChange({ machine, cid, pin }: WorldEvents['pinset']): void {
+  #onPinsetChange({ machine, cid, pin, replacedBy }: WorldEvents['pinset']): void {
     const changes = this.byCid.get(cid) ?? []
-    const replacedBy = controlOf(pin).replacedBy?.cid.toString()
     if (replacedBy === undefined) this.#successors.get(machine)?.delete(cid)
     else
       this.#successors.set(machine, (this.#successors.get(machine) ?? new Map<string, string>()).set(cid, replacedBy))

@@ -42,7 +42,8 @@ async function setup() {
     }
     if (kind === 'unpin') pinset.delete(cid)
     else if (kind !== 'replacement') pinset.set(cid, pin)
-    for (const machine of reached) world.events.emit('pinset', { machine, cid, ...(kind !== 'unpin' && { pin }) })
+    for (const machine of reached)
+      world.events.emit('pinset', { machine, cid, replacedBy: change.successor, ...(kind !== 'unpin' && { pin }) })
     log.acknowledge(number, change)
     return change
   }
