@@ -26,6 +26,7 @@ export const EXEMPTIONS = {
   'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
   'concurrent-conversion': 'A conversion of the pin is concurrent.',
   'concurrent-repair': 'Repair changed a pin during the final rebalancing, which is then repeated once.',
+  'lost-writer': 'The old pin is sharded, and a CRDT peer that may have pinned it again was destroyed.',
   'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
   'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
   'no-redundancy':

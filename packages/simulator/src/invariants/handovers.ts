@@ -40,6 +40,7 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||
           [change.successor, successor].some((each) => log.byCid.get(each)?.some(({ kind }) => kind === 'unpin')),
+        'lost-writer': lacksWriter(world, pinset.get(cid)),
         'concurrent-unpin': rivals.some(({ kind, isLost }) => kind === 'unpin' && isLost),
         'missing-replicas': next !== undefined && !hasReplicas(world, next)
       })
@@ -55,7 +56,8 @@ export async function checkPendingReplacements(world: World, pinset: Pinset): Pr
     for (const { from, to, reason } of await machine.call((cluster) => cluster.replacements())) {
       const next = pinset.get(cidToText(to))
       const isWaiting = pinset.has(cidToText(from)) && next !== undefined && !hasReplicas(world, next)
-      if (world.finalChecks.applies('replacement', { 'missing-replicas': isWaiting }))
+      const isDeferred = lacksWriter(world, pinset.get(cidToText(from)))
+      if (world.finalChecks.applies('replacement', { 'missing-replicas': isWaiting, 'lost-writer': isDeferred }))
         return `${machine.name} still lists the replacement of ${cidToText(from)} by ${cidToText(to)}: ${reason}`
     }
   }
@@ -68,6 +70,10 @@ function lastSuccessor(log: ChangeLog, { successor = '', endedAt = Infinity, ori
     log.byCid.get(successor)?.filter(({ kind }) => kind === 'replacement' || kind === 'unpin') ?? []
   const isChain = next !== undefined && others.length === 0 && next.origin === origin && next.startedAt > endedAt
   return isChain && isAcknowledged(next) && !pinset.has(successor) ? lastSuccessor(log, next, pinset) : successor
+}
+
+function lacksWriter({ scenario, machines }: World, old: Pin | undefined): boolean {
+  return old?.type === 'meta-pin' && scenario.consensus === 'crdt' && machines.some(({ isDestroyed }) => isDestroyed)
 }
 
 function hasSeen({ overrides }: Change, earlier: Change): boolean {

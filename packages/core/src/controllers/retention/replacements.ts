@@ -29,6 +29,9 @@ const KEY = controlKey('replacedBy')
 /** Successors that are followed in search of a cycle. A longer chain shrinks from its end. */
 const MAX_CHAIN = 100
 
+const DEFERRED =
+  'waiting for the latest changes to the pin and its pin requests. If a trusted peer is down, start it or remove it'
+
 export interface ReplacementComponents {
   log: Logger
   state: Pick<PinState, 'get' | 'has'>
@@ -72,8 +75,7 @@ export function replacementController(components: ReplacementComponents): Contro
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
     const result = await removals.retire(pin, { signal })
-    if (result === 'deferred')
-      return void (pending.reason = 'waiting for the latest changes to the pin and its pin requests')
+    if (result === 'deferred') return void (pending.reason = DEFERRED)
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`
     log.info(result === 'kept' ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)
   }
