@@ -53,8 +53,8 @@ it('health workers prints an escaped table or JSON, and explains that a Go peer 
   const ask = ['--host', peer.host, 'health', 'workers']
   expect(rowsOf((await run(ask)).stdout.replaceAll(/\d+ years/g, 'years'))).toEqual([
     'WORKER | STATE | QUEUED | FAILING | RUNS | ERRORS | LAST RUN | DETAILS',
-    'expiry | paused | 0 | 0 | 0 | 0 | never | paused: syncing',
-    String.raw`placement | idle | 4 | 1 | 9 | 2 | years ago | last error (years ago): a\u001b[2J\nb`
+    String.raw`placement | idle | 4 | 1 | 9 | 2 | years ago | last error (years ago): a\u001b[2J\nb`,
+    'expiry | paused | 0 | 0 | 0 | 0 | never | paused: syncing'
   ])
   expect(JSON.parse((await run(['--enc', 'json', ...ask])).stdout)).toEqual(workers)
   version = '1.1.6'
