@@ -2,7 +2,7 @@
  * Removes pins in the second in which they expire.
  *
  * States: a pin with `expireAt` waits in the queue, and is expired afterwards. Its owner then removes it. The other peers
- * check it until it is gone, in case they become the owner. They never take over otherwise, so that a peer with a wrong
+ * check it until its removal, in case they become the owner. They never take over otherwise, so that a peer with a wrong
  * clock affects only its own share.
  *
  * Invariant: a pin whose expiry was extended meanwhile stays, and so does one with pin requests.
