@@ -60,6 +60,16 @@ export class FingerprintSet {
     }
   }
 
+  /** Lowers the value to 1 for all entries that are also in a set with the same value width. */
+  resetAll(other: FingerprintSet): void {
+    for (let slot = 0; this.#size > 0 && slot < other.#slots.length; slot += WORDS) {
+      if (other.#slots[slot] === 0) continue
+      const own = this.#find(wordsAt(other.#slots, slot))
+      const first = this.#slots[own] ?? 0
+      if (first !== 0) this.#slots[own] = (first & ~this.#valueMask) | 1
+    }
+  }
+
   has(entry: Uint8Array | string): boolean {
     return this.get(entry) !== 0
   }

@@ -48,7 +48,8 @@ export function decodeBlock(
 
 function collect(value: unknown, into: CID[]): void {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return
-  const cid = CID.asCID(value)
+  // `asCID` also accepts a map whose entries `/` and `bytes` are equal.
+  const cid = '/' in value && value['/'] instanceof Uint8Array ? CID.asCID(value) : null
   if (cid === null) {
     for (const child of Array.isArray(value) ? value : Object.values(value)) collect(child, into)
     return

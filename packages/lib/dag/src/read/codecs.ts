@@ -8,7 +8,10 @@ import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
 import { encode as varintOf } from 'uint8-varint'
 import { decodeBlock } from '../links.ts'
+import { IDENTITY } from '../multicodec.ts'
+import { decodeCbor, decodeDagCbor } from './cbor.ts'
 import { KuboError } from './errors.ts'
+import { DAG_JOSE, GIT_RAW, gitLinks, joseLinks } from './foreign-links.ts'
 
 /** Codec of the IPLD data model. */
 export interface Codec {
@@ -16,6 +19,8 @@ export interface Codec {
   code: number
   encode(value: unknown): Uint8Array
   decode(bytes: Uint8Array): unknown
+  /** Replaces `decode` in the search for links. */
+  links?: (bytes: Uint8Array) => CID[]
 }
 
 const CBOR_CODE = 0x51
@@ -28,13 +33,22 @@ const CODECS: Codec[] = [
     encode: (value) => dagPb.encode(dagPb.prepare(value)),
     decode: dagPb.decode
   },
-  { name: 'dag-cbor', code: dagCbor.code, encode: dagCbor.encode, decode: dagCbor.decode },
+  { name: 'dag-cbor', code: dagCbor.code, encode: dagCbor.encode, decode: decodeDagCbor },
   { name: 'dag-json', code: dagJson.code, encode: dagJson.encode, decode: dagJson.decode },
   { name: 'raw', code: raw.code, encode: (value) => raw.encode(value as Uint8Array), decode: raw.decode },
   { name: 'json', code: json.code, encode: json.encode, decode: json.decode },
-  { name: 'cbor', code: CBOR_CODE, encode: dagCbor.encode, decode: dagCbor.decode },
+  { name: 'cbor', code: CBOR_CODE, encode: dagCbor.encode, decode: decodeCbor },
+  linksOnly('git-raw', GIT_RAW, gitLinks),
+  linksOnly('dag-jose', DAG_JOSE, joseLinks),
   { name: 'libp2p-key', code: LIBP2P_KEY_CODE, encode: (value) => raw.encode(value as Uint8Array), decode: raw.decode }
 ]
+
+function linksOnly(name: string, code: number, links: (bytes: Uint8Array) => CID[]): Codec {
+  const refuse = (): never => {
+    throw new KuboError(`${name} is supported only as whole blocks: use "block get", "block put" or a CAR`)
+  }
+  return { name, code, encode: refuse, decode: refuse, links }
+}
 
 const LINKLESS = new Set([raw.code, json.code, CBOR_CODE, LIBP2P_KEY_CODE])
 
@@ -72,8 +86,27 @@ export interface BlockLink {
  */
 export function linksOf(cid: CID, bytes: Uint8Array): IterableIterator<BlockLink, void> {
   if (cid.code === dagPb.code) return pbLinks(cid, bytes)
-  const links = canLink(cid.code) ? decodeChecked(cid, bytes).links : []
+  const links = canLink(cid.code) ? decodeChecked(cid, bytes, codecByCode(cid.code).links).links : []
   return links.map((link) => ({ name: '', cid: link, size: 0 })).values()
+}
+
+/**
+ * Checks that both Kubo and the embedded node can decode a block, and have the codecs of its links.
+ *
+ * @throws KuboError if a recursive pin of the block would fail even with all linked blocks
+ */
+export function assertPinnable(cid: CID, bytes: Uint8Array): void {
+  assertPinnableCodec(cid)
+  if (!canLink(cid.code)) decode(cid, bytes)
+  for (const { cid: link } of linksOf(cid, bytes)) {
+    if (link.multihash.code === IDENTITY) assertPinnable(link, link.multihash.digest)
+    else assertPinnableCodec(link)
+  }
+}
+
+function assertPinnableCodec(cid: CID): void {
+  if (cid.code !== LIBP2P_KEY_CODE && CODECS.some(({ code }) => code === cid.code)) return
+  throw undecodable(cid, new Error(`no decoder for codec 0x${cid.code.toString(16)}`))
 }
 
 /** Protobuf tags of `PBNode.Data` and `PBLink.Name`, see https://ipld.io/specs/codecs/dag-pb/spec/#serial-format */
@@ -150,10 +183,10 @@ export function decode(cid: CID, bytes: Uint8Array): unknown {
   return decodeChecked(cid, bytes).value
 }
 
-function decodeChecked(cid: CID, bytes: Uint8Array): ReturnType<typeof decodeBlock> {
+function decodeChecked(cid: CID, bytes: Uint8Array, links?: Codec['links']): ReturnType<typeof decodeBlock> {
   const codec = codecByCode(cid.code)
   try {
-    return decodeBlock(codec, bytes)
+    return decodeBlock(links === undefined ? codec : { ...codec, decode: links }, bytes)
   } catch (err) {
     throw undecodable(cid, err)
   }
