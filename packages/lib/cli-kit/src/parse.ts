@@ -1,5 +1,5 @@
 import { goQuote } from '@ipfs-cluster/api/go-values'
-import { FlagValueError, HelpRequest, UsageError } from './errors.ts'
+import { ExitError, FlagValueError, HelpRequest, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import type { ArgMap, ArgValues, FlagMap, FlagValues, GoFlag } from './flags.ts'
 
@@ -51,10 +51,11 @@ interface Named {
  * Normalizes Go's flag syntax: one or two dashes for every name, `-f v` or `-f=v`, no separate values for booleans, no
  * combined short flags, `--` ends the flags, the last occurrence counts.
  *
- * Known flags are recognised anywhere. As in the Go programs, an unknown flag is an error before the first positional
- * argument, and a positional argument after it.
+ * An unknown flag is an error at any position. The Go programs take it for an argument if it follows one, and so run a
+ * command without an option that the user relies on.
  *
  * @throws UsageError with Go's message for the first error in the line
+ * @throws ExitError for an unknown flag after an argument
  * @throws HelpRequest for `--help` and `-h`
  */
 export function normalizeGo(
@@ -70,13 +71,19 @@ export function normalizeGo(
       positional.push(...argv.slice(i + 1))
       break
     }
-    if (!isFlag(word) || (positional.length > 0 && !state.byName.has(flagName(word)))) {
+    if (!isFlag(word)) {
       if (!interspersed) {
         positional.push(...argv.slice(i))
         break
       }
       positional.push(word)
       continue
+    }
+    if (positional.length > 0 && !state.byName.has(flagName(word))) {
+      // Not a UsageError, for which two of the programs exit with status 0.
+      throw new ExitError(`error : flag provided but not defined: -${flagName(word)}`, 1, {
+        hints: ['Run the command with --help to see its flags. Put "--" before an argument that starts with a dash.']
+      })
     }
     if (readFlag(state, word, argv[i + 1])) i++
   }

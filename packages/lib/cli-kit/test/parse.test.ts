@@ -75,7 +75,12 @@ describe('the flag grammar of Go', () => {
     expect(await parse(['--ns', 'Qm', '--name', 'late'])).toMatchObject({ argv: ['Qm'], flags: { name: 'late' } })
     expect((await parse(['a', 'b', 'a'])).argv).toEqual(['a', 'b', 'a'])
     expect((await parse(['--', '--ns', '-n'])).argv).toEqual(['--ns', '-n'])
-    expect((await parse(['a', '-', '--nope', 'b'])).argv).toEqual(['a', '-', '--nope', 'b'])
+    expect((await parse(['a', '-', '--', '--nope', 'b'])).argv).toEqual(['a', '-', '--nope', 'b'])
+  })
+
+  it.each(['--nope', '-nope', '--nope=1'])('refuses %s after an argument', async (flag) => {
+    const message = 'error : flag provided but not defined: -nope'
+    await expect(parse(['a', flag, 'b'])).rejects.toMatchObject({ exitCode: 1, message })
   })
 
   it('does not parse flags after the first argument if they must come first', async () => {
