@@ -18,6 +18,8 @@ x-settings: &settings
   # Replace the replicas of a peer that has been down for 10 minutes.
   CLUSTER_DISABLEREPINNING: ${CLUSTER_DISABLEREPINNING:-false}
   CLUSTER_REPAIR_AFTER: ${CLUSTER_REPAIR_AFTER:-10m}
+  # Keep the content of removed pins, so that `trash restore` can bring them back.
+  CLUSTER_TRASHRETENTION: ${CLUSTER_TRASHRETENTION:-24h}
 
 x-kubo: &kubo
   image: ${KUBO_IMAGE:-ipfs/kubo:release}

@@ -1,4 +1,5 @@
 import { defineConfig } from 'oxlint'
+import type { OxlintOverride } from 'oxlint'
 
 /** Words that we once coined, and the terms to use in identifiers instead. Add each word that a renaming removes. */
 const COINED_WORDS = {
@@ -122,6 +123,41 @@ const NO_PINSET_WRITES = ['logPin', 'swapPin', 'logUnpin'].map((property) => ({
   message: 'Change the pinset through the PinWriter (docs/architecture.md#the-pin-writer).'
 }))
 
+/** The calls that remove content, each with the only files of core that can make it. */
+const REMOVALS = [
+  { property: 'removeWith', files: ['operations/removal/removals.ts'] },
+  {
+    property: 'removePin',
+    files: ['operations/removal/removals.ts', 'operations/pin/sharded/child-pins.ts', 'peer/rpc-services.ts']
+  },
+  {
+    property: 'unpin',
+    files: [
+      'tracker/trash/local-trash.ts',
+      'tracker/queue/operation-runner.ts',
+      'tracker/volunteer/ledger.ts',
+      'tracker/volunteer/share.ts',
+      'peer/cluster.ts',
+      'peer/create-components.ts',
+      'peer/pin-traces.ts'
+    ]
+  },
+  { property: 'removeBlocks', files: ['ipfs/capacity.ts', 'ipfs/replace-blocks.ts'] }
+]
+
+/** Later overrides replace the options of earlier ones, so each file gets its complete list. */
+const REMOVAL_OVERRIDES = ['**', ...new Set(REMOVALS.flatMap(({ files }) => files))].map((file): OxlintOverride => {
+  const message = 'Remove content through Removals or LocalTrash (docs/architecture.md#removal-paths).'
+  const forbidden = REMOVALS.filter(({ files }) => !files.includes(file)).map(({ property }) => ({
+    selector: `CallExpression[callee.property.name='${property}']`,
+    message
+  }))
+  return {
+    files: [`packages/core/src/${file}`],
+    rules: { 'eslint-js/no-restricted-syntax': ['error', ...NO_COINED_WORDS, ...forbidden] }
+  }
+})
+
 export default defineConfig({
   plugins: ['typescript', 'import'],
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
@@ -145,6 +181,7 @@ export default defineConfig({
       excludeFiles: ['packages/core/src/consensus/pin-writer.ts', 'packages/core/src/peer/pin-traces.ts'],
       rules: { 'eslint-js/no-restricted-properties': ['error', ...NO_PINSET_WRITES] }
     },
+    ...REMOVAL_OVERRIDES,
     {
       // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.
       files: ['packages/api/src/**'],

@@ -15,6 +15,8 @@ x-settings: &settings
   # Replace the replicas of a peer that has been down for 10 minutes.
   CLUSTER_DISABLEREPINNING: ${CLUSTER_DISABLEREPINNING:-false}
   CLUSTER_REPAIR_AFTER: ${CLUSTER_REPAIR_AFTER:-10m}
+  # Keep the content of removed pins, so that `trash restore` can bring them back.
+  CLUSTER_TRASHRETENTION: ${CLUSTER_TRASHRETENTION:-24h}
   IPFS_CLUSTER_EMBEDDED_IPFS: 'true'
 
 services:

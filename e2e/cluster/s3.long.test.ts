@@ -35,6 +35,13 @@ function makePeer(cluster: TestCluster, garage: Garage, overrides: Record<string
   return cluster.make(OUR_BINS, { ipfsPort: undefined, env })
 }
 
+/** Starts a peer on the prefix of a stopped node. */
+async function takeOver(peer: Peer): Promise<void> {
+  await expect(peer.start()).rejects.toThrow('ipfs_node.s3.take_over')
+  peer.env['CLUSTER_IPFSNODE_S3_TAKEOVER'] = /take_over to ([\w-]+)/.exec(peer.daemon.stderr)?.[1] ?? ''
+  await peer.start()
+}
+
 function hashOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
@@ -96,7 +103,7 @@ needs('garage').describe('blocks in S3', () => {
 
       await peer.killWithNode()
       rmSync(repo, { recursive: true })
-      await peer.start()
+      await takeOver(peer)
       await expectReadable(peer, files)
       await peer.daemon.waitFor(/garbage collection resumes/, 120_000)
       expect(await pinCount(peer)).toBe(files.length)
@@ -255,7 +262,7 @@ needs('garage').describe('blocks in S3', () => {
       // This peer has an unrelated pinset, so it must keep everything that it finds in the bucket.
       await using outside = new TestCluster()
       const successor = await makePeer(outside, garage)
-      await successor.start()
+      await takeOver(successor)
       await add(successor, MIB)
       await untilUploaded(successor)
       expect(await failingChecks(successor)).toHaveProperty('bucket_gc')

@@ -18,7 +18,9 @@ const MAX_TABS = 300
 /** The tasks of an operator on five real peers, each done only in the console. */
 export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
   needs('chromium').describe(`the dashboard of five peers, by ${input}`, () => {
-    const cluster = new TestCluster({ env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' } })
+    const cluster = new TestCluster({
+      env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_TRASHRETENTION: '1h' }
+    })
     let client: ClusterClient
     let browser: ConsolePage
     let page: Page
@@ -87,6 +89,26 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await shows('1 pin selected')
       expect((await Array.fromAsync(client.allocations())).map(({ name }) => name)).not.toContain(HOSTILE)
       await isAccessible()
+    })
+
+    it('restores a removed pin, and empties the trash', async () => {
+      const [added] = await Array.fromAsync(
+        client.add([{ type: 'file', name: 'notes', content: Buffer.from('notes') }], { name: 'notes' })
+      )
+      const cid = added!.cid!
+      await untilStored([cid.toString()], 2)
+      await client.unpin(cid)
+      await open('Trash')
+      await use(button('Restore notes'))
+      await use(inDialog('Restore'))
+      await button('Restore notes').waitFor({ state: 'detached' })
+      await untilStored([cid.toString()], 2)
+      await client.unpin(cid)
+      await button('Restore notes').waitFor()
+      await isAccessible()
+      await use(button('Empty trash'))
+      await use(inDialog('Empty trash'))
+      await shows('The trash is empty.')
     })
 
     it('applies a policy after its dry run, and detects a concurrent edit', async () => {
@@ -195,7 +217,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
         .waitFor()
       expect((await cluster.at(0).ctl('health', 'trends')).stdout).toMatch(/B\+ +\d+\+ +\d+\+/)
       await isAccessible()
-      await expect(client.peerRemove(dead.id)).rejects.toThrow()
+      await expect(client.peerRemove(cluster.peers.findLast(({ running }) => running)!.id)).rejects.toThrow()
       await use(button(`Drain ${name}…`).first())
       await shows(/will move to 5 peers/)
       await use(inDialog('Drain'))
@@ -219,7 +241,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
 
     it('fits every screen on a phone, and a topology of 100 peers', async () => {
       await page.setViewportSize({ width: 360, height: 740 })
-      for (const screen of ['Denylist', 'Webhooks', 'Tokens', 'Users', 'Policies', 'Aliases']) {
+      for (const screen of ['Denylist', 'Trash', 'Webhooks', 'Tokens', 'Users', 'Policies', 'Aliases']) {
         await open(screen)
         await isAccessible()
       }

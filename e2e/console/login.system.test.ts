@@ -127,7 +127,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
       .getByLabel('Choose files')
       .setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('my notes') })
     expect(page.url()).toBe(`${peer.rest}/console/#/add`)
-    expect(await screens()).toEqual(['Pins', 'Add', 'Aliases', 'Tokens', 'Settings'])
+    expect(await screens()).toEqual(['Pins', 'Add', 'Aliases', 'Trash', 'Tokens', 'Settings'])
     await page.getByRole('link', { name: 'notes.txt' }).click()
     await shows('my notes')
     await shows(/^[1-9]\d*\sB$/)
@@ -165,13 +165,14 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
       'Aliases',
       'Policies',
       'Denylist',
+      'Trash',
       'Topology',
       'Peers',
       'Rebalancing',
       'Tokens',
       'Settings'
     ])
-    for (const screen of ['Problems', 'Aliases', 'Policies', 'Denylist', 'Peers', 'Settings']) {
+    for (const screen of ['Problems', 'Aliases', 'Policies', 'Denylist', 'Trash', 'Peers', 'Settings']) {
       await browser.goTo(screen)
       await hasNoActions(screen)
     }

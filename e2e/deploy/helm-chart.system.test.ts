@@ -142,6 +142,11 @@ needs('helm').describe('the Helm chart', () => {
     ])
   })
 
+  it('keeps trash for a day by default', () => {
+    expect(variables([])).toContain('CLUSTER_TRASHRETENTION=24h')
+    expect(variables(['trashRetention=0s'])).toContain('CLUSTER_TRASHRETENTION=0s')
+  })
+
   it.each([
     [[], 90 * 2 ** 30],
     [['ipfs.persistence.size=1.5T'], 1.35e12],

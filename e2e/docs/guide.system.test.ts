@@ -103,6 +103,7 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Add the new member': () => install('node4')
   },
   'how-to/restore': {
+    'Restore from the trash': () => removePin(),
     'Import the backup': async () => {
       // Restore the file of the cron job, which runs with a short search path.
       await machines.run(

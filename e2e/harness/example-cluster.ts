@@ -37,10 +37,17 @@ export const TEXT_PIN = 'weather-2026-12.csv'
 /** Name of the erasure-coded pin. */
 export const CODED_PIN = 'survey-raw-2026.tar'
 
+const REMOVED_PINS = ['draft-report.pdf', 'site-photos-2025.tar']
+
 /** The cluster of a small organization, for screenshots: five peers with pins, users, policies and a website. */
 export async function exampleCluster(): Promise<TestCluster> {
   const cluster = new TestCluster({
-    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_LIMITS_STORAGE: STORAGE_MAX }
+    env: {
+      CLUSTER_REPLICATIONFACTORMIN: '2',
+      CLUSTER_REPLICATIONFACTORMAX: '2',
+      CLUSTER_LIMITS_STORAGE: STORAGE_MAX,
+      CLUSTER_TRASHRETENTION: '24h'
+    }
   })
   for (const [name, region] of Object.entries(PEERS)) {
     await cluster.make(undefined, {
@@ -55,10 +62,12 @@ export async function exampleCluster(): Promise<TestCluster> {
     await Array.fromAsync(client.add([{ type: 'file', name, content }], { name, userAllocations }))
   }
   for (const [name, [size, peers]] of Object.entries(PINS)) await add(name, randomBytes(size * 1000), peers)
+  for (const name of REMOVED_PINS) await add(name, randomBytes(name.length * 9000), [0, 1])
   await add(TEXT_PIN, Buffer.from(`station,day,temperature,wind\n${TABLE}\n`), [0, 1])
   const coded = { name: CODED_PIN, redundancy: { data: 2, parity: 2 } }
   await Array.fromAsync(client.add([{ type: 'file', name: CODED_PIN, content: randomBytes(12_000_000) }], coded))
   await addRecords(client, new URL(cluster.at(0).rest))
+  for await (const { cid, name } of client.allocations()) if (REMOVED_PINS.includes(name)) await client.unpin(cid)
   await client.close()
   return cluster
 }

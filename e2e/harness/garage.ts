@@ -15,7 +15,7 @@ import { Program } from './process.ts'
 export class Garage implements AsyncDisposable {
   readonly keyId: string = `GK${randomBytes(12).toString('hex')}`
   readonly secret: string = randomBytes(32).toString('hex')
-  /** Method and path of each request, except those for the lease. */
+  /** Method and path of each request, except those for the lease and the periodic listing. */
   readonly requests: string[] = []
   /** Called with the method and path of each request, before it is forwarded. */
   onRequest: ((request: string) => void) | undefined
@@ -93,7 +93,7 @@ export class Garage implements AsyncDisposable {
       )
       return
     }
-    if (!path.includes('/owner')) this.requests.push(`${method} ${path}`)
+    if (!/\/owner|list-type=/.test(path)) this.requests.push(`${method} ${path}`)
     this.onRequest?.(`${method} ${path}`)
     if (this.fault === 'down') response.destroy()
     if (this.fault === 'down' || this.fault === 'stalled') return

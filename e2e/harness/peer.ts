@@ -99,8 +99,9 @@ export class Peer {
       CLUSTER_STATELESS_AUDITINTERVAL: '0s',
       CLUSTER_REPAIR_RELEASEAFTER: '1s',
       ...(options.ipfsPort === undefined && {
-        // As beside another IPFS node: tests turn repair on, and free space does not depend on the machine.
+        // As beside another IPFS node: tests turn repair and the trash on, and free space does not depend on the machine.
         CLUSTER_DISABLEREPINNING: 'true',
+        CLUSTER_TRASHRETENTION: '0s',
         CLUSTER_LIMITS_STORAGE: '10GB',
         CLUSTER_IPFSNODE_APIMULTIADDRESS: tcp(rpc),
         CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: tcp(gateway),

@@ -29,7 +29,7 @@ const SERVED = Object.keys(COMMAND_OPTIONS) as CommandPath[]
 const VALUES: Readonly<Record<string, string>> = {
   chunker: 'size-50',
   'cid-base': 'base36',
-  'cid-codec': 'cbor',
+  'cid-codec': 'json',
   'cid-version': '1',
   encoding: 'json',
   format: 'raw',

@@ -104,11 +104,11 @@ needs('go-release', 'kubo').describe('users in a cluster with a Go peer', () => 
     expect((await ipfs([...login, 'swarm', 'peers'])).stderr).toContain('lacks the permission admin:write')
   })
 
-  it('see their requests fail after an unpin on the Go peer', async () => {
-    const [login, cid] = [`x:${await addUser('erin')}`, await newCid('taken down')]
+  it('keep their pins after an unpin on the Go peer', async () => {
+    const [login, cid] = [`x:${await addUser('erin')}`, await newCid('still wanted')]
     await pinEverywhere(cid, login)
     outputOf(await go.ctl('pin', 'rm', cid))
-    await until(async () => (await rest('GET /pins?filter=error', login)).includes('an operator removed the pin'))
-    expect(await hasPin(go, cid)).toBe(false)
+    await until(() => hasPin(go, cid))
+    expect(await rest('GET /pins?filter=error', login)).not.toContain('an operator removed the pin')
   })
 })

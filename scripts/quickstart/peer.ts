@@ -54,6 +54,7 @@ export class QuickstartPeer {
       // `init` sets these, too, but not for the peers of an earlier run.
       CLUSTER_DISABLEREPINNING: 'false',
       CLUSTER_REPAIR_AFTER: '10m',
+      CLUSTER_TRASHRETENTION: '24h',
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: this.#address('REST API'),
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: this.#address('pinning API'),
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: this.#address('IPFS proxy'),

@@ -45,6 +45,9 @@ repair:
   # -- How long a peer must be down before repair starts. Allow enough time for a pod to be rescheduled.
   after: 10m
 
+# -- How long the peers keep the content of a removed pin, so that you can restore it. `0s` turns off the trash.
+trashRetention: 24h
+
 limits:
   # -- Percentage of its volume that the IPFS node can fill. The volume is `ipfs.persistence`, or
   # `persistence` with the embedded node. Sets `limits.storage` of the peer and `Datastore.StorageMax` of Kubo.

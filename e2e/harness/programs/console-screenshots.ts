@@ -58,6 +58,7 @@ for (const [name, screen] of [
   ['aliases', 'Aliases'],
   ['policies', 'Policies'],
   ['denylist', 'Denylist'],
+  ['trash', 'Trash'],
   ['users', 'Users'],
   ['tokens', 'Tokens'],
   ['webhooks', 'Webhooks']

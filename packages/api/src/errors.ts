@@ -255,7 +255,7 @@ export const ERRORS = {
     status: 500,
     next: 'Send names and metadata as percent-encoded UTF-8, such as `K%C3%B6ln` instead of `K%F6ln`.'
   },
-  /** CRDT clusters have no fixed member list, so `peers rm` accepts only a peer that is drained and down. */
+  /** CRDT clusters have no fixed member list, so `peers rm` accepts only a peer that is down. */
   ERR_PEER_REMOVAL: {
     status: 500,
     next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon. You can remove it once `ipfs-cluster-ctl overview` lists it as down.'
@@ -267,6 +267,13 @@ export const ERRORS = {
   },
   /** The CID is already pinned with a type or mode that does not allow the change. */
   ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it with the new options.' },
+  /** The change conflicts with another owner of the CID: the operator, a user or an alias. */
+  ERR_PIN_OWNED: { status: 409, next: 'Ask the owners that the message names to change or remove their pins.' },
+  /** The content was never in the trash, or has been purged. */
+  ERR_NOT_IN_TRASH: {
+    status: 404,
+    next: 'Check the CID with `ipfs-cluster-ctl trash ls`, and start peers that are down. Otherwise, add the content again.'
+  },
   /** The pin belongs to sharded content and cannot be removed on its own. */
   ERR_SHARD_PIN: { status: 500, next: 'Unpin the root CID of the content, which also removes its shards.' },
   /** The pin queue of the peer is full. */

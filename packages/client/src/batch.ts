@@ -27,6 +27,10 @@ export interface BatchSet extends PinChanges {
 export interface BatchRemoval {
   readonly op: 'rm'
   readonly cid: CID
+  /** Also removes the pin for all users and aliases. @default false */
+  readonly force?: boolean | undefined
+  /** Changes nothing. @default false */
+  readonly dryRun?: boolean | undefined
 }
 
 export type BatchChange = BatchPin | BatchKeep | BatchSet | BatchRemoval
@@ -58,7 +62,8 @@ function lineOf(change: BatchChange): string {
 }
 
 function documentOf(change: BatchChange): JsonObject {
-  if (change.op === 'rm') return { op: 'rm' }
+  if (change.op === 'rm')
+    return { op: 'rm', ...(change.force && { force: true }), ...(change.dryRun && { dry_run: true }) }
   if (change.op === 'set') {
     const { op, cid: _, ...changes } = change
     return { op, ...pinChangesToJSON(changes) }

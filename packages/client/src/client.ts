@@ -30,6 +30,7 @@ import {
   RebalancePlanInfo,
   RebalanceProgressInfo,
   Released,
+  RemovedPin,
   RepairProgressInfo,
   ReplacementInfo,
   ReplicaCheckInfo,
@@ -45,6 +46,7 @@ import {
   TimelineEntry,
   Token,
   Trends,
+  UntrackedPin,
   Version,
   WorkerStatus
 } from '@ipfs-cluster/api'
@@ -78,6 +80,7 @@ import { PolicyClient } from './policies.ts'
 import { Requester } from './requester.ts'
 import type { RequesterInit } from './requester.ts'
 import type { Transport } from './transport/interface.ts'
+import { TrashClient } from './trash.ts'
 import { WebhookClient } from './webhooks.ts'
 
 /** Components of a client. */
@@ -114,6 +117,16 @@ export interface SizeOptions extends AbortOptions {
    * @default false
    */
   readonly size?: boolean
+  /** Includes the users and aliases that keep each pin. Ignored by Go peers and for the role `user`. @default false */
+  readonly owners?: boolean
+}
+
+/** Options of {@link ClusterClient.unpin}. */
+export interface UnpinOptions extends AbortOptions {
+  /** Also removes the pin for all users and aliases. Go peers ignore this option. @default false */
+  readonly force?: boolean | undefined
+  /** Returns or throws as usual, but changes nothing. Go peers respond with status 404. @default false */
+  readonly dryRun?: boolean | undefined
 }
 
 /** Range of a file. */
@@ -157,6 +170,8 @@ export class ClusterClient {
   readonly policies: PolicyClient
   /** Content that the cluster refuses to pin and to serve. */
   readonly denylist: DenylistClient
+  /** Removed pins that can be restored. */
+  readonly trash: TrashClient
   /** Webhooks and their deliveries. */
   readonly webhooks: WebhookClient
   readonly #transport: Transport
@@ -169,6 +184,7 @@ export class ClusterClient {
     this.aliases = new AliasClient(this.#requester)
     this.denylist = new DenylistClient(this.#requester)
     this.policies = new PolicyClient(this.#requester)
+    this.trash = new TrashClient(this.#requester)
     this.webhooks = new WebhookClient(this.#requester)
   }
 
@@ -224,7 +240,7 @@ export class ClusterClient {
     return this.#requester.document('POST', '/peers', Id, { ...options, content: { peer_id: peer } })
   }
 
-  /** Removes a member, which then shuts down. In a CRDT cluster, rejects unless the peer is drained and down. */
+  /** Removes a member, which then shuts down. In a CRDT cluster, rejects unless the peer is down. */
   async peerRemove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', `/peers/${encodeURIComponent(peer)}`, answers.nothing, options)
   }
@@ -338,25 +354,31 @@ export class ClusterClient {
     return this.#requester.document('PATCH', `/pins/${cidToText(cid)}`, Pin, { ...options, content })
   }
 
-  /** Removes a pin and returns it. */
-  async unpin(cid: CID, options: AbortOptions = {}): Promise<Pin> {
+  /**
+   * Removes a pin and returns it. Without `force`, the CID stays pinned for the `owners` in the result.
+   *
+   * @throws ApiError with status 409 if only users or aliases own the pin
+   */
+  async unpin(cid: CID, options: UnpinOptions = {}): Promise<RemovedPin> {
     return this.unpinPath(`/ipfs/${cidToText(cid)}`, options)
   }
 
   /** Removes the pin of the content at a path, and returns it. */
-  async unpinPath(path: string, options: AbortOptions = {}): Promise<Pin> {
-    return this.#requester.document('DELETE', `/pins${escapePath(path)}`, Pin, options)
+  async unpinPath(path: string, { force, dryRun, ...options }: UnpinOptions = {}): Promise<RemovedPin> {
+    const target = `${dryRun ? '/dry-run' : ''}/pins${escapePath(path)}${force ? '?force=true' : ''}`
+    return this.#requester.document('DELETE', target, RemovedPin, options)
   }
 
   /** Lists the pinset, or the pins of some types. An empty filter means all types. */
-  allocations(filter: readonly PinType[] = ['all'], { size, ...options }: SizeOptions = {}): AsyncIterable<SizedPin> {
-    const path = `/allocations?filter=${encodeURIComponent(filter.join(','))}${size === true ? '&size=true' : ''}`
+  allocations(filter: readonly PinType[] = ['all'], options: SizeOptions = {}): AsyncIterable<SizedPin> {
+    const path = `/allocations?${encodeQuery(Object.entries({ filter: filter.join(','), ...detailsOf(options) }))}`
     return this.#requester.stream('GET', path, SizedPin, options)
   }
 
   /** Returns one pin. Throws ApiError with status 404 if the CID is not in the pinset. */
-  async allocation(cid: CID, { size, ...options }: SizeOptions = {}): Promise<SizedPin> {
-    const path = `/allocations/${cidToText(cid)}${size === true ? '?size=true' : ''}`
+  async allocation(cid: CID, options: SizeOptions = {}): Promise<SizedPin> {
+    const query = encodeQuery(Object.entries(detailsOf(options)))
+    const path = `/allocations/${cidToText(cid)}${query && `?${query}`}`
     return this.#requester.document('GET', path, SizedPin, options)
   }
 
@@ -403,6 +425,11 @@ export class ClusterClient {
   /** Retries all failed pins and unpins, and yields their new status. */
   recoverAll(options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
     return this.#requester.stream('POST', `/pins/recover?local=${options.local === true}`, GlobalPinInfo, options)
+  }
+
+  /** Lists the pins of the IPFS nodes that are neither in the pinset nor in the trash. Not available on Go peers. */
+  untracked(options: AbortOptions = {}): AsyncIterable<UntrackedPin> {
+    return this.#requester.stream('GET', '/ipfs/untracked', UntrackedPin, options)
   }
 
   /** Removes unpinned blocks from the IPFS nodes. */
@@ -520,7 +547,7 @@ export class ClusterClient {
     filter: readonly PinType[] = ['all'],
     options: PageOptions & SizeOptions = {}
   ): Promise<Page<SizedPin>> {
-    const query = pageQuery(options, { filter: filter.join(','), ...(options.size === true && { size: 'true' }) })
+    const query = pageQuery(options, { filter: filter.join(','), ...detailsOf(options) })
     return this.#page(`/allocations?${query}`, SizedPin, options)
   }
 
@@ -761,6 +788,10 @@ export class ClusterClient {
     const query = `local=${options.local === true}&filter=${names}&cids=${cids.map(cidToText).join(',')}`
     return this.#requester.stream('GET', `/pins?${query}`, GlobalPinInfo, options)
   }
+}
+
+function detailsOf({ size, owners }: SizeOptions): Record<string, string> {
+  return { ...(size && { size: 'true' }), ...(owners && { owners: 'true' }) }
 }
 
 function peerPath(peer: PeerId): string {

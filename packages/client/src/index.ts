@@ -33,6 +33,7 @@ export type {
   ContentOptions,
   LocalOptions,
   SizeOptions,
+  UnpinOptions,
   PeerOptions,
   PinCallOptions
 } from './client.ts'
@@ -43,6 +44,7 @@ export type { FailoverInit } from './failover.ts'
 export type { Page, PageOptions, PinSelection } from './listing.ts'
 export type { AliasClient } from './aliases.ts'
 export type { DenylistClient, DenyOptions } from './denylist.ts'
+export type { TrashClient } from './trash.ts'
 export type { ChangePolicyOptions, PolicyClient } from './policies.ts'
 export type { BasicAuth, BearerAuth } from './requester.ts'
 export type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'

@@ -13,6 +13,7 @@ import {
   Server,
   SettingsIcon,
   ShieldCheck,
+  Trash2,
   TriangleAlert,
   UploadIcon,
   UsersIcon,
@@ -42,6 +43,7 @@ import { TopologyScreen } from './screens/peers/topology.tsx'
 import { AddScreen } from './screens/pins/add.tsx'
 import { PinScreen } from './screens/pins/pin.tsx'
 import { PinsScreen } from './screens/pins/pins.tsx'
+import { TrashScreen } from './screens/pins/trash.tsx'
 import { LogsScreen } from './screens/system/logs.tsx'
 import { SettingsScreen } from './screens/system/settings.tsx'
 import { caller, callerName, can, client, isLoggedIn, isRefusal, loadCaller, logOut, needsLogin } from './state/api.ts'
@@ -67,6 +69,7 @@ const SCREENS: Readonly<Record<ScreenName, Entry>> = {
   aliases: [AliasesScreen, 'aliases:read', Link2, 'content'],
   policies: [PoliciesScreen, 'cluster:read', ShieldCheck, 'content'],
   denylist: [DenylistScreen, 'cluster:read', Ban, 'content'],
+  trash: [TrashScreen, 'pins:read', Trash2, 'content'],
   topology: [TopologyScreen, 'cluster:read', Network, 'cluster'],
   peers: [PeersScreen, 'cluster:read', Server, 'cluster'],
   rebalancing: [RebalancingScreen, 'cluster:read', Scale, 'cluster'],

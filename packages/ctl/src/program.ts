@@ -130,6 +130,24 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         }
       ]
     },
+    {
+      name: 'trash',
+      isAddition: true,
+      summary: 'List, restore and delete removed pins',
+      commands: [
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/trash/ls.ts')).TrashLsCommand },
+        {
+          name: 'restore',
+          isAddition: true,
+          load: async () => (await import('./commands/trash/restore.ts')).TrashRestoreCommand
+        },
+        {
+          name: 'empty',
+          isAddition: true,
+          load: async () => (await import('./commands/trash/empty.ts')).TrashEmptyCommand
+        }
+      ]
+    },
     { name: 'status', load: async () => (await import('./commands/status.ts')).StatusCommand },
     {
       name: 'recover',
@@ -188,7 +206,14 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     {
       name: 'ipfs',
       summary: 'Manage the IPFS nodes of the peers',
-      commands: [{ name: 'gc', load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand }]
+      commands: [
+        { name: 'gc', load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand },
+        {
+          name: 'untracked',
+          isAddition: true,
+          load: async () => (await import('./commands/ipfs/untracked.ts')).IpfsUntrackedCommand
+        }
+      ]
     },
     {
       name: 'alias',

@@ -245,9 +245,15 @@ export function ipfsNodeProcess(
   return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })
 }
 
-function s3Flags({ bucket, prefix, endpoint, region, cacheSize }: IpfsNodeConfig['s3']): string[] {
+function s3Flags({ bucket, prefix, endpoint, region, cacheSize, takeOver }: IpfsNodeConfig['s3']): string[] {
   if (bucket === '') return []
-  return [`--s3=${bucket}/${prefix}`, `--s3-endpoint=${endpoint}`, `--s3-region=${region}`, `--s3-cache=${cacheSize}`]
+  return [
+    `--s3=${bucket}/${prefix}`,
+    `--s3-endpoint=${endpoint}`,
+    `--s3-region=${region}`,
+    `--s3-cache=${cacheSize}`,
+    `--s3-take-over=${takeOver}`
+  ]
 }
 
 function gatewayFlags({ serve, hosts, subdomainHosts, trustlessOnly }: IpfsNodeConfig['gateway']): string[] {

@@ -1,4 +1,4 @@
-import { parseCid } from '@ipfs-cluster/api'
+import { isReleased, parseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
@@ -9,7 +9,7 @@ import { settledPins } from './settled-pins.ts'
 
 export interface NodeLinkComponents {
   node: Pick<IpfsNodeProcess, 'serve' | 'call'>
-  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'members' | 'waitingFor'>
+  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'members' | 'trash' | 'waitingFor'>
   log: Logger
 }
 
@@ -37,6 +37,11 @@ export class NodeLink implements Startable {
         cluster.content.rebuildBlock(block, this.#stopping).catch((err: unknown) => {
           log.debug(`could not rebuild block ${block.cid}: ${messageOf(err)}`)
           return undefined
+        }),
+      evictTrash: (bytes) =>
+        cluster.trash.evict(bytes, { signal: this.#stopping.signal }).catch((err: unknown) => {
+          log.warn(`the IPFS node needs disk space, but unpinning trash failed: ${messageOf(err)}`)
+          return false
         }),
       settledPins: (before) => settledPins(cluster, before, { signal: this.#stopping.signal }),
       pinScopes: (cids) => this.#pinScopes(cids),
@@ -90,6 +95,6 @@ export function registerGatewayMetrics(metrics: Metrics, node: Pick<IpfsNodeProc
 
 /** A meta pin stands for sharded or erasure-coded content. Its shards are internal, so they open no paths. */
 function scopeOf(pin: Pin | undefined): PinScope {
-  if (pin === undefined) return 'none'
+  if (pin === undefined || isReleased(pin)) return 'none'
   return pin.type === 'meta-pin' || (pin.type === 'pin' && pin.maxDepth !== 0) ? 'dag' : 'block'
 }

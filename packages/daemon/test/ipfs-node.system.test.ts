@@ -11,7 +11,7 @@ import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
 import { RecordingLog } from './helpers/recording-log.ts'
 
 const NO_NETWORK = {
-  s3: { bucket: '', prefix: '', endpoint: '', region: '', cacheSize: 1 << 30 },
+  s3: { bucket: '', prefix: '', endpoint: '', region: '', takeOver: '', cacheSize: 1 << 30 },
   gateway: { serve: 'auto' as const, hosts: {}, subdomainHosts: [], trustlessOnly: false },
   uploadRate: 0,
   downloadRate: 0,
@@ -83,6 +83,7 @@ describe('the process of the embedded IPFS node', () => {
   it('has blocks rebuilt by the peer', async () => {
     const node = await nodeProcess(READING)
     node.serve({
+      evictTrash: () => false,
       settledPins: () => [],
       pinScopes: () => [],
       resolveAlias: () => undefined,

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assertDigestLimit, decodeBlock, MIN_DIGEST_BYTES } from '@ipfs-cluster/dag'
+import { linksOf } from '@ipfs-cluster/dag/read'
 import { abortable, backoff, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Helia } from 'helia'
@@ -134,8 +135,13 @@ export class Blocks {
 
   async #links(cid: CID, bytes: Uint8Array): Promise<CID[]> {
     if (cid.code === raw.code) return []
-    const codec = await this.#helia.getCodec(cid.code)
-    return timeSliced(() => decodeBlock(codec, bytes).links)
+    try {
+      const codec = await this.#helia.getCodec(cid.code)
+      return await timeSliced(() => decodeBlock(codec, bytes).links)
+    } catch {
+      // The cluster accepts every upload that Kubo can pin, whichever codecs Helia has.
+      return timeSliced(() => Array.from(linksOf(cid, bytes), (link) => link.cid))
+    }
   }
 }
 

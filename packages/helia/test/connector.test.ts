@@ -1,4 +1,4 @@
-import { emptyPin } from '@ipfs-cluster/api'
+import { parseCid, emptyPin } from '@ipfs-cluster/api'
 import { isOutOfSpace, KuboError } from '@ipfs-cluster/core/ipfs'
 import type { Block, IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import * as dagCbor from '@ipld/dag-cbor'
@@ -102,6 +102,15 @@ async function collect({ ipfs }: Node): Promise<void> {
 
 const [x, y, z] = [rawBlock('x'), rawBlock('y'), rawBlock('z')]
 const [a, b] = [parentOf(x, y), parentOf(x, z)]
+
+it('follows links that the codecs of Helia cannot read', async () => {
+  const node = await start()
+  const { cid, data } = cborBlock({ payload: x.cid.bytes })
+  const jws = { cid: parseCid(`f018501${Buffer.from(cid.multihash.bytes).toString('hex')}`), data, pin: true }
+  await node.ipfs.putBlocks([x, y, jws])
+  await collect(node)
+  expect(stored(node, x, y)).toEqual([true, false])
+})
 
 describe('helia.pins', () => {
   /** Leaves `a` pinned, without a record of the block `x` that it shares with `b`. */

@@ -95,6 +95,8 @@ export class FakeCluster implements Cluster {
   declare webhooks: Cluster['webhooks']
   declare policies: Cluster['policies']
   declare aliases: Cluster['aliases']
+  declare trash: Cluster['trash']
+  readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
     async *measure(cid) {

@@ -15,6 +15,8 @@ export interface PeerCalls {
   pinScopes(cids: string[]): PinScope[]
   /** @returns the current CID; undefined if the alias has none */
   resolveAlias(name: string): string | undefined
+  /** See `EvictTrash`. */
+  evictTrash(bytes: number): boolean
   /** See `SettledPins`. */
   settledPins(before: number): string[]
 }

@@ -1,4 +1,4 @@
-import type { Denylist } from '@ipfs-cluster/denylist'
+import type { DenylistFiles } from '@ipfs-cluster/denylist'
 import type { BucketStorage } from './bucket/bucket-storage.ts'
 import type { Blocks } from './dag/blocks.ts'
 import type { Swarm } from './exchange/swarm.ts'
@@ -18,7 +18,7 @@ export interface NodeComponents {
   identity: Identity
   blocks: Blocks
   /** `blocks` returns stored blocks even if they are denied, so check each path and block before you serve it. */
-  denylist: Denylist
+  denylist: DenylistFiles
   pins: Pins
   pinLookup: PinLookup
   leases: Leases

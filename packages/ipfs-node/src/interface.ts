@@ -2,8 +2,10 @@ import type { S3Init, SettledPins } from './bucket/interface.ts'
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { StaticNames } from './names/static-names.ts'
+import type { EvictTrash } from './pins/watermark-collector.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
 
+export type { EvictTrash } from './pins/watermark-collector.ts'
 export type { S3Init, SettledPins } from './bucket/interface.ts'
 export type { RebuildBlock } from './exchange/recovery.ts'
 export type { Catalog, GatewayStats, HostingInit, PinScope } from './hosting/interface.ts'
@@ -127,6 +129,8 @@ export interface IpfsNodeInit {
    * @default 0, no limit
    */
   downloadRate?: number | undefined
+  /** Called when removing unpinned blocks frees too little space. @default there is no trash */
+  evictTrash?: EvictTrash | undefined
   /** Automatic garbage collection. */
   gc?: {
     /**

@@ -30,6 +30,7 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --s3-endpoint URL      URL of an S3-compatible service (default: Amazon S3)
   --s3-region REGION     region of the bucket (default: AWS_REGION, or us-east-1)
   --s3-cache BYTES       local disk space for blocks with --s3 (default 1 GiB)
+  --s3-take-over LEASE   replace the stopped node that holds this lease on the prefix
   --gc-watermark PERCENT storage usage that triggers garbage collection (default 90)
   --upload-rate BYTES    maximum bytes per second to send to other nodes (default 0: no limit)
   --download-rate BYTES  maximum bytes per second to fetch from other nodes (default 0: no limit)
@@ -94,6 +95,7 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
       's3-endpoint': { type: 'string' },
       's3-region': { type: 'string' },
       's3-cache': { type: 'string' },
+      's3-take-over': { type: 'string' },
       'gc-watermark': { type: 'string' },
       'upload-rate': { type: 'string' },
       'download-rate': { type: 'string' },
@@ -129,18 +131,22 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     gc: { watermark: readNumber('--gc-watermark', values['gc-watermark']) },
     uploadRate: readNumber('--upload-rate', values['upload-rate']),
     downloadRate: readNumber('--download-rate', values['download-rate']),
+    evictTrash: parent?.evictTrash,
     settledPins: parent?.settledPins,
     rebuildBlock: parent?.rebuildBlock
   }
 }
 
-function readS3(values: Partial<Record<'s3' | `s3-${'endpoint' | 'region' | 'cache'}`, string>>): IpfsNodeInit['s3'] {
+function readS3(
+  values: Partial<Record<'s3' | `s3-${'endpoint' | 'region' | 'cache' | 'take-over'}`, string>>
+): IpfsNodeInit['s3'] {
   if (values.s3 === undefined) return undefined
   const [, bucket, prefix] = /^([\w.-]+)\/(.+?)\/?$/.exec(values.s3) ?? []
   if (bucket === undefined || prefix === undefined)
     throw new StartError(`--s3 ${values.s3}: use the form BUCKET/PREFIX`)
   const cacheSize = readNumber('--s3-cache', values['s3-cache'])
-  return { bucket, prefix, endpoint: values['s3-endpoint'], region: values['s3-region'], cacheSize }
+  const { 's3-endpoint': endpoint, 's3-region': region, 's3-take-over': takeOver } = values
+  return { bucket, prefix, endpoint, region, cacheSize, takeOver }
 }
 
 function readHost(text: string): [host: string, target: string] {

@@ -129,7 +129,8 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   })
   bucket?.start(store)
   const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store, denylist }, cleanups)
-  const blocks = new Blocks({ store, denylist, blockBroker: swarm?.exchange }, init.gc?.watermark)
+  const makeSpace = (bytes: number): Promise<boolean> => watermark.makeSpace(bytes)
+  const blocks = new Blocks({ store, denylist, swarm, makeSpace, blockBroker: swarm?.exchange }, init.gc?.watermark)
   const leases = new Leases()
   const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm, denylist }, cleanups)
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
@@ -137,7 +138,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const scrubber = new Scrubber({ store, database: repo.database, log })
   const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.checkPins() })
   const watermark = new WatermarkCollector(
-    { store, collector, log },
+    { store, collector, pins, evictTrash: init.evictTrash, log },
     { watermark: init.gc?.watermark ?? DEFAULT_GC_WATERMARK, interval: init.gc?.interval }
   )
   cleanups.push(
@@ -191,7 +192,7 @@ async function openBucket(
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
   const storage = new BucketStorage(
     { bucket: new S3Bucket(s3), repo },
-    { node: identity.peerId, cacheSize: s3.cacheSize, settledPins, log }
+    { node: identity.peerId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, settledPins, log }
   )
   cleanups.push(() => storage.stop())
   await storage.open()

@@ -5,10 +5,12 @@ import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
 import { Channel } from './channel.ts'
 import type { NodeCalls, PeerCalls, Port } from './channel.ts'
-import type { Catalog, IpfsNode, PinScope, RebuildBlock, SettledPins } from './interface.ts'
+import type { Catalog, EvictTrash, IpfsNode, PinScope, RebuildBlock, SettledPins } from './interface.ts'
 
 /** Milliseconds to wait for a lookup. */
 const LOOKUP_TIMEOUT = 5000
+/** Milliseconds for which a write waits for the peer to unpin trash. */
+const EVICT_TIMEOUT = 60_000
 /** The peer reports changes at once. The lifetime, in milliseconds, limits how long a stalled peer goes unnoticed. */
 const CACHE = { max: 4096, ttl: 1000 }
 
@@ -42,6 +44,11 @@ export class Parent implements Catalog {
     const cids = await this.#channel.call('settledPins', before, options).catch(() => [])
     return cids.map((cid) => CID.parse(cid))
   }
+
+  readonly evictTrash: EvictTrash = (bytes, options) =>
+    withDeadline(EVICT_TIMEOUT, options.signal, (signal) => this.#channel.call('evictTrash', bytes, { signal })).catch(
+      () => false
+    )
 
   pinScopes(cids: readonly CID[]): Promise<PinScope[]> {
     const key = Buffer.concat(cids.map(({ bytes }) => bytes)).toString('latin1')

@@ -65,3 +65,28 @@ it('does not fetch a denied block', async () => {
   await expect(node.client.pin.add(root!.cid)).rejects.toThrow(BLOCKED)
   expect(await (await node.post(`block/stat?offline=true&arg=${String(file!.cid)}`)).text()).toContain('not found')
 })
+
+it('replicates a block that the cluster denies only between trusted nodes, and serves it to no client', async () => {
+  const [source, node] = [await startWithSite(), await startWithSite()]
+  const content = pseudoRandom(600_000, 2)
+  const added = await collect(source.client.addAll([{ path: 'new/file', content }]))
+  const [file = '', root = ''] = added.map(({ cid }) => cid.toString())
+  for (const each of [source, node]) {
+    await writeFile(join(each.repo, 'cluster.deny'), `/ipfs/${file}\n`)
+    await until(async () => (await (await each.post(`cat?offline=true&arg=${file}`)).text()).includes(BLOCKED))
+  }
+  await node.post(`swarm/connect?arg=${source.node.swarmMultiaddrs[0]}`)
+  await node.post(`cluster/members?trusted=true&arg=${source.node.peerId}`)
+  await source.post(`cluster/members?arg=${node.node.peerId}`)
+  await expect(node.client.pin.add(root)).rejects.toThrow(BLOCKED)
+  await source.post(`cluster/members?trusted=true&arg=${node.node.peerId}`)
+  // The list of one machine has no exceptions.
+  for (const each of [source, node]) {
+    await setRules(each, `/ipfs/${file}\n/ipfs/${each.open}\n`, each.open)
+    await expect(node.client.pin.add(root)).rejects.toThrow(BLOCKED)
+    await setRules(each, '', each.open)
+  }
+  await node.client.pin.add(root)
+  expect(await (await node.post('pin/verify')).text()).toBe('')
+  expect((await fetch(`${node.gateway}/ipfs/${root}/file`)).status).toBe(410)
+})

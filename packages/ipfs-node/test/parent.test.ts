@@ -18,7 +18,13 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
   const parent = new Parent(port(nodeEnd, peerEnd))
   const peer = new Channel<PeerCalls, NodeCalls>(port(peerEnd, nodeEnd))
   parent.serve({ gatewayStats: { requests: {}, sentBytes: 0 } }, new WorkerRegistry())
-  peer.handlers = { resolveAlias, settledPins: () => [], pinScopes: () => ['dag'], rebuildBlock: () => undefined }
+  peer.handlers = {
+    resolveAlias,
+    evictTrash: () => false,
+    settledPins: () => [],
+    pinScopes: () => ['dag'],
+    rebuildBlock: () => undefined
+  }
   return { parent, peer, disconnect: () => nodeEnd.emit('disconnect') }
 }
 

@@ -130,6 +130,14 @@ describe('init', () => {
     expect([cluster.repair.rebuildShards, limits.storage]).toEqual([true, 0])
   })
 
+  it.each<[string[], Record<string, string>, number]>([
+    [[], {}, 0],
+    [['--embedded-ipfs'], {}, 86_400_000],
+    [['--embedded-ipfs'], { CLUSTER_TRASHRETENTION: '0s' }, 0]
+  ])('with %j and %j keeps trash for %i ms', async (flags, env, retention) => {
+    expect((await initialized(flags, env)).cluster.trashRetention ?? 0).toBe(retention)
+  })
+
   it('takes the storage limit from --storage, or else from the environment', async () => {
     const env = { CLUSTER_LIMITS_STORAGE: '10Gi' }
     expect((await initialized(['--storage', '500GB'], env)).limits.storage).toBe(500e9)

@@ -2,7 +2,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { emptyPin, parseCid } from '@ipfs-cluster/api'
+import { emptyPin, parseCid, Pin, Time } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
@@ -384,3 +384,19 @@ it('state compact deletes changes only with a duration and consent, and the othe
   await state('cleanup', '-f')
   expect([await isPruned(), (await state('export')).stdout]).toEqual([false, ''])
 })
+
+it.each(['crdt', 'raft'])(
+  'guards an import into a %s pinset against unknown flags and shorter expiries',
+  async (consensus) => {
+    const config = ['-c', join(root, `guarded-${consensus}`)]
+    const file = join(root, 'expiring.json')
+    const pin = { ...emptyPin(parseCid('bafkqaalb')), type: 'pin' as const }
+    await writeFile(file, Pin.toLine({ ...pin, expireAt: new Time(4_000_000_000) }))
+    await run(...config, 'init', '--consensus', consensus)
+    await runWith(Pin.toLine(pin), ...config, 'state', 'import', '-f')
+    const again = [...config, 'state', 'import', '-f', file]
+    expect(await run(...again, '--dry-run')).toMatchObject({ status: 1 })
+    expect((await run(...again)).stderr).toContain('warning: bafkqaalb was already pinned without an expiry')
+    expect((await run(...again)).stderr).not.toContain('warning')
+  }
+)

@@ -114,6 +114,7 @@ resources:
 {{/* Variables that `env` can override. Those that it sets are omitted: server-side apply rejects duplicate names. */}}
 {{- define "ipfs-cluster.defaultEnv" -}}
 {{- $env := dict "CLUSTER_DISABLEREPINNING" (not .Values.repair.enabled) "CLUSTER_REPAIR_AFTER" .Values.repair.after -}}
+{{- $_ := set $env "CLUSTER_TRASHRETENTION" .Values.trashRetention -}}
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
 {{- $_ := set $env "CLUSTER_PEERADDRESSES" (printf "/dns4/%s/tcp/9096" (include "ipfs-cluster.peers" .)) -}}
 {{- $_ := set $env "CLUSTER_MDNSINTERVAL" "0s" -}}

@@ -38,6 +38,25 @@ export const EventRecord = struct('EventRecord', {
   at: field('at', time)
 })
 
+/** A record of the removal of the last owners of a CID. */
+export interface ReleaseRecord extends Infer<typeof ReleaseRecord> {}
+export const ReleaseRecord = struct('ReleaseRecord', {
+  ...EventRecord.fields,
+  /** The requests that a restore brings back. Those with a `failure` were ended by an operator, and omit their labels. */
+  requests: optional('requests', absentable(list(PinRequest))),
+  /** The denied CID, if the pin was taken down. It then skips the trash. */
+  takedown: optional('takedown', absentable(cid))
+})
+
+/** A record of the removal of an alias. */
+export interface RemovedAlias extends Infer<typeof RemovedAlias> {}
+export const RemovedAlias = struct('RemovedAlias', {
+  /** Number of its newest version. */
+  number: field('number', unsigned),
+  /** ID of the request of its current version. */
+  current: optional('current', text)
+})
+
 /** The size of pinned content. */
 export interface SizeRecord extends Infer<typeof SizeRecord> {}
 export const SizeRecord = struct('SizeRecord', {

@@ -23,7 +23,9 @@ export const AddedOutput = struct('AddedOutput', {
    * field appears in the last object of the response. If the request specifies shard counts, the field also appears in
    * the first object.
    */
-  redundancy: optional('redundancy', absentable(text))
+  redundancy: optional('redundancy', absentable(text)),
+  /** Set near the end of the response if the content was pinned already, and now expires sooner. */
+  warning: optional('warning', absentable(text))
 })
 
 /**

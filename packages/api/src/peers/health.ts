@@ -1,7 +1,8 @@
-import { bigInteger, boolean, float, list, nullable, record, text } from '../json/codec.ts'
+import { absentable, bigInteger, boolean, float, list, nullable, record, text } from '../json/codec.ts'
 import { cid, peerId } from '../json/kinds.ts'
 import { document, field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
+import { TrashUsage } from '../pins/removal.ts'
 
 /** Connections between peers, and between their IPFS nodes. */
 export interface ConnectGraph extends Infer<typeof ConnectGraph> {}
@@ -55,6 +56,8 @@ export const RepoGc = struct('RepoGC', {
   peername: field('peername', text),
   /** Result for each block. */
   keys: field('keys', list(IpfsRepoGc)),
+  /** Content that the trash of the peer still keeps pinned. Omitted if there is none. */
+  trash: optional('trash', absentable(TrashUsage)),
   /** Error message if the operation failed. */
   error: optional('error', text)
 })

@@ -4,6 +4,7 @@ import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { ExplainedPinInfoShort, GlobalPinInfo } from '../pins/pin-info.ts'
 import { Pin } from '../pins/pin.ts'
+import { RemovedPin } from '../pins/removal.ts'
 import { SizeTotal } from '../pins/size.ts'
 import { ErrorBody } from '../responses.ts'
 import { PolicyCompliance } from '../policies/compliance.ts'
@@ -291,8 +292,8 @@ export const BatchResult = struct(
     /** Number of the request line, starting at 1. */
     line: field('line', refine(integer, { minimum: 1 })),
     /** The pin after the change. For an `rm` operation, this is the removed pin. */
-    pin: optional('pin', absentable(Pin)),
-    /** The previous version of the pin, if the change overwrote its options. */
+    pin: optional('pin', absentable(RemovedPin)),
+    /** The previous version of the pin, if the change overwrote its options or its expiry. */
     replaced: optional('replaced', absentable(Pin)),
     error: optional('error', absentable(ErrorBody))
   },

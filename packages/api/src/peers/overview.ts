@@ -106,6 +106,8 @@ export const PeerOverview = struct('PeerOverview', {
   bucketBacklog: optional('bucket_backlog', absentable(integer)),
   /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged`, `conflict` or `disk`. */
   bucketFault: optional('bucket_fault', absentable(text)),
+  /** Why the peer defers automatic removals. Omitted if none is waiting. */
+  removalObstacle: optional('removal_obstacle', absentable(text)),
   /** Why the `history` health check fails: `stranded`, `join`, `salvaged`, `compaction`, `held` or `pruned`. */
   historyFaults: optional('history_faults', absentable(list(text))),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */

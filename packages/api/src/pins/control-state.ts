@@ -24,6 +24,8 @@ const SOURCE_KEY = `${CONTROL_PREFIX}pin-update`
 export interface ControlState {
   /** True if the pin exists only because of pin requests. Followers can read this, so it names no user. */
   readonly isRequested?: boolean | undefined
+  /** Unix seconds at which the claim of the operator expires. Replaces `expireAt` while the pin has other owners too. */
+  readonly claimedUntil?: number | undefined
   /** The untrusted peers that a client has chosen as the only ones. The pinset does not store `user_allocations`. */
   readonly chosen?: readonly PeerId[] | undefined
   /** Allocations to remove once the others have the content. */
@@ -40,7 +42,7 @@ export interface ControlState {
   readonly removing?: string | undefined
   /** Of a cluster DAG that shares no shard with another one: the number of sharded pins that were added with it. */
   readonly roots?: number | undefined
-  /** Of a cluster DAG: its sharded pins that were converted or added again, and so may no longer need it. */
+  /** Of a cluster DAG: its sharded pins that were converted, added again or removed automatically, and so may no longer need it. */
   readonly converted?: readonly CID[] | undefined
   /** Of an erasure-coded shard: the number of peers that its content may lose. */
   readonly tolerance?: number | undefined
@@ -67,11 +69,12 @@ interface Codec<T> {
 }
 
 const text: Codec<string> = { read: (value) => value || undefined, write: (value) => value }
-const count: Codec<number> = { read: (value) => (/^\d{1,9}$/.test(value) ? Number(value) : undefined), write: String }
+const count: Codec<number> = { read: (value) => (/^\d{1,12}$/.test(value) ? Number(value) : undefined), write: String }
 const peers: Codec<readonly PeerId[]> = { read: (value) => value.split(' '), write: (list) => list.join(' ') }
 
 const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<NonNullable<ControlState[F]>> } = {
   isRequested: { key: 'requested', read: (value) => value === 'true' || undefined, write: (is) => (is ? 'true' : '') },
+  claimedUntil: { key: 'claimed-until', ...count },
   chosen: { key: 'chosen', ...peers },
   leaving: { key: 'leaving', ...peers },
   replicas: { key: 'replicas', ...count },
@@ -144,6 +147,11 @@ export function withControl<T extends ControlledPin>(pin: T, changes: ControlSta
   const source = sourceOf(pin)
   const identity = { [CONTROL_CID_KEY]: cidToText(pin.cid), ...(source !== undefined && { [SOURCE_KEY]: source }) }
   return { ...pin, metadata: { ...metadata, ...identity, ...entries } }
+}
+
+/** True for a pin whose last owner was removed. It awaits its expiry, and must not be served. */
+export function isReleased(pin: ControlledPin & Pick<Pin, 'expireAt'>): boolean {
+  return pin.expireAt.seconds > 0 && controlOf(pin).isRequested === true
 }
 
 /** The metadata without control state. Returns the same object if it has none. */

@@ -1,14 +1,17 @@
-import { absentable, unsigned } from '../json/codec.ts'
+import { absentable, list, unsigned } from '../json/codec.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { Pin } from './pin.ts'
+import { PinOwner } from './removal.ts'
 
-/** An entry in the pinset, with the size of its content. */
+/** An entry in the pinset, with the size and the owners of its content. */
 export interface SizedPin extends Infer<typeof SizedPin> {}
 export const SizedPin = struct('SizedPin', {
   ...Pin.fields,
   /** Total size of the distinct blocks in bytes. Omitted if the size is unknown or was not requested. */
-  size: optional('size', absentable(unsigned))
+  size: optional('size', absentable(unsigned)),
+  /** Up to 100 users and aliases that keep the CID pinned. Omitted if there are none, or they were not requested. */
+  owners: optional('owners', absentable(list(PinOwner)))
 })
 
 /** Total size of a set of pins. Replicas do not count, but a block counts once for each pin that contains it. */

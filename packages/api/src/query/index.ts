@@ -1,6 +1,6 @@
 export { addParamsFromQuery } from './add-params.ts'
 export { givenPinOptionsFromQuery, pinOptionsFromQuery } from './pin-options.ts'
-export { encodeQuery, getInteger, getStoredText, getText, parseQuery } from './query.ts'
+export { encodeQuery, getBoolean, getInteger, getStoredText, getText, parseQuery } from './query.ts'
 export { addParamsToQuery } from './write-add.ts'
 export { givenPinOptionsToQuery, pinOptionsToParams, pinOptionsToQuery } from './write.ts'
 export type { QueryParams } from './query.ts'

@@ -299,6 +299,14 @@ export const clusterSection = section({
           'verifies its own blocks and does not need this option.'
       })
     }),
+    trash_retention: option(duration, {
+      default: 0,
+      written: 'changed',
+      ...notBelow0('cluster.trash_retention is invalid'),
+      doc:
+        'How long the peer keeps the content of a removed pin, so that `trash restore` can bring it back. Only the ' +
+        'time in which the peer runs counts. `init --embedded-ipfs` sets 24 hours. Followers have no trash.'
+    }),
     follower_mode: option(bool, {
       default: false,
       absent: 'zero',

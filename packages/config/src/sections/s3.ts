@@ -37,6 +37,13 @@ export const s3Group = group({
     written: 'filled',
     doc: 'Region of the bucket. If the region is empty, the node uses `AWS_REGION`, or else `us-east-1`.'
   }),
+  take_over: option(text, {
+    default: '',
+    written: 'filled',
+    doc:
+      'Confirms that this node permanently replaces the stopped node that last used the prefix, and can delete its ' +
+      'objects. Use the lease ID from the error of the refused start. An ID is valid for one takeover.'
+  }),
   cache_size: option(byteSize, {
     default: 1 << 30,
     written: 'changed',

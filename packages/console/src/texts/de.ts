@@ -69,6 +69,7 @@ export const de: Texts = {
     aliases: 'Aliasse',
     policies: 'Richtlinien',
     denylist: 'Sperrliste',
+    trash: 'Papierkorb',
     topology: 'Topologie',
     users: 'Benutzer',
     tokens: 'Tokens',
@@ -228,7 +229,8 @@ export const de: Texts = {
     save: 'Speichern',
     remove: 'Entfernen',
     removeTitle: 'Diesen Pin entfernen?',
-    removeMeaning: 'Alle Peers dürfen ihre Kopien löschen. Ohne eine andere Kopie ist der Inhalt verloren.',
+    removeMeaning:
+      'Alle Peers dürfen ihre Kopien löschen. Ist der Papierkorb aktiv, können Sie den Pin bis dahin wiederherstellen.',
     removed: 'Der Pin ist entfernt.',
     created: 'Hinzugefügt',
     expires: 'Läuft ab',
@@ -250,7 +252,8 @@ export const de: Texts = {
     blocks: (blocks) => `${blocks} Blöcke bisher`,
     nextTry: (when) => `nächster Versuch ${when}`,
     allocator: 'Details der Zuteilung',
-    removesForUsers: 'Das entfernt ihn auch für alle Benutzer, die ihn gepinnt haben.'
+    force: 'Auch für alle Benutzer und Aliase entfernen',
+    keptFor: (owners) => `Der Inhalt bleibt gepinnt für ${owners}.`
   },
   content: {
     title: 'Inhalt',
@@ -655,6 +658,19 @@ export const de: Texts = {
     rolledBack: 'Zurücksetzen gestartet.',
     removeMeaning: 'Websites mit diesem Alias funktionieren nicht mehr, und alle seine Versionen werden entfernt.',
     removed: 'Alias entfernt.'
+  },
+  trash: {
+    lead: 'Peers behalten entfernte Pins für die Dauer in cluster.trash_retention, solange der Speicherplatz reicht.',
+    none: 'Der Papierkorb ist leer.',
+    removed: 'Entfernt',
+    due: 'Löschung',
+    restore: 'Wiederherstellen',
+    restoreNamed: (name) => `${name} wiederherstellen?`,
+    restoreMeaning: 'Der Pin kehrt mit seinen Optionen und Besitzern zurück. Ein verstrichenes Ablaufdatum entfällt.',
+    restored: 'Pin wiederhergestellt.',
+    empty: 'Papierkorb leeren',
+    emptyMeaning: 'Das löscht die entfernten Pins aller Besitzer endgültig.',
+    emptied: 'Papierkorb geleert.'
   },
   denylist: {
     lead: 'Der Cluster pinnt diese CIDs nicht und liefert sie nicht aus. Regeln aus .deny-Dateien fehlen hier.',

@@ -77,6 +77,7 @@ export const en = {
     aliases: 'Aliases',
     policies: 'Policies',
     denylist: 'Denylist',
+    trash: 'Trash',
     topology: 'Topology',
     users: 'Users',
     tokens: 'Tokens',
@@ -237,7 +238,7 @@ export const en = {
     save: 'Save',
     remove: 'Unpin',
     removeTitle: 'Unpin this content?',
-    removeMeaning: 'All peers may delete their replicas. The content will be lost unless you have another copy.',
+    removeMeaning: 'All peers may delete their replicas. If the trash is enabled, you can restore the pin until then.',
     removed: 'Pin removed.',
     created: 'Added',
     expires: 'Expires',
@@ -259,7 +260,8 @@ export const en = {
     blocks: (blocks: string) => `${blocks} blocks so far`,
     nextTry: (when: string) => `next attempt ${when}`,
     allocator: 'Allocator details',
-    removesForUsers: 'This also removes it for all users who have pinned it.'
+    force: 'Also remove it for all users and aliases',
+    keptFor: (owners: string) => `The content stays pinned for ${owners}.`
   },
   content: {
     title: 'Content',
@@ -659,6 +661,19 @@ export const en = {
     rolledBack: 'Rollback started.',
     removeMeaning: 'Sites that use this alias stop working, and all its versions are unpinned.',
     removed: 'Alias removed.'
+  },
+  trash: {
+    lead: 'Peers keep removed pins for the period in cluster.trash_retention, unless they need the disk space.',
+    none: 'The trash is empty.',
+    removed: 'Removed',
+    due: 'Deletion',
+    restore: 'Restore',
+    restoreNamed: (name: string) => `Restore ${name}?`,
+    restoreMeaning: 'The pin returns with its options and owners. An expiry that has passed is removed.',
+    restored: 'Pin restored.',
+    empty: 'Empty trash',
+    emptyMeaning: 'This permanently deletes the removed pins of all owners.',
+    emptied: 'Trash emptied.'
   },
   denylist: {
     lead: 'The cluster refuses to pin and to serve these CIDs. Rules from .deny files are not listed.',

@@ -14,7 +14,7 @@ const RATES = {
 type Activity = keyof typeof RATES
 
 const ACCOUNT_CHANGES = new Set<Change['kind']>(['create-token', 'create-session', 'set-public-keys'])
-const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin'])
+const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin', 'restore'])
 
 /** Limits the work of each user that no quota covers: the history of the records, and the blocks along paths. */
 export class UserRates {

@@ -17,7 +17,7 @@ export interface AllocationDependencies {
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
-  known: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>> }
+  known: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>; down(): readonly { id: PeerId }[] }
 }
 
 /** What this directory needs to know about the members, and about their content. */
@@ -43,10 +43,12 @@ export function createAllocation(
 ): AllocationParts {
   const { nameOf, isTrusted } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
-  const policies = new Policies(
-    records,
-    () => new Map(Array.from(known.tags(), ([peer, tags]) => [peer, { tags, isTrusted: isTrusted(peer) }]))
-  )
+  const policies = new Policies(records, () => {
+    const down = new Set(known.down().map(({ id }) => id))
+    return new Map(
+      Array.from(known.tags(), ([peer, tags]) => [peer, { tags, isTrusted: isTrusted(peer), isDown: down.has(peer) }])
+    )
+  })
   const space = new SpaceGuard(
     {
       metrics,

@@ -38,7 +38,7 @@ export class PinWriter {
    *
    * @returns false if that condition was not met
    */
-  remove(pin: Pin, options?: UnpinOptions): Promise<boolean> {
+  removePin(pin: Pin, options?: UnpinOptions): Promise<boolean> {
     return this.#consensus.logUnpin(pin, options)
   }
 
@@ -62,9 +62,7 @@ export class PinWriter {
       if (pin === undefined) return { pin, isWritten: false }
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
-      // A concurrent unpin removes the shards of a sharded pin, so only a data pin can outlive it.
-      const allowed = wanted === 'keep' && pin.type !== 'pin' ? 'edit' : wanted
-      if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: allowed }))
+      if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted }))
         return { pin, isWritten: true }
     }
     throw new ClusterError('ERR_BUSY', `cannot change ${cidToText(cid)}: other changes keep overwriting it. Try again`)

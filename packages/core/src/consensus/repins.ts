@@ -4,12 +4,10 @@ import type { PinVersion } from './interface.ts'
 
 /**
  * Counts the versions with which clients have pinned a CID. Later versions inherit a replacement or cancel it, so the count
- * grows beside it only through a concurrent re-pin. That of a sharded pin looks like any edit, so all of these count.
+ * grows beside it only through a concurrent re-pin.
  */
 export function timesPinned(versions: readonly PinVersion[] = []): number {
-  return versions.filter(
-    ({ pin, survivesUnpin }) => (survivesUnpin || pin.type !== 'pin') && !controlOf(pin).replacedBy
-  ).length
+  return versions.filter(({ pin, survivesUnpin }) => survivesUnpin && !controlOf(pin).replacedBy).length
 }
 
 /** True if a pin still has its replacement, although a client may have pinned it again since. */

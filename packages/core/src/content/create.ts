@@ -15,11 +15,12 @@ import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
 import { DamagedPins, LocalReplicas, verifyPins } from './verify/index.ts'
 import type { VerifyComponents } from './verify/index.ts'
+import { Sampler } from './verify/sampler.ts'
 
 /** What this directory needs from the members of the cluster. */
 export type ContentPeers = Pick<
   HoldingsWatchComponents,
-  'peerId' | 'volunteers' | 'isTrusted' | 'isTrustedToStore' | 'member'
+  'peerId' | 'volunteers' | 'isTrusted' | 'isTrustedToStore' | 'member' | 'nodeOf'
 > &
   Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
   Pick<VerifyComponents, 'everyPeer' | 'holder'>
@@ -40,6 +41,7 @@ export interface ContentParts {
   readonly content: Content
   readonly shards: LocalShards
   readonly damaged: DamagedPins
+  readonly sampler: Sampler
   readonly replicas: LocalReplicas
   readonly erasure: Erasure
   readonly verify: (cid: CID | undefined, options?: AbortOptions) => ReturnType<typeof verifyPins>
@@ -65,9 +67,10 @@ export function createContent(
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
   const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore })
+  const sampler = new Sampler({ log: logger.forComponent('cluster'), peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
   const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
   const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)
-  return { holdings, finder, content, shards, damaged, replicas, erasure, verify }
+  return { holdings, finder, content, shards, damaged, sampler, replicas, erasure, verify }
 }

@@ -1,18 +1,13 @@
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { RpcClient } from '@ipfs-cluster/gorpc'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { Consensus, Freshness } from '../consensus/index.ts'
+import type { Capacity } from '../ipfs/index.ts'
 import type { KnownMembers } from '../members/known-members.ts'
 import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import { aliasController, aliasLookupController } from './aliases.ts'
-import {
-  DEFAULT_GRACE_PERIOD,
-  DEFAULT_PIN_RECOVER_INTERVAL,
-  DEFAULT_RELEASE_AFTER,
-  DEFAULT_STATE_SYNC_INTERVAL
-} from './defaults.ts'
+import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_STATE_SYNC_INTERVAL } from './defaults.ts'
 import { Repair } from './placement/index.ts'
 import type { RepairInit } from './placement/index.ts'
 import { memberCalls } from './placement/member-calls.ts'
@@ -20,8 +15,8 @@ import { expiryController } from './retention/expiry.ts'
 import { orphanedShardsController, recentShardsController } from './retention/orphaned-shards.ts'
 import { pinRequestController, releaseController } from './retention/pin-requests.ts'
 import type { ProvisionalPins } from './retention/provisional-pins.ts'
-import { Removals } from './retention/removals.ts'
 import { replacementController } from './retention/replacements.ts'
+import { trashController } from './retention/trash.ts'
 import { unusedShardsController } from './retention/unused-shards.ts'
 import { ControllerRuntime } from './runtime/index.ts'
 import { Scrub } from './scrub.ts'
@@ -35,10 +30,9 @@ export interface ControllersDependencies extends Omit<OperationsDependencies, 'a
   consensus: Consensus
   freshness: Freshness
   tracker: Pick<PinTracker, 'recoverAll'>
-  known: Pick<KnownMembers, 'isForgotten' | 'lacksTrustedMember' | 'tags'>
+  known: Pick<KnownMembers, 'isForgotten' | 'tags'>
   blockWriter: ProvisionalPins
-  /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
-  extensionRpc: RpcClient | undefined
+  capacity: Pick<Capacity, 'reclaimsTrash'>
 }
 
 /** See `ClusterInit`. */
@@ -46,7 +40,6 @@ export interface ControllersInit extends RepairInit {
   followerMode?: boolean
   stateSyncInterval?: number
   pinRecoverInterval?: number
-  unpinAfter?: number | undefined
 }
 
 /** Reconciles the cluster with the intent in the replicated stores. */
@@ -70,17 +63,14 @@ export function createControllers(
   const { metrics, tracker, known, schedulingStates, blockWriter: provisionalPins, extensionRpc } = dependencies
   const { policies, space, allocator } = allocation
   const { holdings, finder, replicas } = content
-  const { ownership, statuses, trust } = members
+  const { ownership, statuses, trust, removalGate } = members
+  const { removals } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
   const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
   const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
   const [{ peerId }, { state }, log] = [peers, consensus, logger.forComponent('cluster')]
 
   const runtime = new ControllerRuntime({ log, state, events, freshness, ownership }, { interval, isFollower })
-  const removals = new Removals(
-    { records, consensus, freshness, writer, policies, known, pinning, requests },
-    init.unpinAfter ?? DEFAULT_GRACE_PERIOD
-  )
   const sizes = new Sizes(
     { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, ownership },
     init
@@ -89,16 +79,20 @@ export function createControllers(
     { log, state, records, policies, pinning, adder, sizes, confirmations, ownership },
     interval
   )
-  const scrub = new Scrub({ log, peerId, state, ipfs, replicas, datastore }, { interval: scrubInterval })
+  const scrub = new Scrub(
+    { log, peerId, state, ipfs, replicas, damage: content.damaged.events, datastore },
+    { interval: scrubInterval }
+  )
 
   runtime.add(expiryController({ log, state, removals }))
   runtime.add(replacementController({ log, state, events, replacements, confirmations, removals }))
-  runtime.add(pinRequestController({ state, records, events, requests, pinning, confirmations, removals }))
-  runtime.add(releaseController({ state, records, events, requests, pinning, confirmations, removals }))
-  runtime.add(unusedShardsController({ state, childPins, confirmations }, releaseAfter))
-  runtime.add(orphanedShardsController({ peerId, state, ownership, known, childPins }))
+  runtime.add(pinRequestController({ ...operations, state, records, events, removalGate }))
+  runtime.add(releaseController({ ...operations, state, records, events, removalGate }))
+  runtime.add(unusedShardsController({ state, childPins, confirmations, removalGate }, releaseAfter))
+  runtime.add(orphanedShardsController({ peerId, state, ownership, known, childPins, removalGate }))
   runtime.add(recentShardsController(pinning.recentShards))
   runtime.add(provisionalPins)
+  runtime.add(trashController({ ...dependencies, log }))
   runtime.add(transitions)
   runtime.add(shardPolicyController({ state, policies, childPins }, interval))
   runtime.add(aliasController({ table, aliases }))

@@ -6,6 +6,3 @@ export const DEFAULT_PIN_RECOVER_INTERVAL = 12 * 60 * 1000
 
 /** See `repair.releaseAfter`. */
 export const DEFAULT_RELEASE_AFTER = 10 * 60_000
-
-/** Time between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
-export const DEFAULT_GRACE_PERIOD = 3_600_000

@@ -11,7 +11,7 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { BurstLog, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
+import type { EventSource, AbortOptions, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { withPause } from '../content/shards/index.ts'
 import type { ReadOptions } from '../content/shards/index.ts'
@@ -25,6 +25,7 @@ import type { LedgerStore } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { isRemotePin } from '../tracker/index.ts'
 import type { Attempt, Controller } from './runtime/index.ts'
+import type { Queue } from './runtime/interface.ts'
 
 const DAY = 24 * 60 * 60_000
 const DEFAULT_INTERVAL = 30 * DAY
@@ -34,6 +35,9 @@ const READ_SHARE = 0.05
 
 /** Milliseconds between two checks for known damage and a due round. They follow the interval within these limits. */
 const CHECK_INTERVAL = { min: 1000, max: 10 * 60_000 }
+
+/** Milliseconds for which the check that has found damage can repair it itself. */
+const REPAIR_DELAY = 30_000
 
 /** Milliseconds between two writes of the progress. */
 const SAVE_INTERVAL = 10_000
@@ -58,6 +62,7 @@ export interface ScrubComponents {
   state: Pick<PinState, 'list'>
   ipfs: Pick<IpfsConnector, 'agentVersion'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
+  damage: EventSource<{ damage: string }>
   datastore: LedgerStore
 }
 
@@ -90,7 +95,7 @@ export class Scrub implements Controller, Startable {
     this.#interval = interval
     this.resyncInterval = Math.max(CHECK_INTERVAL.min, Math.min(CHECK_INTERVAL.max, interval || Infinity))
     this.#burst = new BurstLog({ log: components.log })
-    this.backoff = { initial: this.resyncInterval, max: DAY }
+    this.backoff = { initial: Math.min(10_000, this.resyncInterval), max: DAY }
     this.#task = new RepeatingTask({
       name: 'scrub',
       interval: this.resyncInterval,
@@ -107,6 +112,10 @@ export class Scrub implements Controller, Startable {
   async stop(): Promise<void> {
     await this.#task.stop()
     this.#burst.flush()
+  }
+
+  watch(queue: Queue): () => void {
+    return this.#components.damage.on('damage', (key) => queue.add(key, Math.min(REPAIR_DELAY, this.resyncInterval)))
   }
 
   async *keys(): AsyncGenerator<string> {

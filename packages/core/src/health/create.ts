@@ -51,6 +51,7 @@ export function createHealth(
   health.register(checks.sites)
   health.register({ ...checks.sync, isFailing: () => lacksChanges(consensus) })
   health.register(checks.history)
+  health.register(checks.removals)
   health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })
   health.register({ ...checks.blocks, isFailing: async () => (await content.replicas.damaged()).length > 0 })
   health.register({ ...checks.queue, isFailing: () => isStuck(tracker.queuedSince()) })

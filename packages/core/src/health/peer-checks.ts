@@ -1,4 +1,5 @@
 /** The checks that each peer makes of itself. `createHealth` registers them, and supplies the missing conditions. */
+import { plainLine } from '@ipfs-cluster/runtime'
 import { LOSS_ADVICE } from '../consensus/records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { MIN_FREE_DISK } from './defaults.ts'
@@ -255,6 +256,18 @@ export const denylist: CheckTexts = {
   ok: 'no denylist file has errors',
   text: (names) => `a denylist file on ${names} is malformed or inaccessible, so some rules are not in force`,
   advice: (names) => `fix the .deny file that the log of ${names} names`
+}
+
+export const removals: PeerCheck = {
+  name: 'removals',
+  severity: 'warning',
+  after: 10_000,
+  ok: 'no automatic removal is waiting',
+  isFailing: ({ removalObstacle }) => removalObstacle !== undefined,
+  text: (names, [peer]) =>
+    `automatic removals are waiting on ${names}: ${plainLine(peer?.removalObstacle ?? 'unknown reason')}`,
+  advice: () =>
+    'check the clocks, and start the peers that are down. Remove a lost peer with "ipfs-cluster-ctl peers rm PEER"'
 }
 
 export const wildcard: CheckTexts = {

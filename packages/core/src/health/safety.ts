@@ -4,6 +4,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import { countReplicas } from '../content/replicas/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
+import type { Owners } from '../operations/removal/owners.ts'
 import type { PinState } from '../state/index.ts'
 
 export interface SafetyComponents {
@@ -12,6 +13,7 @@ export interface SafetyComponents {
   consensus?: Pick<Consensus, 'progress'>
   holdings: Pick<ClusterHoldings, 'latest'>
   erasure: Pick<ClusterErasure, 'counts' | 'refresh'>
+  owners?: Pick<Owners, 'countUnpinned'>
 }
 
 export interface SafetyOptions extends AbortOptions {
@@ -31,7 +33,7 @@ export interface SafetyOptions extends AbortOptions {
 
 /** Counts the pins and erasure-coded pins by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
-  { peerId, state, consensus, holdings, erasure }: SafetyComponents,
+  { peerId, state, consensus, holdings, erasure, owners }: SafetyComponents,
   { without = [], isCached = false, ...options }: SafetyOptions = {}
 ): Promise<Safety> {
   const reported = isCached ? holdings.latest() : await erasure.refresh(options)
@@ -41,12 +43,14 @@ export async function assessSafety(
     countReplicas(state, holders, { ...options, without, isBehind }),
     erasure.counts(holders, without)
   ])
-  const { pins } = replicas
+  // A live owner was promised the content, whether or not the pinset has its pin.
+  const unpinned = (await owners?.countUnpinned()) ?? 0
+  const pins = { ...replicas.pins, unavailable: replicas.pins.unavailable + unpinned }
   return {
     peer: peerId,
     without: [...new Set(without)],
     unavailable: pins.unavailable + (coded?.codedPins.lost ?? 0),
-    alreadyUnavailable: replicas.alreadyUnavailable + (coded?.alreadyUnavailable ?? 0),
+    alreadyUnavailable: replicas.alreadyUnavailable + unpinned + (coded?.alreadyUnavailable ?? 0),
     possiblyUnavailable: replicas.possiblyUnavailable + (coded?.possiblyUnavailable ?? 0),
     underReplicated: pins.underReplicated + (coded?.codedPins.critical ?? 0),
     pins,

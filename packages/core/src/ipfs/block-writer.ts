@@ -1,4 +1,4 @@
-import { cidToText, encodeQuery } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, encodeQuery } from '@ipfs-cluster/api'
 import { codecName, encodeCarHeader, hashName, partsOf } from '@ipfs-cluster/dag'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { PartToEncode } from '@ipfs-cluster/multipart'
@@ -7,7 +7,7 @@ import { equals } from 'multiformats/bytes'
 import type { CID } from 'multiformats/cid'
 import { encodeCar } from './car.ts'
 import { ALIVE_CHECK_INTERVAL, PARALLEL_CALLS } from './defaults.ts'
-import { invalidResponse, parseResponseCid } from './kubo-error.ts'
+import { invalidResponse, MAX_EXCERPT, parseResponseCid } from './kubo-error.ts'
 import type { CallTimeout } from './call-timeout.ts'
 import type { CarStats } from './car.ts'
 import type { Block } from './interface.ts'
@@ -78,7 +78,11 @@ export class BlockWriter {
       })
       let stored: number | undefined
       for await (const { Root, Stats } of response) {
-        if (Root?.PinErrorMsg) throw invalidResponse(IMPORT, `a stored block cannot be pinned: ${Root.PinErrorMsg}`)
+        if (Root?.PinErrorMsg)
+          throw new ClusterError(
+            'ERR_IPFS',
+            `a stored block cannot be pinned: ${Root.PinErrorMsg.slice(0, MAX_EXCERPT)}`
+          )
         stored ??= Stats?.BlockCount
       }
       if (stored !== sent.blocks) throw invalidResponse(IMPORT, `stored ${stored ?? 'no'} blocks of ${sent.blocks}`)

@@ -25,6 +25,8 @@ export interface CapacityComponents {
   ipfs: IpfsConnector
   /** Called when the IPFS node has become full, or has space again. */
   onChange(isFull: boolean): void
+  /** Upper bound of the bytes that only the trash keeps. @default 0 */
+  trashBytes?: () => number
 }
 
 export interface CapacityInit {
@@ -57,6 +59,8 @@ export class Capacity implements Startable {
   readonly ipfs: IpfsConnector
   /** True if writes fail beyond the reported capacity. Kubo does not enforce its `Datastore.StorageMax`. */
   readonly isLimited: boolean
+  /** True if the node evicts trash when it needs the space, as the embedded node does. */
+  readonly reclaimsTrash: boolean
   readonly #components: CapacityComponents
   readonly #limit: bigint | undefined
   readonly #probeInterval: number
@@ -73,6 +77,7 @@ export class Capacity implements Startable {
     { storage = 0, reportsDiskSpace = false, probeInterval = 30_000 }: CapacityInit = {}
   ) {
     this.isLimited = storage > 0 || reportsDiskSpace
+    this.reclaimsTrash = reportsDiskSpace
     this.#components = components
     this.#limit = storage > 0 ? BigInt(storage) : undefined
     this.#probeInterval = probeInterval
@@ -107,8 +112,15 @@ export class Capacity implements Startable {
 
   /** Why the IPFS node cannot store further content; undefined if it can. */
   get fullReason(): string | undefined {
-    if (this.#limit === undefined || this.#repoSize < this.#limit) return this.#writeError
+    if (this.#limit === undefined || this.withoutTrash(this.#repoSize) < this.#limit) return this.#writeError
     return `the storage limit is reached: ${this.#repoSize} of ${this.#limit} bytes are used (limits.storage)`
+  }
+
+  /** The part of the size of the repository that new content cannot displace. */
+  withoutTrash(repoSize: bigint): bigint {
+    const isReclaimable = this.reclaimsTrash && this.#writeError === undefined
+    const trash = BigInt(isReclaimable ? (this.#components.trashBytes?.() ?? 0) : 0)
+    return trash < repoSize ? repoSize - trash : 0n
   }
 
   async #repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {

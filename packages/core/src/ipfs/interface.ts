@@ -27,6 +27,8 @@ export interface GetContentOptions extends AbortOptions {
 
 /** Options of {@link IpfsConnector.pin}. */
 export interface IpfsPinOptions extends AbortOptions {
+  /** Name of the pin in the IPFS node. @default none */
+  name?: string
   /** Receives the number of blocks so far. */
   onProgress?(blocks: number): void
   /**
@@ -101,6 +103,8 @@ export interface IpfsConnector extends Startable {
   pin(pin: Pin, options?: IpfsPinOptions): Promise<void>
   /** Removes a pin. Does nothing if there is none. */
   unpin(cid: CID, options?: AbortOptions): Promise<void>
+  /** Name of a recursive pin. Empty if it has none, or if the node does not report it. */
+  pinName?(cid: CID, options?: AbortOptions): Promise<string>
   /** Status of the CID as the root of a pin of this depth. */
   pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus>
   /**
@@ -116,8 +120,10 @@ export interface IpfsConnector extends Startable {
    * them must be in the node by then.
    */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
-  /** @param options - `isLocal` prevents the node from fetching the block from others */
-  getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean }): Promise<Uint8Array>
+  /** @param options - `isLocal` prevents the node from fetching the block from others, and `isUncached` bypasses its caches */
+  getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean; isUncached?: boolean }): Promise<Uint8Array>
+  /** True if the node is the IPFS proxy of another cluster. */
+  isCluster?(options?: AbortOptions): Promise<boolean>
   /** Streams a DAG as a CAR in depth-first order, not verified. Fails at the first block that the node lacks. */
   exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
   /** Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. Absent: the peer reads each block. */

@@ -1,10 +1,13 @@
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import { rawBlock } from '@ipfs-cluster/dag'
 import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
+import { notPinned } from '../state/index.ts'
 import { BlockWriter } from './block-writer.ts'
 import { dagSize } from './dag-size.ts'
 import {
@@ -20,8 +23,9 @@ import {
 import { parseEndpoint } from './endpoint.ts'
 import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
+import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
-import { KuboRpc } from './kubo-rpc.ts'
+import { KuboRpc, parseObjects } from './kubo-rpc.ts'
 import { parsePinList } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
@@ -172,6 +176,14 @@ export class IpfsHttp implements IpfsConnector {
     return this.#pinStatus(cidToText(pin.cid), pin.maxDepth, options)
   }
 
+  async pinName(cid: CID, options: AbortOptions = {}): Promise<string> {
+    const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=recursive&names=true`
+    const { status, body } = await this.#rpc.response(path, options)
+    if (status !== 200 && !isNotPinnedResponse(body)) throw responseError(path, status, body)
+    const [pin] = parseObjects<{ Name?: unknown }>(path, new JsonObjects(), body)
+    return typeof pin?.Name === 'string' ? pin.Name : ''
+  }
+
   async #pinStatus(cid: string, maxDepth: number, options: AbortOptions): Promise<IpfsPinStatus> {
     const path = `pin/ls?stream=true&arg=${cid}&type=${maxDepth === 0 ? 'direct' : 'recursive'}`
     const { status, body } = await this.#rpc.response(path, options)
@@ -217,9 +229,20 @@ export class IpfsHttp implements IpfsConnector {
 
   async getBlock(
     cid: CID,
-    { isLocal = false, ...options }: AbortOptions & { isLocal?: boolean } = {}
+    { isLocal = false, isUncached = false, ...options }: AbortOptions & { isLocal?: boolean; isUncached?: boolean } = {}
   ): Promise<Uint8Array> {
-    return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${isLocal ? '&offline=true' : ''}`, options)
+    // Kubo caches no blocks, and ignores the second option.
+    const flags = `${isLocal ? '&offline=true' : ''}${isUncached ? '&uncached=true' : ''}`
+    return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${flags}`, options)
+  }
+
+  /** The proxies of both implementations relay `id`, but have their own error for a CID that is not pinned. */
+  async isCluster(options: AbortOptions = {}): Promise<boolean> {
+    const { body } = await this.#rpc.response(
+      `pin/ls?arg=${cidToText(rawBlock(randomBytes(16)).cid)}&type=recursive`,
+      options
+    )
+    return Buffer.from(body).includes(notPinned().message)
   }
 
   exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {

@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid'
 import type { Endpoint } from './endpoint.ts'
 
 /** Longest excerpt of a response in an error message, in characters. */
-const MAX_EXCERPT = 512
+export const MAX_EXCERPT = 512
 
 const NOT_PINNED: readonly string[] = ['not pinned or pinned indirectly', 'pin is not part of the pinset']
 

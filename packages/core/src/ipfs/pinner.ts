@@ -36,7 +36,8 @@ export class Pinner {
   /** @param options - `onProgress` receives the number of blocks, up to twice a second */
   async add(cid: string, maxDepth: number, options: IpfsPinOptions): Promise<void> {
     const depth = maxDepth > 0 ? `max-depth=${maxDepth}&` : ''
-    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true`
+    const name = options.name === undefined ? '' : `&name=${encodeURIComponent(options.name)}`
+    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}`
     const timeout = this.#rpc.startTimeout(path, {
       signal: options.signal,
       milliseconds: this.#init.pinTimeout,

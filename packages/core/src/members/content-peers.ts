@@ -12,7 +12,7 @@ import { MEMBER_TIMEOUT } from './defaults.ts'
 import type { PeerDirectory } from './directory.ts'
 import type { KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
-import { labelOf, peernameOf } from './metrics.ts'
+import { labelOf, peernameOf, pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 
@@ -43,6 +43,7 @@ export function contentPeers(
     },
     readBlock: (peer, cid, options) => readBlock(member(peer), ipfs, cid, options),
     holder: member,
+    nodeOf: (peer) => pingOf(metrics, peer).ipfsId,
     peername: (peer) => peernameOf(metrics, peer, known.down()),
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))

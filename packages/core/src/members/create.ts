@@ -9,12 +9,14 @@ import type { ClusterEvents } from './events.ts'
 import { labelOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { Ownership } from './ownership.ts'
+import type { RemovalGateComponents } from './removal-gate.ts'
+import { RemovalGate } from './removal-gate.ts'
 import { RemovalWatch } from './removal-watch.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import { Statuses } from './status/statuses.ts'
 import { TrustWatch } from './trust-watch.ts'
 
-export interface MembersDependencies {
+export interface MembersDependencies extends Omit<RemovalGateComponents, 'log' | 'peers'> {
   logger: ComponentLogger
   events: EventBus<ClusterEvents>
   consensus: Consensus
@@ -26,15 +28,17 @@ export interface MembersDependencies {
 export interface MembersParts {
   readonly trust: TrustWatch
   readonly removal: RemovalWatch
+  readonly removalGate: RemovalGate
   readonly ownership: Ownership
   readonly statuses: Statuses
 }
 
 export function createMembers(
-  { logger, events, consensus, metrics, schedulingStates }: MembersDependencies,
+  dependencies: MembersDependencies,
   { peers, content }: { peers: PeerDirectory; content: ContentParts },
   init: { followerMode?: boolean; peerWatchInterval?: number; monitorPingInterval?: number }
 ): MembersParts {
+  const { logger, events, consensus, metrics, schedulingStates } = dependencies
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
   const { peerId, member, livePeers, onCutOff, limits } = peers
   const { holdings, erasure } = content
@@ -43,6 +47,7 @@ export function createMembers(
   return {
     trust: new TrustWatch({ log, peerId, consensus, member, label }, { interval, followerMode }),
     removal: new RemovalWatch({ log, peerId, consensus, events }, interval),
+    removalGate: new RemovalGate({ ...dependencies, log, peers }, { interval, isFollower: followerMode }),
     ownership: new Ownership(
       { peerId, consensus, schedulingStates, holdings, livePeers },
       pingTtl(init.monitorPingInterval)

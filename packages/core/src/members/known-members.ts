@@ -20,7 +20,15 @@ export interface DownMember {
 /** Values of the tags of a peer, by name without the prefix `tag:`. */
 export type Tags = Readonly<Record<string, string>>
 
+/** A `writer` is a peer of this implementation. Nothing reveals whether a Go peer is a follower. */
+export type MemberRole = (typeof ROLES)[number]
+const ROLES = ['writer', 'go', 'follower'] as const
+
 interface KnownMember extends DownMember {
+  /** Undefined until it has been asked. */
+  readonly role?: MemberRole | undefined
+  /** See {@link KnownMembers.countAbsence}. */
+  readonly absentFor?: number
   readonly tags?: Tags | undefined
 }
 
@@ -42,6 +50,8 @@ export interface KnownMembersInit {
   interval: number
   /** Lifetime of a ping. By that long after the start of this peer, all online members have sent one. */
   pingTtl: number
+  /** Set if this peer is a follower, which has no removal gate. @default false */
+  isFollower?: boolean
 }
 
 /** Maximum number of members. Untrusted ones are dropped first, then those that have been offline for longest. */
@@ -62,12 +72,14 @@ const MAX_TAGS_LENGTH = 2048
 
 /**
  * Remembers the members of the cluster across restarts, so that a missing one can be reported by name. Members are
- * forgotten after 30 days, or once they have been drained and removed.
+ * forgotten after 30 days, or once they have been removed. For those that can write, the wall clock does not measure
+ * these days, because a peer that forgets the others becomes its own majority.
  */
 export class KnownMembers implements Startable {
   readonly #components: KnownMembersComponents
   readonly #ledger: Ledger
   readonly #settleTime: number
+  readonly #isFollower: boolean
   readonly #task: RepeatingTask
   readonly #known = new Map<PeerId, KnownMember>()
   /** Unix milliseconds since which each online member has lacked one of its remembered tags. */
@@ -76,7 +88,8 @@ export class KnownMembers implements Startable {
   #startedAt = Infinity
   #writtenAt = -Infinity
 
-  constructor(components: KnownMembersComponents, { interval, pingTtl }: KnownMembersInit) {
+  constructor(components: KnownMembersComponents, { interval, pingTtl, isFollower = false }: KnownMembersInit) {
+    this.#isFollower = isFollower
     this.#components = components
     this.#ledger = new Ledger(components.datastore, 'members')
     this.#settleTime = pingTtl
@@ -106,13 +119,28 @@ export class KnownMembers implements Startable {
     const peerset = this.#components.peerset?.()
     return this.#offline()
       .filter(({ id }) => peerset?.includes(id) ?? true)
-      .map(({ tags: _, ...member }) => member)
+      .map(({ id, peername, lastSeen }) => ({ id, peername, lastSeen }))
       .sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
-  /** True if a trusted member is offline. Unlike {@link down}, it includes those that have sent no ping since the start. */
-  lacksTrustedMember(): boolean {
-    return this.#startedAt === Infinity || this.#offline().some(({ id }) => this.#components.isTrusted(id))
+  /** The remembered members, with their roles. */
+  roles(): Map<PeerId, MemberRole | undefined> {
+    return new Map(
+      this.#known.values().flatMap((member) => (this.#isForgotten(member) ? [] : [[member.id, member.role]]))
+    )
+  }
+
+  /** Remembers a member that has just been reached, even if clock skew invalidates its pings. */
+  async setRole(id: PeerId, role: MemberRole): Promise<void> {
+    const before = this.#known.get(id)
+    this.#known.set(id, { id, peername: '', lastSeen: this.#now(), ...before, role, absentFor: 0 })
+    if (before?.role !== role) await this.#write().catch((err: unknown) => this.#logError(err))
+  }
+
+  /** Adds milliseconds of running time in which this peer had a majority to the absence of the offline members. */
+  countAbsence(time: number): void {
+    for (const member of this.#offline())
+      this.#known.set(member.id, { ...member, absentFor: (member.absentFor ?? 0) + time })
   }
 
   #offline(): KnownMember[] {
@@ -153,7 +181,8 @@ export class KnownMembers implements Startable {
    */
   isForgotten(peer: PeerId, since: Time): boolean {
     if (this.#now() < this.#startedAt + this.#settleTime) return false
-    const member = this.#known.get(peer) ?? { id: peer, peername: '', lastSeen: since.toMilliseconds() }
+    const lastSeen = since.toMilliseconds()
+    const member = this.#known.get(peer) ?? { id: peer, peername: '', lastSeen, absentFor: this.#now() - lastSeen }
     return !this.#isOnline(peer) && this.#isForgotten(member)
   }
 
@@ -178,6 +207,9 @@ export class KnownMembers implements Startable {
     const online = new Set(pings.map(({ peer }) => peer))
     let hasChanged = online.size !== this.#online.size || pings.some(({ peer }) => !this.#online.has(peer))
     this.#online = online
+    // After the clock was set back, no removal of these members would be recent enough.
+    for (const member of this.#offline())
+      if (member.lastSeen > this.#now()) this.#known.set(member.id, { ...member, lastSeen: this.#now() })
     const published = this.#publishedTags()
     for (const peer of this.#lacksTagSince.keys()) if (!online.has(peer)) this.#lacksTagSince.delete(peer)
     for (const { peer: id, value, receivedAt } of pings) {
@@ -185,7 +217,7 @@ export class KnownMembers implements Startable {
       const peername = parsePing(value).peername || (before?.peername ?? '')
       const lastSeen = Number(receivedAt / 1_000_000n)
       const tags = this.#tagsToRemember(id, lastSeen, published.get(id))
-      this.#known.set(id, { id, peername, lastSeen, tags })
+      this.#known.set(id, { id, peername, lastSeen, tags, role: before?.role })
       hasChanged ||= peername !== (before?.peername ?? '') || JSON.stringify(tags) !== JSON.stringify(before?.tags)
     }
     if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) await this.#write()
@@ -201,8 +233,10 @@ export class KnownMembers implements Startable {
     return this.#known.size < before
   }
 
-  #isForgotten({ id, lastSeen }: DownMember): boolean {
-    return lastSeen + FORGET_AFTER < this.#now() || this.#components.schedulingStates.hasLeft(id, lastSeen)
+  #isForgotten({ id, lastSeen, role, absentFor = 0 }: KnownMember): boolean {
+    const isCounted = !this.#isFollower && role !== 'follower' && this.#components.isTrusted(id)
+    const absence = isCounted ? absentFor : this.#now() - lastSeen
+    return absence > FORGET_AFTER || this.#components.schedulingStates.hasLeft(id, lastSeen)
   }
 
   async #load(): Promise<void> {
@@ -231,11 +265,18 @@ export class KnownMembers implements Startable {
 }
 
 function readMember(value: unknown): KnownMember {
-  const { id, peername, lastSeen, tags } = (value ?? {}) as Record<string, unknown>
+  const { id, peername, lastSeen, tags, role, absentFor } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')
   }
   const hasTags =
     typeof tags === 'object' && tags !== null && Object.values(tags).every((tag) => typeof tag === 'string')
-  return { id: parsePeerId(id), peername, lastSeen: Number(lastSeen), ...(hasTags && { tags: tags as Tags }) }
+  return {
+    id: parsePeerId(id),
+    peername,
+    lastSeen: Number(lastSeen),
+    role: ROLES.find((each) => each === role),
+    absentFor: Number(absentFor) || 0,
+    ...(hasTags && { tags: tags as Tags })
+  }
 }

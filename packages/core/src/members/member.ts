@@ -28,6 +28,11 @@ export interface MemberListOptions extends ListPinsOptions {
   withPins?: boolean | undefined
 }
 
+export interface MemberStatusOptions extends AbortOptions {
+  /** Makes the member sample its replica before it reports `pinned`. Go peers cannot do that. @default false */
+  readsBytes?: boolean | undefined
+}
+
 /**
  * A member of the cluster: this peer, or another one over the network.
  *
@@ -36,6 +41,7 @@ export interface MemberListOptions extends ListPinsOptions {
  */
 export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource, 'holdings'> {
   id(options?: AbortOptions): Promise<Id>
+  status(cid: CID, options?: MemberStatusOptions): Promise<PinInfo>
   /**
    * The ID of each member that this one knows, in the order of the replies. `error` is set for members that could not
    * be reached.
@@ -98,6 +104,8 @@ export interface ClusterNetwork {
   /** Known addresses of other peers, each ending in `/p2p/<id>`. */
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
   bandwidthByProtocol(): Record<string, Bandwidth>
+  /** True if a peer is known to have only the RPC methods of the Go release. */
+  isGoPeer?(peer: PeerId): Promise<boolean>
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
 }

@@ -7,7 +7,7 @@ import { ClusterError, comparePeerIds, peerIdToBytes } from '@ipfs-cluster/api'
  * - `maintenance`: the peer may be offline without a reallocation of its pins;
  * - `cordon`: it keeps its pins, and gets no new ones;
  * - `drain`: its pins are moved to other peers, so that it can be removed;
- * - `left`: it was drained and has been removed, so nobody misses it; without effect once it is back online;
+ * - `left`: it has been removed, so nobody misses it; without effect once it is back online;
  * - `lost`: an imported pinset names it, but it has not been online since: its pins are reallocated if it does not
  * return;
  * - `none`: the state was cleared; kept for a while, so that a peer that was offline does not restore an old state.

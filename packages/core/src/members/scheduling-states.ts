@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { EventBus, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
+import { EventBus, limitedLogger, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { PubsubMessage, Topic } from '../network/index.ts'
 import { Ledger } from '../state/index.ts'
@@ -24,6 +24,9 @@ import type { SchedulingKind, SchedulingState } from './scheduling-state.ts'
 
 /** Message that asks the other peers to send their scheduling states. */
 const REQUEST = 'request'
+
+/** Milliseconds between two broadcasts of all states. Pubsub can drop a message, above all right after a peer joins. */
+const REPUBLISH_INTERVAL = 20_000
 
 /** Pubsub topic for the scheduling states of a cluster. Go peers do not subscribe to it. */
 export function schedulingTopic(clusterName: string): string {
@@ -57,6 +60,13 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
   readonly #warnings: Logger
   readonly #events: EventBus<SchedulingStatesEvents>
   readonly #states = new Map<PeerId, SchedulingState>()
+  readonly #task = new RepeatingTask({
+    name: 'scheduling-states',
+    interval: REPUBLISH_INTERVAL,
+    delay: REPUBLISH_INTERVAL,
+    run: () => this.publishAll(),
+    onError: (err) => this.#log.debug(messageOf(err))
+  })
   #unsubscribe: (() => void)[] = []
   #publishTimer: NodeJS.Timeout | undefined
 
@@ -74,6 +84,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     await this.#load()
     const { topic } = this.#components
     if (topic === undefined || this.#unsubscribe.length > 0) return
+    this.#task.start()
     this.#unsubscribe = [
       topic.subscribe(
         (message) => this.#receive(message),
@@ -87,6 +98,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
     for (const end of this.#unsubscribe.splice(0)) end()
     clearTimeout(this.#publishTimer)
     this.#publishTimer = undefined
+    await this.#task.stop()
     await this.#ledger.idle()
   }
 
@@ -239,7 +251,7 @@ function describeSchedulingState({ peer, kind, until }: SchedulingState): string
     case 'drain':
       return `${peer} is being drained${end}: its pins are moving to other peers`
     case 'left':
-      return `${peer} was drained and has been removed`
+      return `${peer} has been removed`
     case 'lost':
       return `an imported pinset has allocations to ${peer}. If that peer does not come online, its pins will be reallocated`
     case 'none':

@@ -11,7 +11,7 @@ import type { DamagedShard, ShardReading } from '../content/shards/index.ts'
 import type { ReplicaReading } from '../content/verify/index.ts'
 import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
-import type { ClusterNetwork, Member, MemberListOptions } from './member.ts'
+import type { ClusterNetwork, Member, MemberListOptions, MemberStatusOptions } from './member.ts'
 import { claimedId, claimedReport, claimedStatus, clip, clipError, MAX_LISTED_PEERS } from './member-claims.ts'
 import type { PeerReport } from './peer-report.ts'
 
@@ -70,8 +70,8 @@ export class UntrustedMember implements Member {
     for await (const id of this.#stream((each) => this.#member.peers(each), allowance, options)) yield claimedId(id)
   }
 
-  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return claimedStatus(await this.#call((each) => this.#member.status(cid, each), options))
+  async status(cid: CID, options?: MemberStatusOptions): Promise<PinInfo> {
+    return claimedStatus(await this.#call((each) => this.#member.status(cid, { ...options, ...each }), options))
   }
 
   async *statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {

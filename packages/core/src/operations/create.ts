@@ -1,3 +1,4 @@
+import type { RpcClient } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
 import type { AccessParts } from '../access/create.ts'
 import type { AllocationParts } from '../allocation/create.ts'
@@ -9,16 +10,21 @@ import type { MembersParts } from '../members/create.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
+import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
 import { untilPinned } from './add/converting.ts'
 import { Aliases, AliasTable } from './aliases/index.ts'
 import { Confirmations } from './pin/confirmations.ts'
-import { DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
+import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
 import { Pinning } from './pin/pinning.ts'
 import type { PinningInit } from './pin/pinning.ts'
 import { Replacements } from './pin/replacements.ts'
 import { ChildPins } from './pin/sharded/child-pins.ts'
+import { Owners } from './removal/owners.ts'
+import { Removals } from './removal/removals.ts'
+import { TrashPeers } from './removal/trash-peers.ts'
+import { Trash } from './removal/trash.ts'
 import { PinRequests, Reservations } from './requests/index.ts'
 
 export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
@@ -29,6 +35,9 @@ export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'ad
   writer: PinWriter
   records: Records
   schedulingStates: SchedulingStates
+  localTrash: LocalTrash
+  /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
+  extensionRpc: RpcClient | undefined
 }
 
 /** The directories that operations and controllers build on. */
@@ -51,12 +60,16 @@ export interface OperationsParts {
   readonly reservations: Reservations
   readonly aliasTable: AliasTable
   readonly aliases: Aliases
+  readonly owners: Owners
+  readonly removals: Removals
+  readonly trashPeers: TrashPeers
+  readonly trash: Trash
 }
 
 export function createOperations(
   dependencies: OperationsDependencies,
   parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
-  init: Partial<PinningInit>
+  init: Partial<PinningInit> & { unpinAfter?: number | undefined }
 ): OperationsParts {
   const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, blockWriter } = dependencies
   const {
@@ -64,7 +77,7 @@ export function createOperations(
     allocation: { policies, space, allocator },
     access: { users, denials },
     content: { finder, content },
-    members: { statuses },
+    members: { statuses, removalGate, ownership },
     recordSize
   } = parts
   const { peerId, isTrustedToStore } = peers
@@ -118,6 +131,36 @@ export function createOperations(
   const requests = new PinRequests({ records, denials, users, policies, state, pinning })
   const reservations = new Reservations(records, users)
   const table = new AliasTable(records, events)
-  const aliases = new Aliases({ peerId, records, table, requests, state, pinning, denials, policies, confirmations })
-  return { confirmations, childPins, pinning, replacements, adder, requests, reservations, aliasTable: table, aliases }
+  const aliases = new Aliases({
+    peerId,
+    records,
+    table,
+    requests,
+    state,
+    pinning,
+    denials,
+    policies,
+    confirmations,
+    removalGate
+  })
+  const owners = new Owners({ state, records, requests, policies, pinning })
+  const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
+  const removals = new Removals({ ...stores, policies, replacements, owners }, init.unpinAfter ?? DEFAULT_GRACE_PERIOD)
+  const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
+  const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, removals })
+  return {
+    confirmations,
+    childPins,
+    pinning,
+    replacements,
+    adder,
+    requests,
+    reservations,
+    aliasTable: table,
+    aliases,
+    owners,
+    removals,
+    trashPeers,
+    trash
+  }
 }

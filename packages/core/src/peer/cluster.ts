@@ -1,14 +1,13 @@
 import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { gateFor } from '../access/admission/gate.ts'
+import { gateFor, refusalOf } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
 import { readHistories } from '../consensus/histories.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
 import { updatedPin } from '../operations/pin/pinning.ts'
-import { TAKEDOWN } from '../operations/requests/index.ts'
 import { byPlacement, withoutControl } from '../state/index.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
@@ -18,6 +17,7 @@ import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
+import { callUnpin, trashView } from './views/removal-views.ts'
 import { webhooksView } from './views/webhooks-view.ts'
 
 /**
@@ -50,6 +50,11 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     members: membersView(useCases, gate),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
+    trash: trashView(useCases, gate),
+    owners: (cids) =>
+      Promise.all(
+        cids.map(async (cid) => (refusalOf(caller, 'cluster:read') === undefined ? useCases.owners.list(cid) : []))
+      ),
     policies: policiesView(useCases, gate),
     aliases: aliasesView(useCases, gate, (path, options) => useCases.pinning.resolve(path, options)),
     sizes: sizesView(useCases, gate),
@@ -62,7 +67,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
 type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'convert'
 
 function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
-  const { consensus, pinning, replacements, adder, requests } = useCases
+  const { consensus, pinning, replacements, adder, removals } = useCases
   const { call, stream } = gate
   const upload = withAliases(useCases, gate, (...args) => adder.add(...args))
   async function pin(
@@ -92,15 +97,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       }
     )
   }
-  const unpin: Cluster['unpin'] = (cid, options) =>
-    call({ kind: 'unpin', cid }, options, async () => {
-      if (options?.isTakedown !== true) await useCases.aliases.checkUnpin(cid)
-      pinning.checkWritable()
-      await replacements.keepPredecessors(cid, options)
-      const removed = await pinning.unpin(cid, options)
-      await requests.failAll(cid, TAKEDOWN)
-      return removed
-    })
+  const unpin: Cluster['unpin'] = (cid, options) => callUnpin(gate, cid, options, () => removals.unpin(cid, options))
   return {
     pin,
     pinPath: async (path, pinOptions, options) => pin(await pinning.resolve(path, options), pinOptions, options),

@@ -18,6 +18,7 @@ import type { ClusterNetwork } from '../members/member.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { PinTracker } from '../tracker/index.ts'
+import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 
 /** The components that the use cases of a peer are built on. */
 export interface PeerComponents {
@@ -39,11 +40,14 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'down' | 'isForgotten' | 'lacksTrustedMember' | 'tags'>
+  known: Pick<KnownMembers, 'down' | 'isForgotten' | 'tags' | 'roles' | 'setRole' | 'countAbsence'>
+  /** The peers that the configuration or the peerstore names. */
+  configuredPeers: () => Promise<PeerId[]>
+  localTrash: LocalTrash
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: ProvisionalPins
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
-  capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
+  capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'reclaimsTrash'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   clocks: () => ReadonlyMap<PeerId, string>
   datastore: Datastore

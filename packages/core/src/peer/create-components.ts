@@ -1,7 +1,8 @@
 /** The first step of `createPeer`: the components that `PeerInit.overrides` can replace, in three groups. */
 import { readFile } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import type { IpfsConnector } from '../ipfs/index.ts'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, messageOf, nullLogger, withDeadline } from '@ipfs-cluster/runtime'
@@ -28,8 +29,10 @@ import { formatPing } from '../members/metrics.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import type { Connections } from '../members/rpc/connections.ts'
 import { SchedulingStates } from '../members/scheduling-states.ts'
+import { parsePeerstore } from '../network/index.ts'
 import { pinTracker } from '../tracker/index.ts'
 import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
+import { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { Share, shareInformer } from '../tracker/volunteer/index.ts'
 import type { PeerComponents } from './components.ts'
 import { crdtSetup, raftSetup } from './consensus-setup.ts'
@@ -58,14 +61,14 @@ interface Stores extends Pick<
   traces: PinTraces | undefined
 }
 
-interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter'> {
+interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter' | 'localTrash'> {
   connector: Startable
   capacity: Capacity
   identity: IpfsIdentity
   share: Share | undefined
 }
 
-interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'clocks'> {
+interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'clocks' | 'configuredPeers'> {
   metrics: Monitor
   allocator: StartupAllocator
   known: KnownMembers
@@ -134,7 +137,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
 export function createTracking(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { datastore, consensus, freshness, traces }: Stores,
+  { datastore, consensus, records, freshness, traces }: Stores,
   later: LaterParts
 ): Tracking {
   const { peerId, logger = nullLogger, metrics, tracer, overrides = {} } = init
@@ -147,16 +150,28 @@ export function createTracking(
     triggerInformers()
     if (!isFull) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
   }
-  const capacity = new Capacity({ log: logger.forComponent('ipfshttp'), ipfs: connector, onChange }, init.limits)
+  const trashBytes = (): number => localTrash.usage.bytes
+  const capacity = new Capacity(
+    { log: logger.forComponent('ipfshttp'), ipfs: connector, onChange, trashBytes },
+    init.limits
+  )
   const { ipfs } = capacity
+  const track = (pin: Pin): void => tracker.track(pin, true)
+  const localTrash: LocalTrash = new LocalTrash(
+    { peerId, datastore, state, records, ipfs, track, isProvisional: (cid) => blockWriter.has(cid) },
+    followerMode ? 0 : (init.cluster.trashRetention ?? 0)
+  )
   const identity = new IpfsIdentity(ipfs)
   const budget = followerMode ? init.volunteer : undefined
   const isBehind = (): boolean => lacksChanges(consensus)
   const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
   const pinCalls: PinTrackerComponents['ipfs'] = {
     ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready'),
-    pin: (pin, options = {}) => share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, options),
-    unpin: (cid, options) => (share ?? ipfs).unpin(cid, options)
+    async pin(pin, options = {}) {
+      await localTrash.beforePin(pin, options)
+      await (share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, options))
+    },
+    unpin: (cid, options) => share?.unpin(cid, options) ?? localTrash.discard(cid, options)
   }
   const trackerInit = { ...(recoverInterval !== undefined && { recoverInterval }), ...init.stateless }
   const tracker: PinTracker = (overrides.tracker ?? pinTracker({ ...trackerInit, recoversAtStart: true }))({
@@ -169,7 +184,7 @@ export function createTracking(
     datastore,
     ipfs: traces?.ofCalls(pinCalls) ?? pinCalls,
     ipfsIdentity: () => identity.last,
-    checkRelease: (pin, options) => later.useCases().checkRelease(pin, options),
+    checkRelease: (pin, options) => later.useCases().checkRelease(pin, { ...options, releasingNode: identity.last.id }),
     rebuildLost: (pin, options) => later.useCases().content.rebuildLost(pin, options)
   })
   const blockWriter = new ProvisionalPins({
@@ -182,9 +197,10 @@ export function createTracking(
     consensus,
     freshness,
     isDown: (peer, since) => later.monitoring().known.isDown(peer, since),
-    release: (pin) => tracker.track(pin, true)
+    localTrash,
+    release: track
   })
-  return { connector, capacity, ipfs, identity, share, tracker, blockWriter }
+  return { connector, capacity, ipfs, identity, share, tracker, blockWriter, localTrash }
 }
 
 /** The metrics of all peers, and the components that follow them. */
@@ -192,7 +208,7 @@ export function createMonitoring(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
   { connections, datastore, consensus, setup: { peerset } }: Stores,
-  { ipfs, identity, tracker, share }: Tracking,
+  { ipfs, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
   const { peerId, logger = nullLogger, overrides = {} } = init
@@ -200,6 +216,10 @@ export function createMonitoring(
   const { peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init.cluster
   const log = logger.forComponent('cluster')
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
+  const repoStat: IpfsConnector['repoStat'] = async (options) => {
+    const stat = await ipfs.repoStat(options)
+    return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
+  }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
@@ -208,7 +228,7 @@ export function createMonitoring(
     pubsub: connections?.network.pubsub,
     ping: (options) => readPing(peername, identity, pingInterval / 2, options),
     informers: [
-      ...informersOf(init.informers, { ipfs, tracker, share }),
+      ...informersOf(init.informers, { ipfs: { ...reads(ipfs, 'pins'), repoStat }, tracker, share }),
       ...(share ? [shareInformer(share, pingTtl(pingInterval))] : []),
       ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
     ]
@@ -224,7 +244,7 @@ export function createMonitoring(
   if (init.raft !== undefined) events.on('ready', () => void schedulingStates.requestAll())
   const known = new KnownMembers(
     { log, metrics, schedulingStates, datastore, isTrusted, peerset },
-    { interval, pingTtl: pingTtl(pingInterval) }
+    { interval, pingTtl: pingTtl(pingInterval), isFollower: followerMode }
   )
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
   const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
@@ -233,7 +253,15 @@ export function createMonitoring(
     { log, peerId, metrics, ipfs, isTrusted, member, connectedAddresses },
     { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
   )
-  return { metrics, allocator, schedulingStates, known, swarm, clocks: () => metrics.clockWarnings() }
+  return {
+    metrics,
+    allocator,
+    schedulingStates,
+    known,
+    swarm,
+    clocks: () => metrics.clockWarnings(),
+    configuredPeers: () => namedPeers(init)
+  }
 }
 
 function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, later: LaterParts): ConsensusHooks {
@@ -249,7 +277,8 @@ function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, 
     },
     onHalt: (reason) => events.emit('halted', { reason }),
     outbox(changes) {
-      const unpins = later.tracking().tracker.outbox(changes)
+      const { tracker, localTrash } = later.tracking()
+      const unpins = tracker.outbox(changes).concat(localTrash.outbox(changes))
       // A follower cannot request confirmations.
       return cluster.followerMode === true
         ? unpins
@@ -268,12 +297,18 @@ function configuredPeers({ peerId, raft, crdt }: PeerInit): PeerId[] {
   return peers.filter((peer) => peer !== EVERYBODY && peer !== peerId)
 }
 
-/** True if the configuration or the peerstore names other peers. */
-async function knowsOthers(init: PeerInit): Promise<boolean> {
+/** The peers that the configuration or the peerstore names by their IDs. */
+async function namedPeers(init: PeerInit): Promise<PeerId[]> {
   const { bootstrap = [], peerAddresses = [], peerstorePath } = init.connections ?? {}
-  if (bootstrap.length + peerAddresses.length + configuredPeers(init).length > 0) return true
   const peerstore = peerstorePath === undefined ? '' : await readFile(peerstorePath, 'utf8').catch(() => '')
-  return peerstore.trim() !== ''
+  const addressed = parsePeerstore([...bootstrap, ...peerAddresses, peerstore].join('\n'))
+  return [...configuredPeers(init), ...addressed.map(({ peer }) => peer)]
+}
+
+/** True if the configuration or the peerstore names other peers, or their addresses. */
+async function knowsOthers(init: PeerInit): Promise<boolean> {
+  const { bootstrap = [], peerAddresses = [] } = init.connections ?? {}
+  return bootstrap.length + peerAddresses.length + (await namedPeers(init)).length > 0
 }
 
 function createDatastore(

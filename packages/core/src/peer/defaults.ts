@@ -9,6 +9,8 @@ export interface ClusterInit extends RepairInit {
   reservedUserNames?: readonly string[]
   /** Milliseconds between the removal of the last pin request for a CID and the expiry of its pin. @default 3_600_000 */
   unpinAfter?: number | undefined
+  /** Running time for which the content of a removed pin stays pinned. Followers ignore it. @default 0 */
+  trashRetention?: number | undefined
   /** Human-readable name of the peer. */
   peername: string
   /**

@@ -1,6 +1,7 @@
 import type {
   AddedOutput,
   AddParams,
+  EmptiedTrash,
   GlobalPinInfo,
   Histories,
   PeerId,
@@ -8,12 +9,16 @@ import type {
   PinChanges,
   PinInfo,
   PinOptions,
+  PinOwner,
   Policy,
   PolicyInfo,
   Redundancy,
+  RemovedPin,
   ReplacementInfo,
   ReplicaCheckInfo,
   StatusFilter,
+  TrashEntry,
+  UntrackedPin,
   VersionedPolicy
 } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
@@ -22,7 +27,7 @@ import type { AuditEvent, Caller, Change } from '../access/admission/index.ts'
 import type { ClusterDenylist } from '../access/denylist/index.ts'
 import type { ClusterAccess } from '../access/index.ts'
 import type { ChangePolicyOptions } from '../allocation/policies/index.ts'
-import type { ChangeOptions, Consensus } from '../consensus/interface.ts'
+import type { Consensus } from '../consensus/interface.ts'
 import type { ClusterContent } from '../content/content.ts'
 import type { AddEntry, AddOptions } from '../content/import/interface.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
@@ -36,7 +41,7 @@ import type { ClusterMetrics } from '../members/metrics.ts'
 import type { PinExplanation } from '../members/status/interface.ts'
 import type { ClusterAliases } from '../operations/aliases/index.ts'
 import type { ConfirmedPins } from '../operations/pin/confirmed-pins.ts'
-import type { ChangePinOptions, PinCidOptions, ResolveOptions } from '../operations/pin/interface.ts'
+import type { ChangePinOptions, PinCidOptions, ResolveOptions, UnpinCidOptions } from '../operations/pin/interface.ts'
 import type { OwnedRequests } from '../operations/requests/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { ListPinsOptions } from '../tracker/interface.ts'
@@ -76,6 +81,8 @@ export interface Cluster {
   }
   /** Aliases and their versions. */
   readonly aliases: ClusterAliases
+  /** Removed pins that can be restored. */
+  readonly trash: ClusterTrash
   /** Placement policies. */
   readonly policies: ClusterPolicies
   /** Sizes of pins. */
@@ -121,12 +128,14 @@ export interface Cluster {
    */
   changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin>
   /**
-   * @param options - `isTakedown` lets an operator remove the current version of an alias of the cluster
-   * @returns the removed pin
-   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT`
+   * Removes the claim of the caller. The CID stays pinned if it has other owners, which the result lists for an operator.
+   *
+   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_OWNED` if only others own the pin, `ERR_ALIAS_CONFLICT`
    */
-  unpin(cid: CID, options?: ChangeOptions & { isTakedown?: boolean }): Promise<Pin>
-  unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
+  unpin(cid: CID, options?: UnpinCidOptions): Promise<RemovedPin>
+  unpinPath(path: string, options?: UnpinCidOptions): Promise<RemovedPin>
+  /** Up to 100 users and aliases that keep each CID pinned. Empty lists for a caller without `cluster:read`. */
+  owners(cids: readonly CID[]): Promise<PinOwner[][]>
   /** Pins that the cluster will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
@@ -185,6 +194,28 @@ export interface Cluster {
    * was offline. Undefined if it can serve. Does not depend on other peers being online.
    */
   waitingFor(): string | undefined
+}
+
+/** The trash of all peers. A caller with the role `user` can only list and restore their own entries. */
+export interface ClusterTrash {
+  /** Merges the entries of the peers that are up, without shards. Sorted like the pinset. */
+  list(options?: AbortOptions): AsyncIterable<TrashEntry>
+  /**
+   * Pins a CID again, with its options, shards and owners, but without an expiry that has passed.
+   *
+   * @throws ClusterError `ERR_NOT_IN_TRASH`, `ERR_DENIED`, `ERR_QUOTA`
+   */
+  restore(cid: CID, options?: AbortOptions): Promise<Pin>
+  /** Unpins trash from the IPFS nodes now. @param cid - undefined for all entries */
+  empty(cid: CID | undefined, options?: AbortOptions): Promise<EmptiedTrash[]>
+  /** Lists the pins of the IPFS nodes that the cluster will never remove. Omits Go peers and those that are down. */
+  untracked(options?: AbortOptions): AsyncIterable<UntrackedPin>
+  /**
+   * Unpins trash on this peer because its IPFS node needs space: the oldest entries of the owner who has the most.
+   *
+   * @returns false if there was none
+   */
+  evict(bytes: number, options?: AbortOptions): Promise<boolean>
 }
 
 /** The placement policies of a cluster. A pin selects one through the entry `policy` of its metadata. */

@@ -20,7 +20,7 @@ export class Lifecycle implements Startable {
     const { damaged, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members } = useCases
     this.#useCases = useCases
     this.#early = [damaged, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members]
-    this.#whenReady = [useCases.freshness, useCases.erasure, ...useCases.tasks]
+    this.#whenReady = [useCases.freshness, useCases.removalGate, useCases.erasure, ...useCases.tasks]
     this.#leavesOnShutdown = leaveOnShutdown
     // The other members have removed it already, so it does not ask them to when it stops.
     useCases.events.on('removed', () => (this.#hasLeft = true))

@@ -86,6 +86,7 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
     ...helpers,
     // Loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
+    tracking.localTrash,
     useCases.webhooks.publisher.pins,
     consensus,
     stores.recordsStore,
@@ -120,7 +121,7 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
 
   if (registry !== undefined) registerGauges(registry, { useCases, tracker, isIpfsUp: () => identity.isUp })
   const audit = registry === undefined ? init.audit : countRefusals(registry, init.audit)
-  const checks = [useCases.rates.check, ...(overrides.admission ?? [])]
+  const checks = [useCases.rates.check, useCases.removalGate.checkExpiry, ...(overrides.admission ?? [])]
   return {
     cluster: clusterFor(useCases, { checks, audit }, { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.

@@ -10,8 +10,8 @@ import { moveAside, replacedIfDamaged } from '../consensus/crdt/datastore-recove
 import { CHECK_SHARE } from '../consensus/crdt/defaults.ts'
 import { MARK_SIZE, Records, recordsTopic } from '../consensus/records/index.ts'
 import type { RecordsComponents } from '../consensus/records/index.ts'
-import { DEFAULT_GRACE_PERIOD } from '../controllers/defaults.ts'
 import type { Network } from '../network/index.ts'
+import { DEFAULT_GRACE_PERIOD } from '../operations/pin/defaults.ts'
 import type { PeerInit } from './init.ts'
 
 /** Bytes. Smaller than those of the pinset, because most clusters have few records. */

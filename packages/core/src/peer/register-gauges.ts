@@ -2,7 +2,7 @@ import { ROLES, VERSION } from '@ipfs-cluster/api'
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
-import type { PinTracker } from '../tracker/index.ts'
+import type { PinTracker, StatusCounts } from '../tracker/index.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
 import { aliasProblem } from '../health/alias-check.ts'
 import { findHistoryFaults, HISTORY_FAULTS } from '../health/index.ts'
@@ -39,11 +39,14 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('ready', () => Number(useCases.readiness.waitingFor === undefined))
 
   gauge('pins', () => consensus.state.count())
+  gauge('trash_pins', () => useCases.localTrash.usage.pins)
+  gauge('trash_bytes', () => useCases.localTrash.usage.bytes)
+  const counts = async (): Promise<StatusCounts> => useCases.damaged.correctCounts(await tracker.lastCounts())
   for (const status of ['pin_queued', 'pinning', 'pin_error'] as const) {
-    gauge(`pins_${status}`, async () => (await tracker.lastCounts()).statuses[status] ?? 0)
+    gauge(`pins_${status}`, async () => (await counts()).statuses[status] ?? 0)
   }
   gauges('pins_by_status', async () => {
-    const { statuses, comparedAt } = await tracker.lastCounts()
+    const { statuses, comparedAt } = await counts()
     return comparedAt.isZero ? {} : statuses
   })
   gauge('pins_compared_timestamp_seconds', async () => {

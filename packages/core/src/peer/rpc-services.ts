@@ -9,6 +9,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { PeerHoldings } from '../content/replicas/index.ts'
 import type { Block } from '../ipfs/interface.ts'
 import type { Member } from '../members/member.ts'
+import type { RemovalGate } from '../members/removal-gate.ts'
 import { EXTENSIONS } from '../members/rpc/extensions.ts'
 import { encodeListing } from '../members/rpc/listing-messages.ts'
 import { SERVICES } from '../network/rpc/services.ts'
@@ -50,11 +51,13 @@ export function rpcServices(components: RpcServicesComponents): ServedService[] 
 /** The services for peers of this implementation only. */
 export function extensionServices(
   local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member,
-  consensus: Pick<Consensus, 'syncFrom'>
+  consensus: Pick<Consensus, 'syncFrom'>,
+  removalGate: Pick<RemovalGate, 'answer'>
 ): ServedService[] {
   return [
     serve(EXTENSIONS.Cluster, {
       Report: (_, { signal }) => local.report({ signal }),
+      Sync: (message, { caller }) => removalGate.answer(message, caller),
       Logs: (_, { signal }) => local.logs({ signal })
     }),
     serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
@@ -65,6 +68,7 @@ export function extensionServices(
         return hasHeads ? holdings : { ...holdings, isBehind: true }
       },
       Release: ([cid], { signal }) => local.release(cid, { signal }),
+      Sample: (cid, { signal }) => local.status(cid, { readsBytes: true, signal }),
       Verify: (cid, { signal }) => local.verify(cid, { signal }),
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
@@ -144,7 +148,7 @@ function consensusService({ consensus, writer }: RpcServicesComponents): ServedS
   return serve(SERVICES.Consensus, {
     AddPeer: (peer, { signal }) => emptyReply(consensus.addPeer(peer, { signal })),
     LogPin: (pin, { signal }) => emptyReply(writer.put(pin, { signal })),
-    LogUnpin: (pin, { signal }) => emptyReply(writer.remove(pin, { signal })),
+    LogUnpin: (pin, { signal }) => emptyReply(writer.removePin(pin, { signal })),
     RmPeer: (peer, { signal }) => emptyReply(consensus.removePeer(peer, { signal }))
   })
 }

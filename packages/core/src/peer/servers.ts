@@ -3,6 +3,7 @@ import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
 import type { ServedService } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { Monitor } from '../allocation/monitor/index.ts'
+import { trashService } from '../members/rpc/trash-calls.ts'
 import { measuredServices } from '../network/rpc/measured-calls.ts'
 import { SERVICES } from '../network/rpc/services.ts'
 import type { UseCases } from './use-cases.ts'
@@ -44,7 +45,12 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     network: rpcNetwork,
     isTrusted,
     services: measuredServices(
-      [...extensionServices(local, consensus), webhookService(useCases.webhooks), ...services],
+      [
+        ...extensionServices(local, consensus, useCases.removalGate),
+        trashService(useCases.localTrash),
+        webhookService(useCases.webhooks),
+        ...services
+      ],
       registry
     )
   })

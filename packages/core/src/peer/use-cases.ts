@@ -40,7 +40,10 @@ import { Readiness } from './readiness.ts'
 /** Everything that the views of a peer expose, without admission control. Only `peer` uses it. */
 export interface UseCases
   extends
-    Pick<PeerComponents, 'peerId' | 'events' | 'consensus' | 'writer' | 'freshness' | 'metrics' | 'records'>,
+    Pick<
+      PeerComponents,
+      'peerId' | 'events' | 'consensus' | 'writer' | 'freshness' | 'metrics' | 'records' | 'localTrash'
+    >,
     AllocationParts,
     AccessParts,
     ContentParts,
@@ -97,6 +100,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     writer,
     freshness,
     records,
+    localTrash: components.localTrash,
     peers,
     local,
     ...access,
@@ -132,9 +136,9 @@ function createReports(
   const {
     peers: { member, nameOf },
     allocation: { policies },
-    content: { shards, replicas, damaged, holdings, erasure },
-    members: { trust },
-    operations: { pinning, childPins, aliasTable: aliases },
+    content: { shards, replicas, damaged, sampler, holdings, erasure },
+    members: { trust, removalGate },
+    operations: { pinning, childPins, aliasTable: aliases, owners },
     controllers: { repair, webhooks },
     health
   } = parts
@@ -149,6 +153,8 @@ function createReports(
     shards,
     replicas,
     damaged,
+    sampler,
+    removalGate,
     trust,
     health,
     peername,
@@ -165,6 +171,8 @@ function createReports(
       holdings,
       erasure,
       pinning,
+      owners,
+      removalGate,
       aliases,
       repair,
       health,

@@ -73,12 +73,6 @@ export function asRequested(pin: Pin, policy?: string): Pin {
   return withControl(bare, { ...moveOf(pin), isRequested: true })
 }
 
-/** The pin after an operator has pinned it. That cancels its replacement, and the expiry after its last pin request. */
-export function asOperatorPin(pin: Pin): Pin {
-  const expireAt = isRequested(pin) ? Time.ZERO : pin.expireAt
-  return withControl({ ...pin, expireAt }, { isRequested: undefined, replacedBy: undefined })
-}
-
 /**
  * Removes control state from the input of a client. A client that sends back the metadata of a pin does not mean to set
  * it, so that is no error.

@@ -14,22 +14,25 @@ const LEDGERS = {
   /** The pins that each peer lacked when it went down. */
   'last-missing': { sync: false },
   /** The known members, so that missing ones are noticed. */
-  members: { sync: false },
+  members: { sync: true },
   /** Peers that are cordoned, drained, under maintenance or lost. */
   scheduling: { sync: true },
   /** The progress of the periodic verification. */
-  scrub: { sync: false }
+  scrub: { sync: false },
+  /** The running time by which the trash ages. */
+  'trash-clock': { sync: false }
 }
 
 /**
  * Ledgers that are written in batches with other entries, and so need only a prefix:
  *
  * - `status`: pending unpins, and failed operations of the pin tracker;
+ * - `trash`: removed pins whose content is still pinned;
  * - `volunteer`: the share of a follower;
  * - `watched`: pins whose completion a webhook awaits, and the last published states;
  * - `webhooks`: the outbox of each webhook.
  */
-type BatchedLedger = 'status' | 'volunteer' | 'watched' | 'webhooks'
+type BatchedLedger = 'status' | 'trash' | 'volunteer' | 'watched' | 'webhooks'
 
 /** The prefix of the keys of a ledger, with its trailing slash. */
 export function ledgerPrefix(name: keyof typeof LEDGERS | BatchedLedger): string {

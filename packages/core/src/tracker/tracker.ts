@@ -248,11 +248,12 @@ export class StatelessTracker implements PinTracker {
 
   async holdings({ isNodeNew = false, ...options }: AbortOptions & { isNodeNew?: boolean } = {}): Promise<Holdings> {
     if (isNodeNew) this.#audit.expire()
-    if (!this.#isCatchingUp) await this.#audit.run(options)
+    const wasCatchingUp = this.#isCatchingUp
+    if (!wasCatchingUp) await this.#audit.run(options)
     const pinsetSize = await this.#components.state.count()
     const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components, options)) }
     // Any pin may be missing until the pinset has been compared with the IPFS node.
-    return this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
+    return wasCatchingUp || this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
   }
 
   release(cid: CID | undefined): number {

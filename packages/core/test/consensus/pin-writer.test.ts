@@ -25,7 +25,7 @@ it.each([
   ['edit', 'pin', []],
   ['placement', 'pin', []],
   ['keep', 'pin', ['keep']],
-  ['keep', 'meta-pin', ['edit']]
+  ['keep', 'meta-pin', ['keep']]
 ] as const)('for the cause %s, writes an unchanged %s as %j', async (cause, type, causes) => {
   consensus.state.put({ ...PIN, type })
   const { calls } = jest.spyOn(consensus as Consensus, 'swapPin').mock

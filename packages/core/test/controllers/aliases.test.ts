@@ -16,7 +16,7 @@ import { Aliases, AliasTable, parseAliasName } from '../../src/operations/aliase
 import type { Deployment } from '../../src/operations/aliases/index.ts'
 import { PinRequests } from '../../src/operations/requests/index.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
-import { testFreshness, testOwnership, TestRuntime } from '../helpers/controllers.ts'
+import { openGate, testFreshness, testOwnership, TestRuntime } from '../helpers/controllers.ts'
 
 const [A, B] = [parseCid('bafkqaalb'), parseCid('bafkqaalc')]
 const SELF = 'QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc' as PeerId
@@ -60,7 +60,13 @@ async function setUp(creator = SELF) {
   const requests = new PinRequests(base)
   const confirm = async ({ cid }: { cid: CID }) =>
     world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
-  const aliases = new Aliases({ ...base, peerId: creator, requests, confirmations: { confirm } })
+  const aliases = new Aliases({
+    ...base,
+    peerId: creator,
+    requests,
+    confirmations: { confirm },
+    removalGate: openGate()
+  })
   services.push(datastore, records, base.table)
   await startAll(services)
   const runtime = new TestRuntime({

@@ -2,6 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { EventBus } from '@ipfs-cluster/runtime'
 import { beforeEach, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { LocalReplicas } from '../../src/content/verify/index.ts'
@@ -40,6 +41,7 @@ function scrubOf({ agent = 'kubo/0.44.0', interval }: { agent?: string; interval
       isDamaged: (cid: CID) => holder.replicas.isDamaged(cid),
       damaged: () => holder.replicas.damaged()
     },
+    damage: new EventBus<{ damage: string }>(),
     datastore
   }
   return new Scrub(components, { interval })

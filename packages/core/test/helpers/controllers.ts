@@ -11,6 +11,7 @@ import { ControllerRuntime } from '../../src/controllers/runtime/index.ts'
 import type { Controller, Queue } from '../../src/controllers/runtime/index.ts'
 import { Ownership } from '../../src/members/ownership.ts'
 import type { OwnershipComponents } from '../../src/members/ownership.ts'
+import type { RemovalGate } from '../../src/members/removal-gate.ts'
 import { FakeState, PEER } from '../tracker/fakes.ts'
 
 /** Ownership among healthy, trusted peers. An IPFS node may be down for 20 ms. */
@@ -70,5 +71,15 @@ export class TestRuntime extends ControllerRuntime {
       for (const { queue } of this.#added) queue.resync()
       await until('all controllers have resynced', () => this.#added.every(({ resyncs }, i) => resyncs > before[i]!))
     }
+  }
+}
+
+/** The gate of a peer that is in sync with all members. */
+export function openGate(): Pick<RemovalGate, 'allows' | 'sync' | 'now' | 'whyNeverSynced'> {
+  return {
+    allows: async () => true,
+    sync: async () => {},
+    now: () => Date.now(),
+    whyNeverSynced: async () => undefined
   }
 }

@@ -121,19 +121,17 @@ describe('KnownMembers', () => {
     await again.stop()
   })
 
-  it('lacks a trusted member that is offline, also right after a restart, but no untrusted or removed one', async () => {
+  it('forgets a writer after 30 days of counted absence, whatever the clock does', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
-    cluster.names.set(PEER, 'trusted').set(OTHER_PEER, 'follower')
     const first = await cluster.start(datastore)
-    await until('they are stored', isStored(datastore, 'follower'))
-    cluster.names.delete(OTHER_PEER)
-    expect(first.lacksTrustedMember()).toBe(false)
+    await first.setRole(PEER, 'writer')
+    first.countAbsence(29 * DAY)
     await first.stop()
-    cluster.names.clear()
-    const second = await cluster.start(datastore, DAY)
-    expect([second.down(), second.lacksTrustedMember()]).toEqual([[], true])
-    cluster.left.add(PEER)
-    expect(second.lacksTrustedMember()).toBe(false)
+    cluster.time += 400 * DAY
+    const second = await cluster.start(datastore)
+    expect(second.roles()).toEqual(new Map([[PEER, 'writer']]))
+    second.countAbsence(2 * DAY)
+    expect(second.roles().size).toBe(0)
     await second.stop()
   })
 

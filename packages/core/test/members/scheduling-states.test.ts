@@ -1,7 +1,7 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
-import { afterEach, describe, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { encodeSchedulingState, parseSchedulingState, replaces } from '../../src/members/scheduling-state.ts'
@@ -9,6 +9,7 @@ import type { SchedulingState } from '../../src/members/scheduling-state.ts'
 import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import type { PubsubMessage, Topic } from '../../src/network/index.ts'
 import { scratchDatastore } from '../helpers/datastore.ts'
+import { elapse, useFakeClock } from '../helpers/fake-clock.ts'
 import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 /** A pubsub topic in memory. */
@@ -66,11 +67,24 @@ async function start(
 
 afterEach(async () => {
   await stopAll(running.splice(0))
+  jest.useRealTimers()
 })
 
 const MAINTENANCE = { peer: PEER, kind: 'maintenance', until: 0, toMinimum: false } as const
 
 describe('SchedulingStates', () => {
+  it('repeats the states for a peer that has missed them', async () => {
+    useFakeClock()
+    const [pubsub, trusted] = [new TestTopic(), new Array<string>()]
+    await (await start(pubsub, 'a')).set(MAINTENANCE)
+    const late = await start(pubsub, 'b', { trusted })
+    await elapse(1000)
+    expect(late.kindOf(PEER)).toBe('none')
+    trusted.push('a')
+    await elapse(30_000)
+    expect(late.kindOf(PEER)).toBe('maintenance')
+  })
+
   it('sends scheduling states to all peers, including those that join later', async () => {
     const pubsub = new TestTopic()
     const first = await start(pubsub, 'first')

@@ -50,7 +50,7 @@ export class CodedPeer extends TestPeer {
       ),
       known: {
         down: () => [],
-        lacksTrustedMember: () => false,
+
         tags: () => new Map(),
         isForgotten: (peer) => peer === FORGOTTEN
       },
@@ -116,7 +116,7 @@ export class CodedPeer extends TestPeer {
         const isAllocated = pin?.allocations?.includes(peer) === true || pin?.type === 'clusterdag-pin'
         const isStored = blocks.has(blockKey(cid)) || pin?.type === 'clusterdag-pin'
         const status = isAllocated ? (isStored ? 'pinned' : 'pinning') : 'remote'
-        return { ...(await this.cluster.local.status(cid)), peer, status, error: '' }
+        return { ...(await this.cluster.local.status(cid)), peer, ipfsPeerId: peer, status, error: '' }
       },
       holdings: async () => {
         const pins = await Array.fromAsync(

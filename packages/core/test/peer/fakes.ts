@@ -1,3 +1,4 @@
+import { openGate } from '../helpers/controllers.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
@@ -29,6 +30,7 @@ import type { UseCases } from '../../src/peer/use-cases.ts'
 import { isSamePin } from '../../src/state/codec/pin.ts'
 import { pinTracker } from '../../src/tracker/index.ts'
 import type { PinTracker, PinTrackerInit } from '../../src/tracker/index.ts'
+import { LocalTrash } from '../../src/tracker/trash/local-trash.ts'
 import { FakeIpfs, FakeState, IPFS_ID, PEER } from '../tracker/fakes.ts'
 
 /** A consensus without other peers, whose changes take effect at once. */
@@ -196,7 +198,7 @@ export interface TestPeerOptions {
   network?: Partial<ClusterNetwork>
   metrics?: ClusterMetrics
   adder?: (components: AdderComponents) => Adder
-  known?: PeerComponents['known']
+  known?: Partial<PeerComponents['known']>
   schedulingStates?: PeerComponents['schedulingStates']
 }
 
@@ -247,7 +249,12 @@ export class TestPeer {
     const records = new Records({ datastore, logger })
     const freshness = new Freshness({ consensus, records })
     const shared = { peerId: PEER, datastore, events, consensus: consensus as Consensus, freshness, ipfs }
+    const localTrash = new LocalTrash(
+      { ...shared, state: consensus.state, records, isProvisional: () => false, track: () => {} },
+      0
+    )
     const blockWriter = new ProvisionalPins({
+      localTrash,
       ...shared,
       log: logger.forComponent('adder'),
       state: consensus.state,
@@ -260,7 +267,9 @@ export class TestPeer {
       logger,
       writer: new PinWriter(consensus),
       swarm: { hasUnconnectedMembers: false },
-      capacity: { fullReason: undefined, isLimited: false },
+      capacity: { fullReason: undefined, isLimited: false, reclaimsTrash: false },
+      localTrash,
+      configuredPeers: async () => [],
       clocks: () => new Map(),
       disk: { usage: async () => undefined, hasUnverifiedTables: () => false, isDamaged: () => false },
       extensionRpc: undefined,
@@ -269,17 +278,22 @@ export class TestPeer {
       adder,
       blockWriter,
       workers: new WorkerRegistry(),
-      known: options.known ?? {
+      known: {
         down: () => [],
-        lacksTrustedMember: () => false,
+        roles: () => new Map(),
+        setRole: async () => {},
+        countAbsence: () => {},
         tags: () => new Map(),
-        isForgotten: () => false
+        isForgotten: () => false,
+        ...options.known
       },
       schedulingStates: options.schedulingStates ?? new SchedulingStates({ datastore, logger, isTrusted: () => true }),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
     }
     this.useCases = createUseCases(components, init)
+    // The other members of these tests are only metrics, which cannot sync.
+    Object.assign(this.useCases.removalGate, openGate())
     this.lifecycle = new Lifecycle(this.useCases, init)
     this.cluster = clusterFor(this.useCases, { checks: [] }, { api: 'library' })
     this.#components = [datastore, records, local, tracker, blockWriter, this.lifecycle]

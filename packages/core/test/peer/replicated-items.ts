@@ -110,7 +110,8 @@ export class ItemPeer {
   }
 
   async unpin(groups: readonly number[]): Promise<void> {
-    await this.#pinning.unpin(itemOf(groups))
+    const pin = await this.#pinning.get(itemOf(groups))
+    await this.#childPins.removeWith(pin, () => this.consensus.logUnpin(pin), {})
   }
 
   /** Merges the changes that another peer knows. */

@@ -157,8 +157,11 @@ content is encrypted for your key (see "key new") and for each recipient in
       const upload = new TransferLine(line, await totalSize(paths))
       let redundancy: string | undefined
       try {
-        for await (const added of client.add(entries, params, { onProgress: (progress) => upload.show(progress) })) {
+        for await (const { warning, ...added } of client.add(entries, params, {
+          onProgress: (progress) => upload.show(progress)
+        })) {
           line.clear()
+          if (warning !== undefined) this.context.stderr.write(`warning: ${escapeControls(warning)}\n`)
           if (added.redundancy !== undefined && added.redundancy !== redundancy) {
             redundancy = added.redundancy
             this.context.stderr.write(`${escapeControls(redundancy)}\n`)

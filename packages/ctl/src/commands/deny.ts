@@ -17,7 +17,7 @@ file from "denylist export". To undo this command, run "denylist rm".
   static override args = { cid: arg({ description: 'CID to deny', required: true }) }
   static override flags = {
     reason: string({ summary: 'note for operators, such as a ticket number' }),
-    unpin: bool({ summary: 'also remove the pins of the CID, including those of users' })
+    unpin: bool({ summary: 'also remove the pins of the CID, including those of users, and skip the trash' })
   }
 
   async run(): Promise<number> {

@@ -1,5 +1,15 @@
-import { AddedOutput, cidToText, clientMetadata, compareText, escapeControls, Pin, SizedPin } from '@ipfs-cluster/api'
-import type { Time } from '@ipfs-cluster/api'
+import {
+  AddedOutput,
+  cidToText,
+  clientMetadata,
+  compareText,
+  displayName,
+  escapeControls,
+  ownerLabel,
+  Pin,
+  SizedPin
+} from '@ipfs-cluster/api'
+import type { PinOwner, Time } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { peerList } from './peer-list.ts'
@@ -16,7 +26,7 @@ const PIN_COLUMNS: Columns = {
   PEERS: 'text',
   NAME: 'text'
 }
-const SIZED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', ...PIN_COLUMNS }
+const SIZED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', ...PIN_COLUMNS, OWNERS: 'note' }
 const ADDED_COLUMNS: Columns = { CID: 'id', SIZE: 'optional', NAME: 'text' }
 
 /**
@@ -28,14 +38,26 @@ export function pinPrinter(nameOf: NameOf = byId): FullPrinter<Pin> {
   return { text: pinText, json: Pin.toJSON, view: (pin) => [{ columns: PIN_COLUMNS, rows: [pinRow(pin, nameOf)] }] }
 }
 
-/** Like {@link pinPrinter}, with the size of the pin. */
+/** Like {@link pinPrinter}, with the size and the owners of the pin. */
 export function sizedPinPrinter(nameOf: NameOf): FullPrinter<SizedPin> {
   const sizeText = ({ size }: SizedPin): string => (size === undefined ? 'unknown' : sizeOf(size))
   return {
     text: (pin) => `${pinText(pin).trimEnd()} | Size: ${sizeText(pin)}\n`,
     json: SizedPin.toJSON,
-    view: (pin) => [{ columns: SIZED_COLUMNS, rows: [pinRow(pin, nameOf).toSpliced(1, 0, sizeText(pin))] }]
+    view(pin) {
+      const name = displayName(pin)
+      const row = pinRow({ ...pin, name }, nameOf).toSpliced(1, 0, sizeText(pin))
+      return [{ columns: SIZED_COLUMNS, rows: [[...row, ownersText(pin.owners ?? [], name)]] }]
+    }
   }
+}
+
+/** Includes the names that differ from the one in the row. */
+function ownersText(owners: readonly PinOwner[], shown: string): string {
+  const labels = owners.map(
+    (owner) => ownerLabel(owner) + (['', shown].includes(owner.name) ? '' : ` ("${owner.name}")`)
+  )
+  return labels.length === 0 ? '' : `owned by ${[...new Set(labels)].join(', ')}`
 }
 
 /** Prints an added object with its name. */

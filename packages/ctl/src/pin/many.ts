@@ -1,4 +1,4 @@
-import { escapeControls, parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { cidToText, escapeControls, parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { BatchResult, PinOptions } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
@@ -12,7 +12,7 @@ import type { Output } from '../output/output.ts'
 import { messageOf } from '../arguments/parse.ts'
 import { namesFor } from '../peer-names.ts'
 import type { Line } from './lines.ts'
-import { existingPin, OverwrittenReport } from './overwritten.ts'
+import { pinAt } from './overwritten.ts'
 
 /** Parallel requests to peers of the Go release, which have no batches. */
 const CONCURRENCY = 16
@@ -26,6 +26,8 @@ export interface ManyChanges {
   readonly lines: AsyncIterable<Line> | Iterable<Line>
   /** Returns the change for a CID. */
   readonly changeOf: (cid: CID) => BatchChange
+  /** Called before a result is printed. */
+  readonly onResult?: (result: BatchResult) => void
   /** Exit status if a line is not a CID. */
   readonly badLineStatus: number
   /** Returns the line below a table, given the number of successful changes. */
@@ -42,14 +44,13 @@ export async function changeMany(
   client: ClusterClient,
   output: Output,
   { stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>,
-  { lines, changeOf, badLineStatus, summary }: ManyChanges
+  { lines, changeOf, onResult, badLineStatus, summary }: ManyChanges
 ): Promise<number> {
   let status = 0
   let done = 0
   /** Lines without a result yet: about a thousand, which the peer handles in parallel. */
   const sent: Line[] = []
   const total = Array.isArray(lines) ? ` of ${lines.length}` : ''
-  const overwritten = new OverwrittenReport(stderr)
   // On a terminal, the list of pins shows the progress.
   const progress = stdout.isTTY === true ? undefined : new LiveLine(stderr)
   const fail = ({ number, text }: Line, message: string, as: number): void => {
@@ -70,12 +71,11 @@ export async function changeMany(
     if (result.error !== undefined) fail(line, result.error.message, EXIT.refused)
     else done++
     progress?.clear()
-    overwritten.add(result.replaced, result.pin)
+    onResult?.(result)
     output.print(printer, { ...result, line: line.number ?? result.line })
     progress?.show(() => `${done}${total} done`)
   }
   progress?.clear()
-  overwritten.finish()
   if (output.isTable && summary !== undefined) {
     output.end()
     stderr.write(`${summary(done)}\n`)
@@ -153,18 +153,17 @@ async function* first(running: Promise<BatchResult>[]): AsyncGenerator<BatchResu
 }
 
 async function changeOne(client: ClusterClient, { path, ...change }: Change, line: number): Promise<BatchResult> {
+  const target = path ?? `/ipfs/${cidToText(change.cid)}`
   try {
-    if (change.op === 'rm') {
-      return { line, pin: await (path === undefined ? client.unpin(change.cid) : client.unpinPath(path)) }
-    }
+    if (change.op === 'rm')
+      return { line, pin: await client.unpinPath(target, { force: change.force, dryRun: change.dryRun }) }
     if (change.op === 'set') throw new TypeError('only a batch can change pins')
-    const { cid, op: _op, keep = false, ...rest } = change
+    const { cid: _cid, op: _op, keep = false, ...rest } = change
     // Only `pin set` removes metadata, with null values.
     const options = rest as Partial<PinOptions>
-    if (path !== undefined) return { line, pin: await client.pinPath(path, options, { keep }) }
-    if (keep) throw new TypeError('the Go release cannot change pins')
-    const replaced = await existingPin(client, cid)
-    return { line, pin: await client.pin(cid, options), replaced }
+    if (keep && path === undefined) throw new TypeError('the Go release cannot change pins')
+    const replaced = await pinAt(client, target, options)
+    return { line, pin: await client.pinPath(target, options, { keep }), replaced }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     return { line, error: { code: error.status, message: error.message } }

@@ -1,23 +1,27 @@
-import { cidToText, clientMetadata, escapeControls, parseIpfsPath } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, escapeControls, expiryWarning, parseIpfsPath } from '@ipfs-cluster/api'
+import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import type { CID } from 'multiformats/cid'
 
-/** Milliseconds to wait for the existing pin, as it is only needed for a hint. */
+/** Milliseconds to wait for the existing pin, if it is only needed for a hint. */
 const REQUEST_TIMEOUT = 1000
 
-/** Reports options that a pin loses when it is added again. */
+/** Reports options that a pin loses when it is added again, and warns if it expires sooner. */
 export class OverwrittenReport {
   readonly #stderr: TextSink
+  readonly #isExpiryOnly: boolean
   #hasAny = false
 
-  constructor(stderr: TextSink) {
+  constructor(stderr: TextSink, { isExpiryOnly = false } = {}) {
+    this.#isExpiryOnly = isExpiryOnly
     this.#stderr = stderr
   }
 
   /** @param before - undefined if there was no pin */
   add(before: Pin | undefined, after: Pin | undefined): void {
+    const warning = expiryWarning(before, after)
+    if (warning !== undefined) this.#stderr.write(`warning: ${warning}\n`)
+    if (this.#isExpiryOnly) return
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
     this.#hasAny = true
@@ -31,16 +35,23 @@ export class OverwrittenReport {
   }
 }
 
-/** Existing pin of a CID; undefined if there is none, or the peer does not respond in time. */
-export async function existingPin(client: ClusterClient, cid: CID): Promise<Pin | undefined> {
-  // The next request reports errors of the peer.
-  return client.allocation(cid, { signal: AbortSignal.timeout(REQUEST_TIMEOUT) }).catch(() => undefined)
-}
-
-/** Existing pin of a path; undefined if the peer has to resolve the path. */
-export async function pinAt(client: ClusterClient, path: string): Promise<Pin | undefined> {
+/** The pin that pinning a path with these options would overwrite; undefined if there is none, or it is unknown. */
+export async function pinAt(
+  client: ClusterClient,
+  path: string,
+  options: Partial<PinOptions>
+): Promise<Pin | undefined> {
   const { cid } = parseIpfsPath(path)
-  return cid === undefined ? undefined : existingPin(client, cid)
+  const mayExpire = options.expireAt?.isZero === false || options.pinUpdate !== undefined
+  try {
+    if (cid !== undefined)
+      return await client.allocation(cid, mayExpire ? {} : { signal: AbortSignal.timeout(REQUEST_TIMEOUT) })
+    // No other request returns the pin of a path without changing it.
+    return mayExpire ? await client.unpinPath(path, { dryRun: true }) : undefined
+  } catch {
+    // The next request reports errors of the peer.
+    return undefined
+  }
 }
 
 function lostBetween(before: Pin, after: Pin): string[] {

@@ -63,11 +63,13 @@ it('keeps the current version while a new one is unavailable, and cancels that b
   await outputOf(`alias set --if ${A} stuck ${B}`)
 })
 
-it('unpins the current version only for a takedown, and then serves the previous one', async () => {
+it('unpins the current version only for a takedown, and then serves nothing until a rollback', async () => {
   await outputOf(`alias set --wait news ${A}`)
   const cid = await outputOf(`add -Q --alias news --wait ${await file('libel')}`)
-  expect(await ctl(`pin rm ${cid}`)).toEqual(failure(2, 'current version of the alias "news"'))
+  expect(await ctl(`pin rm ${cid}`)).toEqual(failure(2, 'alias news'))
   await outputOf(`deny --unpin ${cid}`)
+  expect((await ctl('get -o - @news')).status).toBe(2)
+  await outputOf('alias rollback --wait news')
   expect(await read('news')).toBe('a')
   expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, '410'))
 })

@@ -29,6 +29,7 @@ const RESPONSES: readonly (readonly [RegExp, CannedResponse])[] = [
   [/version$/, { document: { version: `+ts.${EVIL}` } }],
   [/id$/, { document: { ...entry, error: '', ipfs: { error: EVIL } } }],
   [/bandwidth$/, { document: { [EVIL]: {} } }],
+  [/trash$/, { document: { cid, name: EVIL, owners: [{ user: EVIL }] } }],
   [/levels$/, { document: { [EVIL]: EVIL } }],
   [/metrics$/, { document: [EVIL] }],
   [/(known|alerts|checks|config|freespace)$/, { document: [entry] }]
@@ -36,7 +37,17 @@ const RESPONSES: readonly (readonly [RegExp, CannedResponse])[] = [
 
 it.each([
   ...['id', 'version', 'peers ls', `peers show ${id}`, `peers rm ${id}`, `peers drain ${id}`, 'overview', 'settings'],
-  ...['pin ls', 'status', `status --why ${cid}`, 'recover', 'ipfs gc', 'rebalance', 'log tail', 'log level'],
+  ...[
+    'pin ls',
+    'status',
+    `status --why ${cid}`,
+    'recover',
+    'ipfs gc',
+    'trash ls',
+    'rebalance',
+    'log tail',
+    'log level'
+  ],
   ...['alerts', 'bandwidth', 'checks', 'graph', 'metrics', 'metrics freespace'].map((words) => `health ${words}`),
   ...['ls', `status ${cid}`, 'check --all', 'repair --all'].map((words) => `ec ${words}`)
 ])('%s escapes remote text in every format', async (line) => {

@@ -1,10 +1,13 @@
-import { quote, Time } from '@ipfs-cluster/api'
+import { controlKey, parseCid, quote, Time } from '@ipfs-cluster/api'
 import type { PeerId, PinType } from '@ipfs-cluster/api'
 import { keyOfCidText } from '@ipfs-cluster/core/codec'
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { creationTime, typeBitsOf } from '@ipfs-cluster/core/state'
 import type { CreationPlace, ListOptions, NamePredicate, PinState } from '@ipfs-cluster/core/state'
 import { pinPredicate } from './pin-predicate.ts'
 import type { PinFilter } from './pin-predicate.ts'
+
+const REQUESTED = controlKey('isRequested')
 
 /** A pin that a scan has found. */
 export interface FoundPin extends CreationPlace {
@@ -26,33 +29,54 @@ interface PinJson {
 /**
  * Scans the whole pinset for matching pins, in the order of their keys, and in batches: names and metadata have no index.
  * Most pins are only searched for the text that a match must have. Damaged pins match nothing.
+ *
+ * @param cluster - if given, a pin that has only users and aliases also matches the names that they gave it
  */
 export async function* scan(
   state: Pick<PinState, 'listLines'>,
   filter: PinFilter,
-  { types = 0, ...options }: ListOptions
+  { types = 0, ...options }: ListOptions,
+  cluster?: Pick<Cluster, 'owners'>
 ): AsyncGenerator<readonly FoundPin[], void, undefined> {
   const matches = pinPredicate(filter)
   const required = requiredText(filter)
   const ignoresCase = filter.name !== '' && filter.match.startsWith('i')
+  const needsOwners = (text: string | Buffer): boolean =>
+    cluster !== undefined && filter.name !== '' && text.includes(REQUESTED)
   const mayMatch: NamePredicate = (names) =>
-    ignoresCase ? lowerCase(names.toString()).includes(required) : names.includes(required)
+    needsOwners(names) || (ignoresCase ? lowerCase(names.toString()).includes(required) : names.includes(required))
   for await (const lines of state.listLines({ ...options, ...(required !== '' && { mayMatch }) })) {
     const text = lines.bytes.toString()
     lines.release()
     const found: FoundPin[] = []
-    for (const line of linesWith(required, text, ignoresCase)) {
-      const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } = JSON.parse(line) as PinJson
+    const hasOwners = needsOwners(text)
+    const pins = Array.from(
+      linesWith(hasOwners ? '' : required, text, ignoresCase),
+      (line) => JSON.parse(line) as PinJson
+    )
+    const ownerNames = hasOwners && cluster !== undefined ? await namesOfOwners(cluster, pins) : undefined
+    for (const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } of pins) {
       if (types !== 0 && (typeBitsOf({ type, maxDepth }) & types) === 0) continue
       if (filter.peer !== undefined && allocations.length > 0 && !allocations.includes(filter.peer)) continue
       const key = keyOfCidText(cid)
       const created = creationTime(key, Time.parse(timestamp)).toMilliseconds()
-      if (matches({ name, metadata: new Map(Object.entries(metadata ?? {})) }, created)) {
+      const entries = new Map(Object.entries(metadata ?? {}))
+      const names = [name, ...(ownerNames?.get(cid) ?? [])]
+      if (names.some((each) => matches({ name: each, metadata: entries }, created))) {
         found.push({ key, created, allocations })
       }
     }
     if (found.length > 0) yield found
   }
+}
+
+async function namesOfOwners(
+  cluster: Pick<Cluster, 'owners'>,
+  pins: readonly PinJson[]
+): Promise<Map<string, string[]>> {
+  const cids = pins.filter(({ metadata }) => metadata?.[REQUESTED] !== undefined).map(({ cid }) => cid)
+  const owners = await cluster.owners(cids.map((cid) => parseCid(cid)))
+  return new Map(cids.map((cid, i) => [cid, owners[i]?.map(({ name }) => name) ?? []]))
 }
 
 /** Text that the line of each matching pin contains, in {@link lowerCase} if case does not matter. */

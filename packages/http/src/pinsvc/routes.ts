@@ -17,6 +17,7 @@ const PIN: BodyDoc = {
 }
 const BAD_ARGUMENT = 'The request is malformed; `details` has the reason'
 const NOT_PINNED = 'There is no such pin'
+const OWNED = 'The change conflicts with another owner of the CID'
 const DENIED = 'The content is on a denylist'
 const FAILED = 'The request failed; `details` has the reason'
 
@@ -44,7 +45,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     summary: 'Pins a CID',
     body: PIN,
     responses: [{ status: 202, doc: 'The pin' }],
-    errors: { 400: BAD_ARGUMENT, 410: DENIED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 409: OWNED, 410: DENIED, 500: FAILED },
     handle: async (service, _values, { raw, signal }) =>
       accepted(await service.add(readPinRequest(await readText({ raw, signal })), { signal }))
   }),
@@ -69,7 +70,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     params: { requestid: requestIdParameter },
     body: PIN,
     responses: [{ status: 202, doc: 'The new pin' }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 410: DENIED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: OWNED, 410: DENIED, 500: FAILED },
     handle: async (service, { requestid }, { raw, signal }) =>
       accepted(await service.replace(requestid, readPinRequest(await readText({ raw, signal })), { signal }))
   }),
@@ -81,7 +82,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     summary: 'Removes a pin',
     params: { requestid: requestIdParameter },
     responses: [{ status: 202, doc: 'The pin is removed' }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: OWNED, 500: FAILED },
     handle: async (service, { requestid }, { signal }) => {
       await service.remove(requestid, { signal })
       return NO_BODY

@@ -35,6 +35,7 @@ const CLIENT_ERRORS: Readonly<Partial<Record<ErrorCode, 400 | 403 | 409>>> = {
 /** Refusals by features that the Go release lacks, so that no client expects the status 500 for them. */
 const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'ERR_DENIED',
+  'ERR_PIN_OWNED',
   'ERR_POLICY_CONFLICT',
   'ERR_UNKNOWN_POLICY',
   'ERR_RATE_LIMIT'

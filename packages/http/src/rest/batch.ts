@@ -54,10 +54,13 @@ async function change(
   if (text === undefined) throw new ClusterError('ERR_BAD_REQUEST', `the line is longer than ${MAX_LINE} bytes`)
   const document = readObject(text)
   const { op = 'add', keep = false, cid, ...changes } = document
+  if (op !== 'rm' && 'dry_run' in changes) throw new ClusterError('ERR_BAD_REQUEST', 'dry_run requires the op "rm"')
   switch (op) {
     case 'add': {
       if (keep === true) {
-        return { pin: await cluster.changePin(readCid(cid), readChanges(changes), { ...options, create: true }) }
+        const [target, given] = [readCid(cid), readChanges(changes)]
+        const replaced = given.expireAt && (await cluster.state.get(target, options))
+        return { pin: await cluster.changePin(target, given, { ...options, create: true }), replaced }
       }
       const pin = readPin(document)
       const replaced = await cluster.state.get(pin.cid, options)
@@ -70,7 +73,7 @@ async function change(
     case 'set':
       return { pin: await cluster.changePin(readCid(cid), readChanges(changes), options) }
     case 'rm':
-      return { pin: await cluster.unpin(readCid(cid), options) }
+      return { pin: await cluster.unpin(readCid(cid), { ...options, ...readRemoval(changes) }) }
     default:
       throw new ClusterError('ERR_BAD_REQUEST', 'op must be "add", "create", "set" or "rm"')
   }
@@ -85,6 +88,17 @@ export function readObject(text: string): JsonObject {
 
 export function readChanges(document: JsonObject): PinChanges {
   return parseArgument('error decoding the changes', () => pinChangesFromJSON(document))
+}
+
+/** Refuses unknown members, because a misspelled `dry_run` would remove the pin. */
+function readRemoval({
+  force = false,
+  dry_run: dryRun = false,
+  ...rest
+}: JsonObject): Record<'force' | 'dryRun', boolean> {
+  if (typeof force === 'boolean' && typeof dryRun === 'boolean' && Object.keys(rest).length === 0)
+    return { force, dryRun }
+  throw new ClusterError('ERR_BAD_REQUEST', 'the op "rm" accepts only a cid, and the booleans force and dry_run')
 }
 
 function readCid(cid: JsonValue | undefined): CID {

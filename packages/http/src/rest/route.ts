@@ -8,5 +8,6 @@ export const clusterRoute: ReturnType<typeof route<Cluster>> = route<Cluster>()
 export const BAD_ARGUMENT = 'A parameter or the request body is invalid'
 export const UNKNOWN_PEER = 'The peer is not known'
 export const NOT_PINNED = 'The CID is not in the pinset'
+export const OWNED = 'The change conflicts with another owner of the CID'
 export const DENIED = 'The content is on a denylist'
 export const FAILED = 'The request failed'

@@ -24,6 +24,7 @@ import { pinRoutes } from './routes/pins.ts'
 import { policyRoutes } from './routes/policies.ts'
 import { repairRoutes } from './routes/repair.ts'
 import { stateRoutes } from './routes/state.ts'
+import { trashRoutes } from './routes/trash.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
 import { verifyRoutes } from './routes/verify.ts'
 
@@ -53,6 +54,7 @@ export function restRoutes(
     ...addRoutes,
     ...allocationRoutes,
     ...pinRoutes,
+    ...trashRoutes,
     ...overviewRoutes,
     ...healthRoutes,
     workersRoute(workers),

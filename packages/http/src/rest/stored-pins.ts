@@ -1,6 +1,6 @@
 import { ClusterError, SizedPin } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
 import { decodePin, keyToText, LineBuffer, pinKeyToCid, putStoredPin } from '@ipfs-cluster/core/codec'
-import type { ClusterSizes } from '@ipfs-cluster/core/peer'
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/state'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { ItemsLeftOutError } from '../reply/failure.ts'
@@ -37,10 +37,10 @@ export function storedPinLines(
   return linesOf(batches, (line, { key, value }) => putStoredPin(line, key, value))
 }
 
-/** Like {@link storedPinLines}, with the size of each pin. Slower, because it decodes the pins. */
+/** Like {@link storedPinLines}, with the details that `attach` adds. Slower, because it decodes the pins. */
 export async function* sizedPinLines(
   batches: AsyncIterable<readonly StoredPin[]> | Iterable<readonly StoredPin[]>,
-  sizes: ClusterSizes
+  attach: (pins: Pin[]) => Promise<SizedPin[]>
 ): AsyncGenerator<LineBytes, void, undefined> {
   const damage = new DamageReport()
   const buffer = new LineBuffer()
@@ -53,7 +53,7 @@ export async function* sizedPinLines(
         return []
       }
     })
-    for (const pin of await sizes.attach(pins)) buffer.put(Buffer.from(SizedPin.toLine(pin)))
+    for (const pin of await attach(pins)) buffer.put(Buffer.from(SizedPin.toLine(pin)))
     if (buffer.length > 0) yield takeLines(buffer)
   }
   damage.throwIfAny()

@@ -219,6 +219,18 @@ describe('uploads', () => {
     expect((await user.rest('GET /requests')).status).toBe(204)
   })
 
+  it.each([
+    ['block/put?pin=true&cid-codec=dag-cbor', 'malformed'],
+    ['block/put?pin=true&format=v0', 'malformed'],
+    ['dag/put?pin=true', '{"unknown codec":{"/":"bagiacaaa"}}']
+  ])('refuses %s of a block that no node can pin', async (command, block) => {
+    const user = await served.user()
+    for (const session of [user, served.root]) {
+      expect((await session.proxy(command, Buffer.from(block))).text).toContain('cannot pin the block: cannot decode')
+    }
+    expect((await user.rest('GET /requests')).status).toBe(204)
+  })
+
   it('does not make the node complete a partial CAR', async () => {
     const user = await served.user()
     const root = await clientOf(served.root).dag.put({ link: parseCid(ABSENT) })

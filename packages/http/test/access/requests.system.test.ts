@@ -158,14 +158,14 @@ describe('the shared pin', () => {
     const [user, cid] = [await served.user(), available()]
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`POST /pins/${cid}?expire-in=2s`)
-    await until(async () => !(await expires(cid)))
-    expect(await sharedPin(cid)).toMatchObject({ metadata: { 'ipfs-cluster.requested': 'true' } })
+    await until(async () => (await sharedPin(cid))?.metadata?.['ipfs-cluster.requested'] === 'true')
+    expect(await expires(cid)).toBe(false)
   })
 
-  it('fails its requests when an operator removes it', async () => {
+  it('fails its requests when an operator forces its removal', async () => {
     const [user, cid] = [await served.user(), available()]
     await user.rest(`POST /pins/${cid}`)
-    await served.root.rest(`DELETE /pins/${cid}`)
+    await served.root.rest(`DELETE /pins/${cid}?force=true`)
     const info = { status_details: 'an operator removed the pin' }
     expect((await user.pinsvc('GET /pins?status=failed')).lines).toMatchObject([{ count: 1, results: [{ info }] }])
     expect((await user.rest('GET /pins?filter=error')).text).toContain(info.status_details)

@@ -22,20 +22,20 @@ const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenEx
 const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy peerApis')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
-  getPins getPinByRequestId aliases alias`)
+  getPins getPinByRequestId aliases alias trash`)
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content ecget')
 const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
-  deletePinByRequestId aliasSet aliasRollback aliasRemove`)
+  deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
-  stateExport sync policies`)
+  stateExport sync policies untracked`)
 const LOGS = names('logs logLevels healthWorkers')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
-  policyRemove defaultPolicySet verifyPins verifyPin`)
+  policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
 const READ_ADMIN = names('config users webhooks recordsExport')
 const ADMINISTER = names(
   'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest recordsImport'

@@ -99,7 +99,7 @@ export class ServedPeer {
   #users = 0
 
   /** @param informers - required for pins that are not stored on every peer */
-  constructor(informers: InformersInit = {}, { waitForPins = false } = {}) {
+  constructor(informers: InformersInit = {}, { waitForPins = false, trashRetention = 0 } = {}) {
     let directory: string
     let services: Startable[]
     beforeAll(async () => {
@@ -116,7 +116,12 @@ export class ServedPeer {
       await mkdir((this.denylists = join(directory, 'denylists')))
       const peer = createPeer({
         peerId: PEER,
-        cluster: { peername: 'peer0', reservedUserNames: ['root'], denylists: { directories: [this.denylists] } },
+        cluster: {
+          peername: 'peer0',
+          trashRetention,
+          reservedUserNames: ['root'],
+          denylists: { directories: [this.denylists] }
+        },
         ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
         informers,
         audit: (event, caller) => this.audited.push({ ...event, caller }),

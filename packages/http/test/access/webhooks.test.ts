@@ -88,7 +88,7 @@ it('sends only the selected events, for errors of the IPFS node and for failed r
   const { cid } = (await user.add('taken down')).lines[0]
   await served.root.rest(`POST /pins/${UNPINNABLE}?name=broken`)
   await until(() => received.length > 0)
-  await served.root.rest(`DELETE /pins/${cid}`)
+  await served.root.rest(`DELETE /pins/${cid}?force=true`)
   await until(() => received.length > 1)
   expect(received).toMatchObject([
     { type: 'pin:failed', data: { cid: UNPINNABLE, name: 'broken' } },

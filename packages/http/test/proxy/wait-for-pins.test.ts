@@ -57,7 +57,7 @@ describe.each(['admin', 'user'] as const)('wait_for_pins with the role %s', (rol
   it('resets the connection if an operator removes the pin', async () => {
     const { cid, text } = await missingBlock()
     const response = await (await peer.user({ role })).open('proxy', `POST /api/v0/pin/add?arg=${text}&progress=true`)
-    await peer.cluster.unpin(cid)
+    await peer.cluster.unpin(cid, { force: true })
     await expect(response.text()).rejects.toThrow()
   })
 })
@@ -83,7 +83,7 @@ describe('wait_for_pins', () => {
     const user = await peer.user({ role: 'user' })
     await store()
     await user.proxy(`pin/add?arg=${text}`)
-    await peer.cluster.unpin(cid)
+    await peer.cluster.unpin(cid, { force: true })
     await peer.root.proxy(`pin/add?arg=${text}`)
     expect(await listings(user, text)).not.toContain(true)
   })

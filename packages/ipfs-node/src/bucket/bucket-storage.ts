@@ -21,6 +21,8 @@ import { Uploader } from './uploader.ts'
 const DEFAULT_CACHE_SIZE = 1 << 30
 /** Damaged blocks that are tracked until they are readable again. */
 const MAX_DAMAGED = 64
+/** A response lists 1,000 files, and each object has two. */
+const OBJECTS_PER_PAGE = 500
 
 /** In milliseconds. */
 const TIMES = {
@@ -32,8 +34,8 @@ const TIMES = {
   overdue: 90_000,
   /** Between two renewals of the lease, and until a failed operation is retried. */
   retry: 10_000,
-  /** Between two searches for missing objects. */
-  audit: 3_600_000
+  /** Between two searches for missing objects, for each request that the listing takes. */
+  audit: 10_000
 }
 
 export interface BucketStorageInit {
@@ -41,6 +43,8 @@ export interface BucketStorageInit {
   node: string
   /** See `S3Init.cacheSize`. */
   cacheSize?: number | undefined
+  /** See `S3Init.takeOver`. */
+  takeOver?: string | undefined
   /** See `IpfsNodeInit.settledPins`. */
   settledPins?: SettledPins | undefined
   times?: Partial<typeof TIMES>
@@ -71,14 +75,14 @@ export class BucketStorage implements RemoteStorage {
   readonly #tasks: RepeatingTask[] = []
 
   constructor({ bucket, repo }: { bucket: Bucket; repo: Repo }, init: BucketStorageInit) {
-    const { node, cacheSize = DEFAULT_CACHE_SIZE, log } = init
+    const { node, takeOver, cacheSize = DEFAULT_CACHE_SIZE, log } = init
     this.#repo = repo
     this.#log = log
     this.#settledPins = init.settledPins
     this.#times = { ...TIMES, ...init.times }
     this.#maxBacklog = Math.floor(cacheSize / 2)
     this.segmentSize = Math.min(SEGMENT_SIZE, Math.floor(this.#maxBacklog / 4))
-    this.#lease = new PrefixLease(bucket, { node, path: repo.path, interval: this.#times.retry, log })
+    this.#lease = new PrefixLease(bucket, { node, takeOver, path: repo.path, interval: this.#times.retry, log })
     const cache = new RangeCache({ get: (...args) => this.#read(...args) }, repo.cachePath, this.#maxBacklog)
     const { database, objectsPath: directory } = repo
     this.#inventory = { bucket, cache, database, directory, live: this.objects, loose: new Map() }
@@ -157,7 +161,7 @@ export class BucketStorage implements RemoteStorage {
   /** True if uploaded blocks may be unreadable, so that the cluster must not rely on them. */
   get isUnreadable(): boolean {
     const faults = (['lease', 'read', 'audit'] as const).map((activity) => this.#faults.get(activity))
-    return this.#damaged.size > 0 || faults.some((fault) => fault !== undefined && fault !== 'full')
+    return this.#damaged.size > 0 || faults.some((fault) => fault !== undefined && fault !== 'full' && fault !== 'disk')
   }
 
   async admit(): Promise<void> {
@@ -207,7 +211,7 @@ export class BucketStorage implements RemoteStorage {
       if (names.has(name) || (store.segments.get(id)?.row.count ?? 0) === 0) continue
       throw new BucketError('damaged', `the object ${name} is missing from ${this.#inventory.bucket.url}`)
     }
-    this.#nextAudit = performance.now() + this.#times.audit
+    this.#nextAudit = performance.now() + this.#times.audit * Math.ceil(expected.length / OBJECTS_PER_PAGE)
   }
 
   /** Fails at once while the whole bucket is failing. Otherwise, each block could time out before its fallback. */

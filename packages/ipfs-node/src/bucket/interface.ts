@@ -21,6 +21,12 @@ export interface S3Init {
    * @default 1_073_741_824
    */
   cacheSize?: number | undefined
+  /**
+   * ID of the lease of a stopped node whose prefix this node takes over. The error of a refused start has the ID.
+   *
+   * @default the prefix of another node, or of a copy of this one, is refused
+   */
+  takeOver?: string | undefined
 }
 
 /**

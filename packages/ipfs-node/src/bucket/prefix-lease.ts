@@ -1,14 +1,17 @@
-import { createHash, randomUUID } from 'node:crypto'
-import { realpathSync, statSync } from 'node:fs'
-import { hostname } from 'node:os'
+import { randomUUID } from 'node:crypto'
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
+import { writeDurably } from '../store/files.ts'
 import type { Bucket } from './interface.ts'
 
 const OBJECT = 'owner'
+/** File in the repo with the number of its last renewal. A disk snapshot has a lower number than the bucket. */
+const RENEWAL_FILE = 'lease'
 /** Node ID, fingerprint of the repo, ID of the process, and number of the renewal. */
-const RECORD = /^(\w+) (\w+) ([\da-f-]{36}) \d+\n$/
+const RECORD = /^(\w+) (\w+) ([\da-f-]{36}) (\d+)\n$/
 /** Renewals that an owner must miss before a starting node replaces it. */
 const MISSED_RENEWALS = 3
 
@@ -19,6 +22,8 @@ export interface PrefixLeaseInit {
   path: string
   /** Milliseconds between two renewals. */
   interval: number
+  /** See `S3Init.takeOver`. */
+  takeOver?: string | undefined
   log: (message: string) => void
 }
 
@@ -27,6 +32,7 @@ interface Owner {
   node: string
   repo: string
   run: string
+  renewal: number
 }
 
 /** Keeps other nodes out of a prefix, without synchronized clocks or conditional writes. */
@@ -35,37 +41,44 @@ export class PrefixLease {
   readonly #init: PrefixLeaseInit
   readonly #run: string = randomUUID()
   readonly #repo: string
-  #renewals = 0
+  readonly #file: string
+  #renewal: number
   #hasWritten = false
 
   constructor(bucket: Bucket, init: PrefixLeaseInit) {
     this.#bucket = bucket
     this.#init = init
     this.#repo = fingerprint(init.path)
+    this.#file = join(init.path, RENEWAL_FILE)
+    this.#renewal = existsSync(this.#file) ? Number(readFileSync(this.#file, 'utf8')) || 0 : 0
   }
 
   /**
    * Takes the lease.
    *
    * @returns true if its last holder was another node, or a copy of this repo
-   * @throws BucketError with the fault `conflict` if that holder is renewing it
+   * @throws BucketError with the fault `conflict` unless `takeOver` names its lease, and it has stopped
    */
   async acquire(options: AbortOptions = {}): Promise<boolean> {
-    const { interval, log } = this.#init
+    const { interval, takeOver, log } = this.#init
     const owner = await this.#read(options)
     // The lock of the repo proves that the previous process has ended.
     if (owner !== undefined && this.#isThisRepo(owner)) {
-      await this.#write(options)
+      await this.#write(owner, options)
       return false
     }
     if (owner !== undefined) {
+      if (takeOver !== owner.run) {
+        const advice = `To replace that node permanently, stop it and set ipfs_node.s3.take_over to ${owner.run}`
+        throw new BucketError('conflict', `${this.#conflict(owner).message}, also for a restore drill. ${advice}`)
+      }
       log(`${this.#bucket.url} belongs to ${this.#describe(owner)}: checking whether it is still running`)
       for (let i = 0; i < MISSED_RENEWALS; i++) {
         await sleep(interval, undefined, options)
         if ((await this.#read(options))?.record !== owner.record) throw this.#conflict(owner)
       }
     }
-    await this.#write(options)
+    await this.#write(owner, options)
     // Of two nodes that start together, the last writer wins.
     await sleep(interval / 10, undefined, options)
     await this.check(options)
@@ -73,15 +86,17 @@ export class PrefixLease {
   }
 
   async renew(options: AbortOptions): Promise<void> {
-    // The node has started during an outage, possibly in a new container.
-    if (!this.#hasWritten && (await this.#read(options))?.node === this.#init.node) await this.acquire(options)
-    await this.check(options)
-    await this.#write(options)
+    const owner = await this.#read(options)
+    this.#assertHeld(owner)
+    await this.#write(owner, options)
   }
 
   /** Call before each change to the bucket. @throws BucketError with the fault `conflict` if the lease is lost */
   async check(options: AbortOptions = {}): Promise<void> {
-    const owner = await this.#read(options)
+    this.#assertHeld(await this.#read(options))
+  }
+
+  #assertHeld(owner: Owner | undefined): void {
     if (owner === undefined || owner.run === this.#run) return
     // After a start during an outage, the record is still that of the previous process.
     if (this.#hasWritten || !this.#isThisRepo(owner)) throw this.#conflict(owner)
@@ -90,19 +105,22 @@ export class PrefixLease {
   async #read(options: AbortOptions = {}): Promise<Owner | undefined> {
     const record = (await this.#bucket.get(OBJECT, { ...options, length: 256 }))?.toString()
     if (record === undefined) return undefined
-    const [, node = '', repo = '', run] = RECORD.exec(record) ?? []
-    if (run !== undefined) return { record, node, repo, run }
+    const [, node = '', repo = '', run, renewal] = RECORD.exec(record) ?? []
+    if (run !== undefined) return { record, node, repo, run, renewal: Number(renewal) }
     throw new BucketError('damaged', `${this.#bucket.url}/${OBJECT} is malformed. If this persists, delete that object`)
   }
 
-  async #write(options: AbortOptions = {}): Promise<void> {
-    const record = `${this.#init.node} ${this.#repo} ${this.#run} ${++this.#renewals}\n`
+  async #write(previous: Owner | undefined, options: AbortOptions): Promise<void> {
+    // A new process skips a number, which its predecessor may have stored without sending it.
+    this.#renewal = (previous?.renewal ?? this.#renewal) + (this.#hasWritten ? 1 : 2)
+    await writeDurably(this.#file, String(this.#renewal))
+    const record = `${this.#init.node} ${this.#repo} ${this.#run} ${this.#renewal}\n`
     await this.#bucket.put(OBJECT, Buffer.from(record), options)
     this.#hasWritten = true
   }
 
-  #isThisRepo({ node, repo }: Owner): boolean {
-    return node === this.#init.node && repo === this.#repo
+  #isThisRepo({ node, repo, renewal }: Owner): boolean {
+    return node === this.#init.node && repo === this.#repo && renewal <= this.#renewal
   }
 
   #describe({ node }: Owner): string {
@@ -117,8 +135,7 @@ export class PrefixLease {
   }
 }
 
-/** Distinguishes a directory from its copies, which have the same content. */
+/** Distinguishes a directory from its copies. It omits the hostname, which changes with each new container. */
 function fingerprint(path: string): string {
-  const place = [hostname(), realpathSync(path), statSync(path, { bigint: true }).ino]
-  return createHash('sha256').update(place.join('\0')).digest('hex').slice(0, 16)
+  return String(statSync(path, { bigint: true }).ino)
 }

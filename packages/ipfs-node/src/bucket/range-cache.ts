@@ -2,6 +2,7 @@ import { link, mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import pLimit from 'p-limit'
+import type { StoreReadOptions } from '../store/remote.ts'
 import type { Bucket } from './interface.ts'
 
 /** Bytes per request. The blocks of a file are adjacent, so the rest of a range serves as read-ahead. */
@@ -38,7 +39,10 @@ export class RangeCache {
   }
 
   /** @returns fewer bytes if the object is truncated or missing */
-  async read(name: string, offset: number, length: number): Promise<Buffer> {
+  async read(name: string, offset: number, length: number, options?: StoreReadOptions): Promise<Buffer> {
+    if (options?.uncached === true && length > 0) {
+      return (await this.#limit(() => this.#bucket.get(name, { offset, length }))) ?? Buffer.alloc(0)
+    }
     const imported = await this.#readFile(name, offset, length)
     if (imported !== undefined) return imported
     const pieces = rangeStarts(offset, length).map(async (start) => {

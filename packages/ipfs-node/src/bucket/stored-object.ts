@@ -5,7 +5,7 @@ import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
 import type { Change, Database } from '../store/database.ts'
 import { writeDurably } from '../store/files.ts'
-import type { RemoteObject } from '../store/remote.ts'
+import type { RemoteObject, StoreReadOptions } from '../store/remote.ts'
 import { headKey, headPrefix } from '../store/rows.ts'
 import type { Bucket } from './interface.ts'
 import { decodeManifest, isManifestOf, parseObjectName } from './manifest.ts'
@@ -55,8 +55,8 @@ export class StoredObject implements RemoteObject {
     return this.#pathOf('live')
   }
 
-  read(offset: number, length: number): Promise<Buffer> {
-    return this.#inventory.cache.read(`${this.name}.car`, offset, length)
+  read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer> {
+    return this.#inventory.cache.read(`${this.name}.car`, offset, length, options)
   }
 
   invalidate(offset: number, length: number): void {

@@ -1,7 +1,7 @@
 import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
-import type { Denylist } from '@ipfs-cluster/denylist'
+import type { DenylistFiles } from '@ipfs-cluster/denylist'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { LRUCache } from 'lru-cache'
@@ -21,9 +21,13 @@ import { assertDigestSize } from './hashes.ts'
 export interface BlocksComponents {
   store: BlockStore
   /** Blocks that are not fetched. Stored ones stay readable, because garbage collection must follow their links. */
-  denylist?: Denylist
+  denylist?: DenylistFiles
+  /** Supplies blocks that only the list of the cluster denies, so that the pins that contain them keep their replicas. */
+  swarm?: { fetchFromCluster(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> } | undefined
   /** Fetches missing blocks. Absent in an offline node. */
   blockBroker?: Required<Pick<BlockBroker, 'retrieve' | 'announce'>>
+  /** Frees space for a refused write of this many bytes. @returns true if it has removed blocks */
+  makeSpace?: (bytes: number) => Promise<boolean>
 }
 
 /** Blocks that {@link Blocks.getCached} keeps, and the maximum size of one, in bytes. */
@@ -31,6 +35,8 @@ const MAX_CACHED = 8
 const MAX_CACHED_SIZE = 2 << 20
 /** Milliseconds for other nodes to send a block that the bucket does not return. */
 const FALLBACK_TIMEOUT = 15_000
+/** Retries of a refused write for which no blocks were removed. Concurrent writes can take the space that it was given. */
+const MAX_FUTILE_RETRIES = 3
 
 /** Blocks by CID: from the local blockstore, from CIDs that contain the block itself, and from other nodes. */
 export class Blocks implements DagBlocks {
@@ -40,7 +46,9 @@ export class Blocks implements DagBlocks {
   /** Percentage of the capacity up to which reads store their blocks. */
   readonly #cacheCeiling: number
   readonly #blockBroker: BlocksComponents['blockBroker']
-  readonly #denylist: Denylist | undefined
+  readonly #makeSpace: BlocksComponents['makeSpace']
+  readonly #denylist: DenylistFiles | undefined
+  readonly #swarm: BlocksComponents['swarm']
   readonly #cache = new LRUCache<string, Uint8Array>({ max: MAX_CACHED })
 
   /** @param watermark - percentage of the capacity above which garbage is collected */
@@ -48,6 +56,8 @@ export class Blocks implements DagBlocks {
     // Above the watermark, so that a collection starts. Below the capacity, so that readers leave space for pins.
     this.#cacheCeiling = (watermark + 100) / 2
     this.store = components.store
+    this.#makeSpace = components.makeSpace
+    this.#swarm = components.swarm
     this.#denylist = components.denylist
     this.#blockBroker = components.blockBroker
   }
@@ -85,6 +95,14 @@ export class Blocks implements DagBlocks {
     return bytes
   }
 
+  /** Reads a block from the disk or the bucket. The error contains "not found" only if it is missing or corrupt. */
+  async getUncached(cid: CID): Promise<Uint8Array> {
+    if (cid.multihash.code === IDENTITY) return this.get(cid)
+    const bytes = await this.store.get(cid.multihash.bytes, { uncached: true })
+    if (bytes === undefined) throw new BlockNotFoundError(cid)
+    return bytes
+  }
+
   async ensure(cid: CID, options: ReadOptions = {}): Promise<number> {
     options.signal?.throwIfAborted()
     checkDigest(cid)
@@ -110,8 +128,21 @@ export class Blocks implements DagBlocks {
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return
     lease?.protect(cid.multihash.bytes)
-    await this.store.put(cid.multihash.bytes, bytes)
+    await this.#write(cid.multihash.bytes, bytes)
     await this.#blockBroker?.announce(cid)
+  }
+
+  /** Waits for space outside the write queue of the store, which compaction needs. */
+  async #write(multihash: Uint8Array, data: Uint8Array): Promise<void> {
+    for (let futile = 0; ;) {
+      try {
+        return await this.store.put(multihash, data)
+      } catch (err) {
+        if (futile === MAX_FUTILE_RETRIES || codeOf(err) !== 'ENOSPC' || this.#makeSpace === undefined) throw err
+        // The store refuses whole batches of blocks.
+        if (!(await this.#makeSpace((err as { bytes?: number }).bytes ?? data.length))) futile++
+      }
+    }
   }
 
   #countRead(cid: CID, isHit: boolean, { offline }: ReadOptions): void {
@@ -136,7 +167,12 @@ export class Blocks implements DagBlocks {
   }
 
   async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {
-    const bytes = await this.#fetch(cid, options)
+    const bytes = await this.#fetch(cid, options).catch(async (err: unknown) => {
+      if (!(err instanceof DeniedError) || this.#denylist?.deniesLocally(cid.multihash.bytes) === true) throw err
+      const replica = await this.#swarm?.fetchFromCluster(cid, options.signal ?? new AbortController().signal)
+      if (replica === undefined) throw err
+      return replica
+    })
     await this.put(cid, bytes)
     return bytes
   }

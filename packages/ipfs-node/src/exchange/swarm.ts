@@ -1,4 +1,4 @@
-import type { Denylist } from '@ipfs-cluster/denylist'
+import type { Denylist, DenylistFiles } from '@ipfs-cluster/denylist'
 import { RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { Trimmer } from '@ipfs-cluster/p2p/libp2p'
@@ -49,7 +49,7 @@ export interface SwarmComponents {
   store: BlockStore
   database: Database
   coded: CodedBlocks
-  denylist: Denylist
+  denylist: DenylistFiles
   /** Absent: lost blocks of erasure-coded items stay lost. */
   rebuildBlock?: RebuildBlock | undefined
   log: (message: string) => void
@@ -99,7 +99,9 @@ export class Swarm {
     const upload = init.uploadRate > 0 ? new BandwidthLimiter(init.uploadRate) : undefined
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
     const served = { ...servable(store, denylist), locate: store.locate.bind(store) }
-    const direct = new DirectExchange({ libp2p, store: served, reputation, log: logLimit, upload })
+    // Embedded nodes of trusted peers apply the list of the cluster themselves, and need its blocks for replicas.
+    const trustedStore = { ...served, ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }) }
+    const direct = new DirectExchange({ libp2p, store: served, trustedStore, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({
       coded: { find: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : coded.find(multihash)) },
@@ -328,7 +330,7 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
 }
 
 /** To other nodes, a denied or unreadable block appears to be missing. */
-function servable(store: ServedStore, denylist: Denylist): ServedStore {
+function servable(store: ServedStore, denylist: Pick<Denylist, 'deniesMultihash'>): ServedStore {
   return {
     size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
     // A client that receives "don't have" asks another node at once.

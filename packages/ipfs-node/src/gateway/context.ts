@@ -1,8 +1,9 @@
+import type { Denylist } from '@ipfs-cluster/denylist'
 import type { NodeComponents } from '../components.ts'
 import type { AdmissionRequest, ContentRoot, GatewayInit } from './interface.ts'
 import type { GatewayRequest } from './request.ts'
 
-export type GatewayComponents = Pick<NodeComponents, 'blocks' | 'names' | 'denylist'>
+export type GatewayComponents = Pick<NodeComponents, 'blocks' | 'names'> & { denylist: Denylist }
 
 /** Content that a URL refers to. */
 export interface Route {

@@ -18,7 +18,12 @@ const BATCH = 256
 export type GcResult = { multihash: Uint8Array } | { error: string }
 
 export interface CollectOptions extends AbortOptions {
-  /** True for blocks to keep although they are not pinned. @default none */
+  /**
+   * True for blocks to keep although they are not pinned. The blocks of a pin that was removed since the previous
+   * collection are spared only if an upload has written them again.
+   *
+   * @default none
+   */
   spares?: (multihash: Uint8Array, location: Location) => boolean
   /** Called after the removal; false leaves the compaction to a later collection. @default always true */
   shouldCompact?: () => Promise<boolean>
@@ -59,6 +64,12 @@ export class GarbageCollector {
     if ((await options.shouldCompact?.()) !== false) await compact(blocks.store, options)
   }
 
+  /** Also rewrites segments with little waste, until all take at most `targetSize` bytes. */
+  async shrink(targetSize: number, options: AbortOptions): Promise<void> {
+    using _lock = await this.#removal.lock()
+    await compact(this.#components.blocks.store, { ...options, targetSize })
+  }
+
   /**
    * Removes a block, which must not be pinned.
    *
@@ -86,6 +97,7 @@ class Collection {
   readonly #signal: AbortSignal | undefined
   readonly #spares: CollectOptions['spares']
   readonly #marks: BlockMarks
+  readonly #unpinned = new BlockMarks(0)
   readonly #errors: string[] = []
 
   constructor(components: GarbageCollectorComponents, { signal, spares }: CollectOptions) {
@@ -101,6 +113,7 @@ class Collection {
       for (const error of this.#errors) yield { error }
       throw new KuboError('garbage collection aborted: could not retrieve some links')
     }
+    await this.#markUnpinned()
     let batch: Entry[] = []
     for await (const entry of this.#components.blocks.store.entries()) {
       if (this.#marks.isKept(entry.multihash)) continue
@@ -123,6 +136,18 @@ class Collection {
     }
   }
 
+  async #markUnpinned(): Promise<void> {
+    // Every collection takes them, because a later upload of the same blocks needs its grace period.
+    const roots = this.#components.pins.takeRemoved()
+    if (this.#spares === undefined) return
+    for (const root of roots) await this.#markDag(root, () => {}, this.#unpinned)
+  }
+
+  #isSpared(multihash: Uint8Array, location: Location): boolean {
+    if (this.#unpinned.isKept(multihash)) return this.#components.blocks.store.recent.awaitsPin(multihash)
+    return this.#spares?.(multihash, location) === true
+  }
+
   /** Removes blocks, except those that a running operation has begun to use. */
   async #remove(batch: Entry[]): Promise<GcResult[]> {
     this.#signal?.throwIfAborted()
@@ -133,7 +158,7 @@ class Collection {
       leases.hasNewRoots ||
       this.#marks.isKept(multihash) ||
       leases.protects(multihash) ||
-      this.#spares?.(multihash, location) === true
+      this.#isSpared(multihash, location)
     let removed: Entry[]
     do {
       // The DAG may be incomplete, as its blocks are still being fetched.
@@ -143,12 +168,12 @@ class Collection {
     return removed.map(({ multihash }) => ({ multihash }))
   }
 
-  async #markDag(root: CID, onMissing: (cid: CID, err: unknown) => void): Promise<void> {
+  async #markDag(root: CID, onMissing: (cid: CID, err: unknown) => void, marks = this.#marks): Promise<void> {
     await walk(this.#components.blocks, root, {
       offline: true,
       signal: this.#signal,
-      seen: this.#marks,
-      onBlock: (cid) => this.#marks.keep(cid.multihash.bytes),
+      seen: marks,
+      onBlock: (cid) => marks.keep(cid.multihash.bytes),
       onMissing
     })
     this.#signal?.throwIfAborted()

@@ -1,11 +1,13 @@
-import { FingerprintSet } from '@ipfs-cluster/dag'
+import { FingerprintSet, rawAlias } from '@ipfs-cluster/dag'
 import { walk } from '@ipfs-cluster/dag/read'
 import type { ReadOptions } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
+import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
 import type { Reprovider } from '../announce/reprovider.ts'
 import type { Blocks } from '../dag/blocks.ts'
 import { KuboError, skipMissing } from '../errors.ts'
+import { keyOf } from '../store/block-store.ts'
 import type { Change, Database } from '../store/database.ts'
 import type { PinMode } from '../store/rows.ts'
 import { PIN_PREFIXES, pinKey, RENEWAL_KEY } from '../store/rows.ts'
@@ -44,6 +46,9 @@ const INCOMPLETE = 0xff
 /** Inline leaves that count toward the progress of a pin. A hostile DAG can have millions. */
 const MAX_INLINE_LEAVES = 100_000
 
+/** Removed pins that are remembered, at about 150 bytes each. The blocks of earlier ones keep their grace period. */
+const MAX_REMOVED = 100_000
+
 /** Pins of the node. A change is durable once its promise resolves, and so are the blocks of the pin. */
 export class Pins {
   readonly #database: Database
@@ -53,6 +58,7 @@ export class Pins {
   /** Keys of pins that changed since {@link markIncomplete} started; undefined while it does not run. */
   #changed: FingerprintSet | undefined
   #marking: Promise<void> = Promise.resolve()
+  readonly #removed = new LRUCache<string, true>({ maxSize: MAX_REMOVED, sizeCalculation: () => 1 })
 
   constructor(components: PinsComponents) {
     this.#reprovider = components.reprovider
@@ -73,6 +79,7 @@ export class Pins {
       await this.#fetch(root, lease, options)
     }
     await this.record(root, mode, options.name)
+    this.#blocks.store.recent.onPinned(lease.blocks)
   }
 
   /** Pins a DAG whose blocks are all stored, and protected by a lease of the caller. */
@@ -98,7 +105,19 @@ export class Pins {
       throw new KuboError(`${root.toString()} is pinned recursively`)
     }
     const rows = await this.#rowsOf(root, entry.mode)
+    this.#removed.set(keyOf((entry.mode === 'direct' ? rawAlias(root) : root).bytes), true)
     await this.#write([pinKey(root, entry.mode), ...rows.map(({ key }) => key)].map((key) => ({ type: 'del', key })))
+  }
+
+  get hasRemoved(): boolean {
+    return this.#removed.size > 0
+  }
+
+  /** Roots of the pins that were removed since the previous call. Those of direct pins have the codec `raw`. */
+  takeRemoved(): Iterable<CID> {
+    const keys = [...this.#removed.keys()]
+    this.#removed.clear()
+    return keys.values().map((key) => CID.decode(Buffer.from(key, 'latin1')))
   }
 
   /** Pins `to` with the name of `from`. @param options.unpin - also removes the pin of `from` */

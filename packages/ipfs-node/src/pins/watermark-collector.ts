@@ -1,7 +1,8 @@
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { Startable } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { BlockStore } from '../store/block-store.ts'
 import type { CollectOptions, GarbageCollector } from './garbage-collector.ts'
+import type { Pins } from './pins.ts'
 
 /** Milliseconds between two checks of the used space. */
 const CHECK_INTERVAL = 5000
@@ -9,9 +10,20 @@ const CHECK_INTERVAL = 5000
 /** Pause after a collection, as a multiple of its duration: a node that is full of pins would collect all the time. */
 const PAUSE_FACTOR = 20
 
+/** Highest percentage of the capacity that stays used after a refused write, so that the next writes need no collection. */
+const MAX_USAGE_AFTER_REFUSAL = 95
+
+/** Evictions of trash in one run. */
+const MAX_ROUNDS = 32
+
+/** Unpins about this many bytes of trash, and resolves afterwards. @returns false if there is none */
+export type EvictTrash = (bytes: number, options: AbortOptions) => Promise<boolean>
+
 export interface WatermarkCollectorComponents {
   store: Pick<BlockStore, 'segments' | 'recent' | 'flush'>
-  collector: Pick<GarbageCollector, 'collect'>
+  collector: Pick<GarbageCollector, 'collect' | 'shrink'>
+  pins: Pick<Pins, 'hasRemoved'>
+  evictTrash?: EvictTrash | undefined
   log: (message: string) => void
 }
 
@@ -24,12 +36,16 @@ export interface WatermarkCollectorInit {
 
 /**
  * Collects garbage while the blocks take more than a share of the capacity. Blocks that were written lately are kept, and
- * so are those that were read lately, if removing the others is enough.
+ * so are those that were read lately, if removing the others is enough. Trash goes last.
  */
 export class WatermarkCollector implements Startable {
   readonly #components: WatermarkCollectorComponents
   readonly #watermark: number
   readonly #task: RepeatingTask
+  readonly #stopping = new AbortController()
+  #running: Promise<void> | undefined
+  /** Result of the last run. `full` means that it has freed too little. */
+  #outcome: 'freed' | 'full' | 'failed' = 'freed'
   #resumesAt = 0
   #evictions = 0
 
@@ -43,8 +59,10 @@ export class WatermarkCollector implements Startable {
       name: 'gc',
       interval,
       delay: interval,
-      run: (signal) => this.#check(signal),
-      onError: (err) => components.log(`garbage collection failed: ${messageOf(err)}`)
+      run: async () => {
+        if (!this.#isPaused) await this.#run(0)
+      },
+      onError: (err) => this.#logFailure(err)
     })
   }
 
@@ -58,14 +76,74 @@ export class WatermarkCollector implements Startable {
   }
 
   async stop(): Promise<void> {
+    this.#stopping.abort()
     await this.#task.stop()
+    await this.#running?.catch(() => {})
   }
 
-  async #check(signal: AbortSignal): Promise<void> {
+  /** Frees space for a refused write of this many bytes. @returns true if it has removed blocks */
+  async makeSpace(bytes: number): Promise<boolean> {
+    const before = this.#evictions
+    // A running collection may have a lower target.
+    await this.#running?.catch(() => {})
+    if (this.#evictions > before) return true
+    const isFirst = this.#running === undefined
+    await this.#run(bytes).catch((err: unknown) => isFirst && this.#logFailure(err))
+    return this.#evictions > before
+  }
+
+  get #isPaused(): boolean {
+    return performance.now() < this.#resumesAt
+  }
+
+  #logFailure(err: unknown): void {
+    this.#components.log(`garbage collection failed: ${messageOf(err)}`)
+  }
+
+  /** @param refused - bytes of a write that waits; 0 for a periodic check */
+  #run(refused: number): Promise<void> {
+    this.#running ??= this.#reclaim(refused, this.#stopping.signal).finally(() => (this.#running = undefined))
+    return this.#running
+  }
+
+  async #reclaim(refused: number, signal: AbortSignal): Promise<void> {
+    const { pins } = this.#components
+    if (signal.aborted || (await this.#excess('size', refused)) <= 0) return
+    if (this.#isPaused && this.#outcome === 'failed') return
+    const isFutile = this.#isPaused && this.#outcome === 'full' && !pins.hasRemoved
+    if (isFutile && !(await this.#evictTrash(refused, 0, signal))) return this.#shrink(refused, signal)
+    const startedAt = performance.now()
+    this.#outcome = 'failed'
+    try {
+      // A collection comes first, so trash is also kept if its blocks could not be removed anyway.
+      let round = 0
+      do await this.#collectUnpinned(refused, signal)
+      while (round < MAX_ROUNDS && (await this.#evictTrash(refused, round++, signal)))
+      await this.#shrink(refused, signal)
+      this.#outcome = (await this.#excess('size', refused)) > 0 ? 'full' : 'freed'
+    } finally {
+      const now = performance.now()
+      this.#resumesAt = now + PAUSE_FACTOR * (now - startedAt)
+    }
+  }
+
+  /** Each round doubles the request, because trash that shares blocks frees less than its size. */
+  async #evictTrash(refused: number, round: number, signal: AbortSignal): Promise<boolean> {
+    const { store, evictTrash } = this.#components
+    const bytes = Math.min((await this.#excess('compacted', refused)) * 2 ** round, store.segments.totals().size)
+    return bytes > 0 && (await evictTrash?.(bytes, { signal })) === true
+  }
+
+  /** An ordinary compaction leaves some waste, which must not cause a refused write. */
+  async #shrink(refused: number, signal: AbortSignal): Promise<void> {
+    const { store, collector } = this.#components
+    if (refused === 0) return
+    await collector.shrink((await store.segments.capacity()) - refused, { signal })
+  }
+
+  async #collectUnpinned(refused: number, signal: AbortSignal): Promise<void> {
     const { store, log } = this.#components
     const { recent } = store
-    const startedAt = performance.now()
-    if (startedAt < this.#resumesAt || !(await this.#isAbove('size'))) return
     // A collection sees only indexed blocks, and reads do not flush the blocks that they cache. A full disk must not stop it.
     await store.flush().catch(() => {})
     let hasSparedRead = false
@@ -78,28 +156,23 @@ export class WatermarkCollector implements Startable {
     let needsSecondPass = false
     // A compaction moves blocks, which then count as written, so it waits for the last pass.
     const shouldCompact = async (): Promise<boolean> => {
-      needsSecondPass = hasSparedRead && (await this.#isAbove('live'))
+      needsSecondPass = hasSparedRead && (await this.#excess('compacted', refused)) > 0
       return !needsSecondPass
     }
-    try {
-      let removed = await this.#collect({ signal, spares: isUsed, shouldCompact })
-      if (needsSecondPass) {
-        removed += await this.#collect({
-          signal,
-          spares: (multihash, location) => recent.isWritten(multihash, location)
-        })
-      }
-      if (removed > 0) log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
-    } finally {
-      const now = performance.now()
-      this.#resumesAt = now + PAUSE_FACTOR * (now - startedAt)
+    let removed = await this.#collect({ signal, spares: isUsed, shouldCompact })
+    if (needsSecondPass) {
+      removed += await this.#collect({ signal, spares: (multihash, location) => recent.isWritten(multihash, location) })
     }
+    if (removed > 0) log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
   }
 
-  /** @param total - `size`: of the files; `live`: of the blocks, which is about what a compaction leaves */
-  async #isAbove(total: 'size' | 'live'): Promise<boolean> {
+  /** Bytes to free. @param total - `size`: of the files; `compacted`: without their waste */
+  async #excess(total: 'size' | 'compacted', refused: number): Promise<number> {
     const { segments } = this.#components.store
-    return segments.totals()[total] * 100 > (await segments.capacity()) * this.#watermark
+    const percent = refused > 0 ? Math.min(this.#watermark, MAX_USAGE_AFTER_REFUSAL) : this.#watermark
+    const allowed = Math.floor(((await segments.capacity()) * percent) / 100)
+    const waste = total === 'size' ? 0 : segments.all().reduce((sum, { wasted }) => sum + wasted, 0)
+    return segments.totals().size - waste + refused - allowed
   }
 
   /** @returns number of removed blocks */

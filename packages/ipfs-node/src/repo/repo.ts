@@ -29,6 +29,7 @@ export interface RepoInit {
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
  * - `index.damaged-TIME/`: a damaged index that was replaced
  * - `objects/`, `object-cache/`: manifests and cached ranges of the objects in a bucket
+ * - `lease`: number of the last renewal of the lease on the bucket prefix
  * - `restored`: names of the objects that were restored from a bucket, until their pins are back
  * - `swarm.key`: optional key of a private swarm, in Kubo's format
  * - `api`, `gateway`: multiaddrs of the running node

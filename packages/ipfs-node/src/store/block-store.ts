@@ -5,7 +5,7 @@ import { encodeSectionHeader } from './car-section.ts'
 import type { Change, Database } from './database.ts'
 import { Mutex } from './mutex.ts'
 import { RecentBlocks } from './recent-blocks.ts'
-import type { ListedBlock, RemoteObject } from './remote.ts'
+import type { ListedBlock, RemoteObject, StoreReadOptions } from './remote.ts'
 import type { Location } from './rows.ts'
 import {
   BLOCK_PREFIX,
@@ -143,11 +143,14 @@ export class BlockStore {
   }
 
   /** Reads a block. @returns undefined if it is not stored, or damaged on disk @throws BucketError */
-  async get(multihash: Uint8Array): Promise<Uint8Array | undefined> {
-    const found = await this.#read(multihash)
+  async get(multihash: Uint8Array, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
+    const found = await this.#read(multihash, options)
     if (found === undefined || found instanceof Uint8Array) return found
     if (this.#objectAt(found) !== undefined) {
-      throw new BucketError('damaged', `the block ${rawCid(multihash).toString()} is corrupt or missing in the bucket`)
+      throw new BucketError(
+        'damaged',
+        `the block ${rawCid(multihash).toString()} is corrupt or was not found in the bucket`
+      )
     }
     await this.#markLost([{ multihash, location: found }])
     return undefined
@@ -309,13 +312,13 @@ export class BlockStore {
   }
 
   /** @returns the verified bytes, or the location of a damaged block; undefined if the block is not stored */
-  async #read(multihash: Uint8Array): Promise<Uint8Array | Location | undefined> {
+  async #read(multihash: Uint8Array, options?: StoreReadOptions): Promise<Uint8Array | Location | undefined> {
     let failed: Location | undefined
     for (;;) {
       const found = await this.#find(multihash)
       // Copy the bytes, as their owner may reuse the memory once the block is written.
       if (found === undefined || found instanceof Uint8Array) return found?.slice()
-      const bytes = await this.#readAt(found)
+      const bytes = await this.#readAt(found, options)
       if (bytes !== undefined && (await isBlockAsync(multihash, bytes))) return bytes
       const object = this.#objectAt(found)
       object?.invalidate(found.offset, found.length)
@@ -329,10 +332,14 @@ export class BlockStore {
   }
 
   /** @returns undefined if the data is lost */
-  async #readAt({ segment, offset, length }: Location): Promise<Uint8Array | undefined> {
+  async #readAt(location: Location, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
+    const segment = this.segments.get(location.segment)
+    if (segment === undefined) return undefined
     try {
-      return await this.segments.get(segment)?.read(offset, length)
+      return await segment.read(location.offset, location.length, options)
     } catch (err) {
+      // The repair must not append to a deleted file.
+      if (codeOf(err) === 'ENOENT') this.segments.seal(segment)
       if (UNREADABLE.has(codeOf(err) ?? '')) return undefined
       throw err
     }

@@ -5,22 +5,33 @@ import type { Segment } from './segment.ts'
 
 /** Share of a segment that removed blocks may take before it is rewritten. */
 const MAX_WASTE = 1 / 8
+/** Share below which a rewrite is not worth its time, even for a blocked write. */
+const MIN_WASTE = 1 / 1000
 /** Number of undersized objects in a bucket at which they are merged. */
 const MIN_MERGE = 4
 
 /**
  * Frees the disk space of removed blocks: deletes empty segments, and moves the remaining blocks out of segments with
  * much waste and out of small objects. Blocks can be read and added meanwhile, but not removed.
+ *
+ * @param options.targetSize - also rewrites segments with little waste, but stops once all take at most this many bytes
  */
-export async function compact(store: BlockStore, options: { signal?: AbortSignal } = {}): Promise<void> {
+export async function compact(
+  store: BlockStore,
+  options: { signal?: AbortSignal; targetSize?: number } = {}
+): Promise<void> {
+  const { targetSize } = options
+  const maxWaste = targetSize === undefined ? MAX_WASTE : MIN_WASTE
   const undersized = store.segments.undersized()
   const merged = new Set(undersized.length < MIN_MERGE ? [] : undersized)
   const wasteful = store.segments
     .all()
-    .filter((segment) => segment.row.count === 0 || segment.wasted > segment.size * MAX_WASTE || merged.has(segment))
+    .filter((segment) => segment.row.count === 0 || segment.wasted > segment.size * maxWaste || merged.has(segment))
     .sort((a, b) => a.row.live - b.row.live)
   for (const segment of wasteful) {
     options.signal?.throwIfAborted()
+    const { size } = store.segments.totals()
+    if (targetSize !== undefined && size <= targetSize) return
     await store.retire(segment)
     try {
       if (segment.row.count > 0) await moveBlocks(store, segment)
@@ -29,6 +40,8 @@ export async function compact(store: BlockStore, options: { signal?: AbortSignal
       if (!isBucketFault(err, 'damaged')) throw err
     }
     if (segment.object === undefined || segment.row.count === 0) await store.drop(segment)
+    // The waste is an estimate, so each refused write could otherwise rewrite all segments.
+    if (targetSize !== undefined && store.segments.totals().size >= size) return
   }
 }
 

@@ -9,6 +9,9 @@ const SPANS = 60
 /** Read blocks, and cached blocks, that are remembered, at about 20 bytes each. Half of them are forgotten at once. */
 const MAX_READ = 1_000_000
 
+/** Value of a rewritten block until a new pin includes it. */
+const AWAITS_PIN = 2
+
 type Position = Pick<Location, 'segment' | 'offset'>
 
 /** Blocks that were appended from a position on. Times are in Unix milliseconds. */
@@ -61,7 +64,16 @@ export class RecentBlocks {
   }
 
   onPut(multihash: Uint8Array, isStored: boolean): void {
-    if (isStored || this.#cached.has(multihash)) this.#rewritten.add(multihash)
+    if (isStored || this.#cached.has(multihash)) this.#rewritten.add(multihash, AWAITS_PIN)
+  }
+
+  onPinned(multihashes: FingerprintSet): void {
+    this.#rewritten.resetAll(multihashes)
+  }
+
+  /** True if a stored block was put again lately, and not pinned since. An upload may depend on it. */
+  awaitsPin(multihash: Uint8Array): boolean {
+    return this.#rewritten.get(multihash) === AWAITS_PIN
   }
 
   onCache(multihash: Uint8Array): void {
@@ -101,14 +113,22 @@ class Generations {
     this.#maxSize = maxSize
   }
 
-  add(multihash: Uint8Array): void {
+  add(multihash: Uint8Array, value?: number): void {
     this.#rotate()
-    this.#current.add(multihash)
+    this.#current.add(multihash, value)
   }
 
   has(multihash: Uint8Array): boolean {
+    return this.get(multihash) !== 0
+  }
+
+  get(multihash: Uint8Array): number {
     this.#rotate()
-    return this.#current.has(multihash) || this.#previous.has(multihash)
+    return this.#current.get(multihash) || this.#previous.get(multihash)
+  }
+
+  resetAll(multihashes: FingerprintSet): void {
+    for (const generation of [this.#current, this.#previous]) generation.resetAll(multihashes)
   }
 
   #rotate(): void {

@@ -5,6 +5,11 @@ export interface ListedBlock extends Omit<Location, 'segment'> {
   multihash: Uint8Array
 }
 
+export interface StoreReadOptions {
+  /** Reads from the file or the bucket, to prove that they still have the bytes. @default false */
+  uncached?: boolean
+}
+
 /** The object in a bucket that has replaced the file of a segment. */
 export interface RemoteObject {
   /** In bytes. */
@@ -12,7 +17,7 @@ export interface RemoteObject {
   /** A local file that was written at the time of the upload. */
   readonly path: string
   /** Reads unverified bytes; fewer if the object is truncated or missing. @throws BucketError */
-  read(offset: number, length: number): Promise<Buffer>
+  read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer>
   /** The first bytes of the block at `offset`, if a verified local copy of them exists. */
   head(offset: number): Uint8Array | undefined
   blocks(): Promise<Iterable<ListedBlock>>

@@ -1,9 +1,9 @@
-import { open, unlink } from 'node:fs/promises'
+import { access, open, unlink } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../errors.ts'
 import { CAR_HEADER } from './car-section.ts'
-import type { RemoteObject } from './remote.ts'
+import type { RemoteObject, StoreReadOptions } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 
 /** Size of a disk sector, in bytes. A read error affects whole sectors. */
@@ -69,8 +69,10 @@ export class Segment {
   }
 
   /** Reads `length` bytes from `offset`; fewer only if the file is truncated. */
-  async read(offset: number, length: number): Promise<Buffer> {
-    if (this.object !== undefined) return this.object.read(offset, length)
+  async read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer> {
+    if (this.object !== undefined) return this.object.read(offset, length, options)
+    // An open handle outlives a deleted file.
+    if (options?.uncached === true) await access(this.path)
     const buffer = length < 4096 ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length)
     const { bytesRead } = await this.use((handle) => handle.read(buffer, 0, length, offset))
     return bytesRead === length ? buffer : buffer.subarray(0, bytesRead)

@@ -180,19 +180,19 @@ export class Segments {
 
   async #checkSpace(bytes: number): Promise<void> {
     const { directory, limit = 0 } = this.#init
-    if (limit > 0 && this.totals().size + bytes > limit) throw noSpace(`storage limit of ${limit} bytes`)
+    if (limit > 0 && this.totals().size + bytes > limit) throw noSpace(`storage limit of ${limit} bytes`, bytes)
     this.#uncheckedBytes += bytes
     if (this.#uncheckedBytes < SPACE_CHECK_BYTES) return
     const available = await this.available()
-    if (available < bytes) throw noSpace(`write ${directory}`)
+    if (available < bytes) throw noSpace(`write ${directory}`, bytes)
     // Close to the reserve, every write is checked.
     this.#uncheckedBytes = Math.max(0, SPACE_CHECK_BYTES - (available - bytes))
   }
 }
 
-/** The error of a full disk, by which clients of Kubo recognize one. */
-export function noSpace(what: string): Error {
-  return Object.assign(new Error(`${what}: no space left on device`), { code: 'ENOSPC' })
+/** The error of a full disk, by which clients of Kubo recognize one. @param bytes - size of the refused write */
+export function noSpace(what: string, bytes?: number): Error {
+  return Object.assign(new Error(`${what}: no space left on device`), { code: 'ENOSPC', bytes })
 }
 
 /** Highest segment ID in the index, in the directory, or among `others`. */

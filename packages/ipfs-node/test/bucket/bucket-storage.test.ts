@@ -1,5 +1,5 @@
 import { expect, it, jest } from '@jest/globals'
-import { cp, readdir, rm } from 'node:fs/promises'
+import { cp, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
@@ -67,12 +67,22 @@ interface Opened {
 
 function log(): void {}
 
-async function open(bucket: Bucket, path?: string, seal = 0, init: Partial<BucketStorageInit> = {}): Promise<Opened> {
+function leaseOf({ objects }: MemoryBucket): string | undefined {
+  return objects.get('owner')?.toString().split(' ')[2]
+}
+
+/** Confirms a takeover, unless `init` overrides that. */
+async function open(
+  bucket: MemoryBucket,
+  path?: string,
+  seal = 0,
+  init: Partial<BucketStorageInit> = {}
+): Promise<Opened> {
   const repo = await Repo.open(path ?? (await temporaryDirectory()), { profile: 'offline', log })
   const times = { poll: 5, retry: 20, audit: 0, seal }
   const storage = new BucketStorage(
     { bucket, repo },
-    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, times, log, ...init }
+    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, takeOver: leaseOf(bucket), times, log, ...init }
   )
   const store = new BlockStore(
     repo.database,
@@ -229,17 +239,45 @@ it('refuses a copy of the repo while the original runs', async () => {
   expect(storage.fault).toBeUndefined()
 })
 
-it('lets a copy that started during an outage write only after the original has stopped', async () => {
+it('lets no copy write that started during an outage', async () => {
   const { bucket, path } = await uploaded()
   const copy = await copyOf(path)
-  const original = await open(bucket, path)
   const view = Object.assign(new MemoryBucket(bucket.objects), { isDown: true })
   const { storage } = await open(view, copy)
   view.isDown = false
   await until(() => storage.fault === 'conflict')
-  expect(original.storage.fault).toBeUndefined()
-  await original.close()
-  await until(() => storage.fault === undefined)
+  const get = jest.spyOn(view, 'get')
+  await until(() => get.mock.calls.length > 10)
+  expect(storage.fault).toBe('conflict')
+})
+
+it('takes over the prefix of a stopped node only with a confirmation of its current lease', async () => {
+  const { bucket, path } = await uploaded()
+  const outdated = { takeOver: leaseOf(bucket) }
+  await (await open(bucket, path, 0, { takeOver: undefined })).close()
+  const copy = await copyOf(path)
+  // A disk snapshot has the same inode.
+  await writeFile(join(path, 'lease'), '1')
+  const before = new Map(bucket.objects)
+  for (const repo of [undefined, copy, path]) {
+    await expect(open(bucket, repo, 0, outdated)).rejects.toThrow(`take_over to ${leaseOf(bucket)}`)
+  }
+  expect(bucket.objects).toEqual(before)
+  expect(await hasAll(await open(bucket))).toBe(true)
+})
+
+it('finds a missing object within seconds, without a read', async () => {
+  const { bucket, path } = await uploaded()
+  const list = jest.spyOn(bucket, 'list')
+  const { storage } = await open(bucket, path, 0, { times: { retry: 20 } })
+  const get = jest.spyOn(bucket, 'get')
+  await until(() => list.mock.calls.length > 1 && get.mock.calls.length > 1)
+  bucket.objects.delete(bucket.objects.keys().find((name) => name.endsWith('.car'))!)
+  const now = performance.now.bind(performance)
+  const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + 10_000)
+  after(async () => clock.mockRestore())
+  await until(() => storage.isUnreadable)
+  expect(storage.fault).toBe('damaged')
 })
 
 it('keeps the blocks that were merged after a snapshot of the repo', async () => {
@@ -324,4 +362,22 @@ it('empties the read cache when the disk is nearly full', async () => {
   expect(await readdir(node.repo.cachePath)).not.toEqual([])
   jest.spyOn(node.store.segments, 'available').mockResolvedValue(0)
   await until(async () => (await readdir(node.repo.cachePath)).length === 0)
+})
+
+it.each(['corrupt', 'missing'])('finds a %s object behind the read cache, but no loss in an outage', async (damage) => {
+  const { bucket, path } = await uploaded()
+  const blocks = new Blocks(await open(bucket, path))
+  const cid = rawCid(FIRST.key)
+  expect(await blocks.getUncached(cid)).toEqual(await blocks.get(cid))
+  bucket.isDown = true
+  await expect(blocks.getUncached(cid)).rejects.toThrow(/^the service in \S+ is down$/)
+  bucket.isDown = false
+  await until(() => blocks.getUncached(cid).then(Boolean, () => false))
+  for (const [name, bytes] of bucket.objects) {
+    if (!name.endsWith('.car')) continue
+    if (damage === 'corrupt') bytes.fill(7)
+    else bucket.objects.delete(name)
+  }
+  await blocks.get(cid)
+  await expect(blocks.getUncached(cid)).rejects.toThrow('not found')
 })

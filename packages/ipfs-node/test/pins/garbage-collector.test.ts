@@ -162,14 +162,18 @@ describe('WatermarkCollector', () => {
   }
 
   /** Runs one check to its end. @returns which of the blocks are left */
-  async function check({ blocks, collector }: Setup, watermark: number, cids: CID[]): Promise<boolean[]> {
+  async function check({ blocks, pins, collector }: Setup, watermark: number, cids: CID[]): Promise<boolean[]> {
     const { store } = blocks
     const started = jest.spyOn(store.segments, 'capacity')
     // Without its signal a collection is not aborted, so `stop` waits for the check.
-    const unabortable: Pick<GarbageCollector, 'collect'> = {
+    const unabortable: Pick<GarbageCollector, 'collect' | 'shrink'> = {
+      shrink: (size) => collector.shrink(size, {}),
       collect: ({ signal: _, ...options } = {}) => collector.collect(options)
     }
-    const task = new WatermarkCollector({ store, collector: unabortable, log: () => {} }, { watermark, interval: 1 })
+    const task = new WatermarkCollector(
+      { store, pins, collector: unabortable, log: () => {} },
+      { watermark, interval: 1 }
+    )
     task.start()
     await until(() => started.mock.calls.length > 0)
     await task.stop()

@@ -70,6 +70,11 @@ export class DenylistFiles implements Denylist, Startable {
     return this.size > 0 && this.#denies(rootOfMultihash(multihash), '')
   }
 
+  /** Like {@link deniesMultihash}, without the independent file. */
+  deniesLocally(multihash: Uint8Array): boolean {
+    return this.#files.size > 0 && this.#filesDeny(rootOfMultihash(multihash), '')
+  }
+
   deniesName(name: string, path = ''): boolean {
     if (this.size === 0) return false
     const root = rootOfName(name)
@@ -78,7 +83,10 @@ export class DenylistFiles implements Denylist, Startable {
   }
 
   #denies(root: Root, path: string): boolean {
-    if (this.#independent?.rules.match(root, path) === 'deny') return true
+    return this.#independent?.rules.match(root, path) === 'deny' || this.#filesDeny(root, path)
+  }
+
+  #filesDeny(root: Root, path: string): boolean {
     for (const { rules } of this.#files.values()) {
       const verdict = rules.match(root, path)
       if (verdict !== undefined) return verdict === 'deny'

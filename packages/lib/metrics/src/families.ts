@@ -76,6 +76,14 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       labels: ['result'],
       help: 'Number of blocks that this peer has verified or scrubbed. The result is intact, repaired or unrepaired.'
     },
+    ipfscluster_trash_pins: {
+      type: 'gauge',
+      help: 'Number of removed pins and shards that this peer keeps in its trash.'
+    },
+    ipfscluster_trash_bytes: {
+      type: 'gauge',
+      help: 'Sum of the sizes of the pins in the trash of this peer. Blocks that pins share count several times.'
+    },
     ipfscluster_pins_retained: {
       type: 'gauge',
       help:

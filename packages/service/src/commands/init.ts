@@ -28,6 +28,8 @@ import { Prompt } from '../prompt.ts'
 const OVERWRITE = 'The configuration file will be overwritten. Continue? [y/n]:'
 /** Milliseconds: longer than a reboot. */
 const REPAIR_GRACE_PERIOD = 10 * 60_000
+/** Milliseconds. */
+const TRASH_RETENTION = 24 * 3_600_000
 const CONSENSUS = ['raft', 'crdt'] as const
 const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 
@@ -69,7 +71,8 @@ trusts these peers. With Raft, they are the initial members of the cluster.
 
 Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
 also enables automatic repair, which reallocates the pins of any peer that has
-been down for 10 minutes.
+been down for 10 minutes, and the trash, which keeps the content of removed
+pins for 24 hours.
 
 The embedded node can use nearly all of the free disk space unless you set a
 limit with --storage.
@@ -132,6 +135,7 @@ generate a new identity, delete identity.json first.
     if (flags['embedded-ipfs']) {
       defaults.cluster.disableRepinning = false
       defaults.cluster.repair.after = REPAIR_GRACE_PERIOD
+      defaults.cluster.trashRetention = TRASH_RETENTION
     }
     if (flags.randomports) await during('randomizing ports', () => randomizePorts(defaults))
     const config = await during('applying environment variables to configuration', () =>

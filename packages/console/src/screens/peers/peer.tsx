@@ -94,7 +94,7 @@ export function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Ov
   )
 }
 
-/** With CRDT consensus, the peer accepts this only for a peer that is drained and down. */
+/** With CRDT consensus, the console offers this only for a peer that is drained and down. */
 function RemovePeer({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element | null {
   const t = texts.value.peer
   const name = peerLabel(peer.id, peer.peername)

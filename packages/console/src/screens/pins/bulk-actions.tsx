@@ -16,7 +16,7 @@ import { usePolicyNames } from '../../state/names.ts'
 import { notify } from '../../state/notices.ts'
 import { texts } from '../../texts/index.ts'
 import { messageOf } from '../../texts/message.ts'
-import { UnpinWarning } from './remove-pin.tsx'
+import { unpin, UnpinFields } from './remove-pin.tsx'
 
 type Selected = Pick<Pin, 'cid' | 'name'>
 
@@ -124,7 +124,7 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
           title={t.bulk.unpinTitle(pins.length)}
           action={t.pin.remove}
           isDangerous
-          onSubmit={() => run((cid) => client.value.unpin(cid), t.bulk.unpinned)}
+          onSubmit={(form) => run((cid) => unpin(cid, form), t.bulk.unpinned)}
           done={undefined}
           onClose={close}
         >
@@ -136,7 +136,7 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
             ))}
             {pins.length > MAX_LISTED && <li>{t.problems.more(pins.length - MAX_LISTED)}</li>}
           </ul>
-          <UnpinWarning />
+          <UnpinFields />
         </Dialog>
       )}
     </>

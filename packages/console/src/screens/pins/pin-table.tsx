@@ -1,5 +1,5 @@
-import { cidToText, controlKey, POLICY_KEY } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, Pin, PinRequest, SizedPin } from '@ipfs-cluster/api'
+import { cidToText, controlKey, displayName, ownerLabels, POLICY_KEY } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { PinLink } from '../../components/pin-link.tsx'
@@ -9,7 +9,6 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { plainText } from '../../logic/plain-text.ts'
 import { errorOf, silentPeersOf } from '../../logic/replicas.ts'
 import { settleAll } from '../../logic/settle-all.ts'
-import { take } from '../../logic/take.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { usePeerNames } from '../../state/names.ts'
@@ -19,7 +18,7 @@ import type { PinSelection } from './bulk-actions.tsx'
 
 interface PinTableProps {
   readonly pins: readonly GlobalPinInfo[]
-  /** Adds a column of sizes. It is empty for the pins that are not listed here. */
+  /** Adds sizes and owners. They are empty for the pins that are not listed here. */
   readonly sizes?: readonly SizedPin[] | undefined
   /** The user whose pins these are. @default looked up for each pin */
   readonly owner?: string
@@ -34,8 +33,9 @@ const CID_END = 7
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
   const t = texts.value
   const names = usePeerNames()
-  const requests = useRequests(pins)
-  const hasOwners = owner !== '' || pins.some(isRequested)
+  const requested = useRequestedPins(sizes === undefined ? pins : [])
+  const details = sizes ?? requested
+  const hasOwners = owner !== '' || pins.some(isRequested) || details.some(({ owners }) => owners !== undefined)
   const hasPolicies = pins.some((pin) => policyOf(pin) !== '')
   const reasonOf = (pin: GlobalPinInfo): string => {
     const silent = silentPeersOf(pin).map((peer) => peerLabel(peer, names.get(peer)))
@@ -67,9 +67,8 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
       <tbody>
         {pins.map((info) => {
           const cid = cidToText(info.cid)
-          const requested = requests.get(cid) ?? []
-          const pin = { ...info, name: info.name || (requested[0]?.name ?? '') }
-          const sized = sizes?.find((each) => each.cid.equals(pin.cid))
+          const sized = details.find((each) => each.cid.equals(info.cid))
+          const pin = { ...info, name: displayName({ name: info.name, owners: sized?.owners }) }
           const reason = reasonOf(pin)
           return (
             <tr key={cid}>
@@ -100,7 +99,9 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                   {sized && <PinSize pin={sized} />}
                 </td>
               )}
-              {hasOwners && <td data-label={t.pins.owner}>{plainText(owner || ownersOf(requested), 40) || null}</td>}
+              {hasOwners && (
+                <td data-label={t.pins.owner}>{plainText(owner || ownerLabels(sized?.owners), 40) || null}</td>
+              )}
               {hasPolicies && (
                 <td data-label={t.pins.policy}>
                   {policyOf(pin) !== '' && <span class="badge">{plainText(policyOf(pin), 30)}</span>}
@@ -118,25 +119,15 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
 
 type Labeled = Pick<Pin, 'cid' | 'metadata'>
 
-/** Requests of users that are read for each pin. */
-const MAX_REQUESTS = 5
-
-/** The requests of users for those pins that exist only because of them, by CID. Empty until they are loaded. */
-export function useRequests(pins: readonly Labeled[]): ReadonlyMap<string, readonly PinRequest[]> {
+/** Loads the owners of the pins that only users and aliases keep. Empty until they are loaded. */
+function useRequestedPins(pins: readonly Labeled[]): readonly SizedPin[] {
   const cids = can('cluster:read') ? pins.filter(isRequested).map(({ cid }) => cid) : []
-  const load = async (signal: AbortSignal): Promise<Map<string, PinRequest[]>> => {
-    const found = new Map<string, PinRequest[]>()
-    await settleAll(cids, async (cid) =>
-      found.set(cidToText(cid), await take(client.value.access.requests({ cid, signal }), MAX_REQUESTS))
-    )
+  const load = async (signal: AbortSignal): Promise<SizedPin[]> => {
+    const found: SizedPin[] = []
+    await settleAll(cids, async (cid) => found.push(await client.value.allocation(cid, { owners: true, signal })))
     return found
   }
-  return useLoaded(load, [client.value, cids.map(cidToText).join()], { isRenewed: false }).value ?? new Map()
-}
-
-/** Omits the owner of the aliases that belong to the cluster. */
-export function ownersOf(requests: readonly PinRequest[]): string {
-  return [...new Set(requests.map(({ owner }) => owner))].filter((owner) => owner !== '_cluster').join(', ')
+  return useLoaded(load, [client.value, cids.map(cidToText).join()], { isRenewed: false }).value ?? []
 }
 
 function isRequested({ metadata }: Labeled): boolean {

@@ -1,5 +1,5 @@
-import { cidToText, tryParseCid } from '@ipfs-cluster/api'
-import type { ExplainedPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
+import { cidToText, displayName, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
+import type { ExplainedPinInfo, SizedPin } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import { Inbox } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
@@ -20,7 +20,6 @@ import { texts } from '../../texts/index.ts'
 import { ChangePin } from './change-pin.tsx'
 import { Content } from './content.tsx'
 import { PinPeers } from './pin-peers.tsx'
-import { ownersOf, useRequests } from './pin-table.tsx'
 import { ReplicaPlacement, ShardPlacement } from './placement.tsx'
 import { RemovePin } from './remove-pin.tsx'
 
@@ -40,15 +39,13 @@ export function PinScreen(): JSX.Element {
 function PinOf({ cid }: { cid: CID }): JSX.Element {
   const loaded = useLoaded((signal) => loadPin(cid, signal), [client.value])
   // The pin as it was when the dialog was opened: what is typed must not be lost if another user unpins it.
-  const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: Pin }>()
+  const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: SizedPin }>()
   const t = texts.value
   const text = cidToText(cid)
   const { pin, info } = loaded.value ?? {}
-  const requests = useRequests(pin ? [pin] : []).get(text) ?? []
   const close = (): void => setDialog(undefined)
   const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), t.pin.retried)
-  const title =
-    pin === undefined ? t.screens.pins : <Untrusted text={pin.name || requests[0]?.name || t.pins.unnamed} />
+  const title = pin === undefined ? t.screens.pins : <Untrusted text={displayName(pin) || t.pins.unnamed} />
   return (
     <>
       <Heading title={title} lead={<span class="cid">{text}</span>}>
@@ -70,11 +67,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
       </Heading>
       <Data of={loaded}>
         {(details) =>
-          pin === undefined ? (
-            <Empty icon={Inbox}>{t.pin.notPinned}</Empty>
-          ) : (
-            <Sections pin={pin} info={details.info} owners={ownersOf(requests)} />
-          )
+          pin === undefined ? <Empty icon={Inbox}>{t.pin.notPinned}</Empty> : <Sections pin={pin} info={details.info} />
         }
       </Data>
       {dialog?.kind === 'change' && <ChangePin pin={dialog.pin} onClose={close} />}
@@ -83,7 +76,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
   )
 }
 
-function Sections({ pin, info, owners }: { pin: SizedPin; info: ExplainedPinInfo; owners: string }): JSX.Element {
+function Sections({ pin, info }: { pin: SizedPin; info: ExplainedPinInfo }): JSX.Element {
   const t = texts.value
   const isCoded = pin.type === 'meta-pin' && pin.mode === 'recursive'
   const isStored = replicasOf(info).some(({ state }) => state === 'there')
@@ -95,7 +88,7 @@ function Sections({ pin, info, owners }: { pin: SizedPin; info: ExplainedPinInfo
         <Notes lines={info.policy?.problems ?? []} />
       </Card>
       <Card title={t.peer.details}>
-        <Facts pin={pin} owners={owners} isCoded={isCoded} />
+        <Facts pin={pin} isCoded={isCoded} />
       </Card>
       {can('cluster:read') && !isCoded && (
         <details class="card">
@@ -110,7 +103,7 @@ function Sections({ pin, info, owners }: { pin: SizedPin; info: ExplainedPinInfo
 async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
     can('cluster:read') ? client.value.explain(cid, { signal }) : client.value.status(cid, { signal }),
-    client.value.allocation(cid, { signal, size: true }).catch((error: unknown) => {
+    client.value.allocation(cid, { signal, size: true, owners: true }).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined
       throw error
     })
@@ -118,7 +111,7 @@ async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   return { info, pin }
 }
 
-function Facts({ pin, owners, isCoded }: { pin: SizedPin; owners: string; isCoded: boolean }): JSX.Element {
+function Facts({ pin, isCoded }: { pin: SizedPin; isCoded: boolean }): JSX.Element {
   const t = texts.value.pin
   const { timestamp, expireAt, metadata, replicationFactorMin: min, replicationFactorMax: max } = pin
   return (
@@ -127,10 +120,10 @@ function Facts({ pin, owners, isCoded }: { pin: SizedPin; owners: string; isCode
       <dd>
         <PinSize pin={pin} />
       </dd>
-      {owners !== '' && [
+      {pin.owners && [
         <dt key="dt">{texts.value.pins.owner}</dt>,
         <dd key="dd">
-          <Untrusted text={owners} />
+          <Untrusted text={ownerLabels(pin.owners)} />
         </dd>
       ]}
       <dt>{t.created}</dt>

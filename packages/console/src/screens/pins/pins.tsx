@@ -48,7 +48,7 @@ export function PinsScreen(): JSX.Element {
     [client.value, place, actions],
     { isRenewed: !isFiltered }
   )
-  // Statuses have no sizes. These load afterward, so that they do not delay a search.
+  // Statuses have no sizes or owners. These load afterward, so that they do not delay a search.
   const sizes = useLoaded(
     async (signal) => {
       const pins = loaded.value?.items ?? []
@@ -58,7 +58,8 @@ export function PinsScreen(): JSX.Element {
           signal,
           ...options,
           limit: pins.length,
-          size: true
+          size: true,
+          owners: true
         })
       ).items
     },

@@ -111,6 +111,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'remove-alias':
     case 'change-pin':
     case 'unpin':
+    case 'restore':
     case 'recover':
       return 'pins:write'
     case 'create-session':
@@ -139,6 +140,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'deny':
     case 'remove-denial':
     case 'repo-gc':
+    case 'empty-trash':
     case 'set-log-levels':
       return 'cluster:write'
     // Skipping missing records can skip a revocation.

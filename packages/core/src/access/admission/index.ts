@@ -42,13 +42,13 @@ export type Change =
   | { readonly kind: 'pin'; readonly cid: CID; readonly options: PinOptions; readonly alias?: string }
   /** Changes options of an existing pin. */
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
-  | { readonly kind: 'unpin'; readonly cid: CID }
+  | { readonly kind: 'unpin' | 'restore'; readonly cid: CID }
   | { readonly kind: 'deny' | 'remove-denial'; readonly cid: CID }
   /** Admitted before the upload, so the CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }
   | {
-      readonly kind: 'recover' | 'measure' | 'verify' | 'check-shards' | 'repair-shards'
+      readonly kind: 'recover' | 'measure' | 'verify' | 'check-shards' | 'repair-shards' | 'empty-trash'
       readonly cid: CID | undefined
     }
   | {

@@ -6,6 +6,8 @@ export interface PeerProfile {
   /** Values by tag name, without the prefix `tag:`. */
   readonly tags: Readonly<Record<string, string>>
   readonly isTrusted: boolean
+  /** @default false */
+  readonly isDown?: boolean
 }
 
 /** The known peers, including those that are down. */

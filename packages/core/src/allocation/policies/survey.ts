@@ -1,12 +1,21 @@
-import { BoundedCache, leavingPeersOf, POLICY_KEY, PolicyUsage, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
+import {
+  BoundedCache,
+  leavingPeersOf,
+  POLICY_KEY,
+  PolicyUsage,
+  quote,
+  stayingPeersOf,
+  UNDEFINED_CID
+} from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy, PolicyCompliance, PolicyInfo } from '@ipfs-cluster/api'
 import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { isReplicated } from '../../state/coded-pins.ts'
 import { byPlacement, listViews, mayBeMoving, policyNameOf } from '../../state/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
 import type { PeerProfiles } from './interface.ts'
 import type { Policies } from './policies.ts'
-import { isUnchecked, violationOf, whyUnsatisfiable } from './rules.ts'
+import { isUnchecked, shortfallOf, violationOf, whyUnsatisfiable } from './rules.ts'
 import type { PlacedPin } from './rules.ts'
 
 const MAX_EXAMPLES = 3
@@ -54,6 +63,23 @@ export function isDue({ after }: Policy, seconds: number): boolean {
   return after !== undefined && Date.now() - seconds * 1000 >= after.age
 }
 
+/** Unlike an allocation, a report does not count on peers that are down. */
+function problemOf(
+  policy: Policy,
+  peers: PeerProfiles,
+  pin: PlacedPin,
+  nameOf?: (peer: PeerId) => string
+): string | undefined {
+  const violation = violationOf(policy, peers, pin, nameOf)
+  if (violation !== undefined || !isReplicated(pin)) return violation
+  return shortfallOf(
+    policy,
+    peers,
+    stayingPeersOf(pin).filter((peer) => peers.get(peer)?.isDown !== true),
+    'available'
+  )
+}
+
 function overdueMoveOf(pin: PolicyPin, nameOf: (peer: PeerId) => string = String): string | undefined {
   const [peer] = leavingPeersOf(pin)
   return peer !== undefined && Date.now() - pin.view.seconds * 1000 >= MOVE_TIMEOUT
@@ -87,13 +113,13 @@ async function surveyPins(
     }
     if (policy !== undefined && isUnchecked(policy, peers, pin)) usage.unchecked++
     else if (
-      (policy === undefined || (violationOf(policy, peers, pin) ?? overdueMoveOf(pin)) !== undefined) &&
+      (policy === undefined || (problemOf(policy, peers, pin) ?? overdueMoveOf(pin)) !== undefined) &&
       usage.violations++ < MAX_EXAMPLES
     ) {
       const reason =
         policy === undefined
           ? `the policy ${quote(pin.policy.slice(0, 100))} does not exist`
-          : (violationOf(policy, peers, pin, nameOf) ?? overdueMoveOf(pin, nameOf))
+          : (problemOf(policy, peers, pin, nameOf) ?? overdueMoveOf(pin, nameOf))
       usage.examples.push(`${pin.view.cid}: ${reason}`)
     }
   }
@@ -171,7 +197,7 @@ export class PolicySurvey {
     const unsatisfiable = whyUnsatisfiable(policy, peers)
     const problems = new Set(unsatisfiable === undefined ? [] : [`the policy cannot be satisfied: ${unsatisfiable}`])
     const check = (each: Pin): void => {
-      const violation = violationOf(policy, peers, each, nameOf)
+      const violation = problemOf(policy, peers, each, nameOf)
       if (violation !== undefined) problems.add(violation)
       for (const peer of leavingPeersOf(each)) problems.add(stillMoving(nameOf(peer)))
     }

@@ -1,16 +1,20 @@
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Delta, Element, Merge, SetView } from '@ipfs-cluster/merkle-crdt'
+import { contestsRetention, isMergeable } from './retention-stamps.ts'
 import { covers, isRevision, revisionOf } from './revision.ts'
 
 const EMPTY = new Uint8Array(0)
 
 /**
- * Marks in the datastore for keys whose value is a revision that met a concurrent change: its height alone may have
+ * Marks in the datastore for keys whose value is mergeable, and met a concurrent change: its height alone may have
  * made it win. The `Reconciler` decides once no block is missing.
  */
 export class ContestedKeys {
   /** Prefix of the marks; the rest is a key of the set and the kind of the mark. */
   readonly prefix: string
+
+  /** Grows with each merge that marks a key. */
+  generation = 0
 
   /** @param prefix - with its trailing slash */
   constructor(prefix: string) {
@@ -65,20 +69,24 @@ export class ContestedKeys {
     const winners = new Map(merge.changes.map(({ key, winner }) => [key, winner?.value]))
     const touched = [...removed.union(added)].filter((key) => {
       const winner = winners.get(key)
-      return winner === undefined ? !winners.has(key) : isRevision(winner)
+      return winner === undefined ? !winners.has(key) : isMergeable(winner)
     })
     const values = await before.values(touched)
-    return touched.flatMap((key, i) => {
+    const writes = touched.flatMap((key, i): Write | [] => {
       const value = values[i]
       const winner = winners.get(key) ?? value
-      if (winner === undefined || !isRevision(winner)) return []
+      if (winner === undefined || !isMergeable(winner)) return []
       if (removed.has(key)) return this.markRival(key)
+      const other = winners.has(key) ? value : added.get(key)
+      if (other !== undefined && contestsRetention(winner, other)) return this.markRival(key)
+      if (!isRevision(winner)) return []
       // Its original was removed, or is below and has not been merged yet.
       if (value === undefined) return { type: 'put', key: this.#orphan(key), value: EMPTY }
-      const other = winners.has(key) ? value : added.get(key)
       if (other === undefined || !covers(revisionOf(winner), revisionOf(other))) return this.markRival(key)
       return winners.has(key) || isRevision(other) ? [] : { type: 'del', key: this.#orphan(key) }
     })
+    if (writes.some(({ key }) => !this.isOrphan(key))) this.generation++
+    return writes
   }
 
   /**
@@ -88,8 +96,10 @@ export class ContestedKeys {
    */
   writesForJoin(entries: readonly Element[], isPartial: boolean): Write[] {
     return entries
-      .filter(({ value }) => isRevision(value))
-      .map(({ key }) => (isPartial ? { type: 'put', key: this.#orphan(key), value: EMPTY } : this.markRival(key)))
+      .filter(({ value }) => isMergeable(value))
+      .map(({ key, value }) =>
+        isPartial && isRevision(value) ? { type: 'put', key: this.#orphan(key), value: EMPTY } : this.markRival(key)
+      )
   }
 
   /** Mark of a revision that was merged while its original is absent. */

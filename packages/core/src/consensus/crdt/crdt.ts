@@ -8,12 +8,14 @@ import type {
   LogTexts,
   MerkleCrdt,
   ReplaceOptions,
+  SetView,
   StoredChange,
   SyncProgress
 } from '@ipfs-cluster/merkle-crdt'
 import { limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { isChildPin } from '../../state/child-pin-metadata.ts'
 import {
   decodePin,
   encodePin,
@@ -26,7 +28,9 @@ import {
 import { isSamePin } from '../../state/codec/pin.ts'
 import { datastorePinState, pageCompaction, PinIndex, withLabels } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
+import { isSameRetention, keepsAllOf, PERMANENT, retentionOf } from '../../state/retention.ts'
 import type {
+  Cause,
   ChangeOptions,
   Consensus,
   PinVersion,
@@ -44,9 +48,11 @@ import type { CrdtComponents, CrdtInit } from './interface.ts'
 import { Journal } from './journal.ts'
 import { setChange } from './local-changes.ts'
 import type { LocalChange } from './local-changes.ts'
+import { rank } from './merge-values.ts'
 import { copyOwnEntries } from './own-entries.ts'
 import { PinSetIndex } from './pin-set-index.ts'
-import { Reconciler, versionsIn } from './reconciler.ts'
+import { liveValues, Reconciler, versionsIn } from './reconciler.ts'
+import { contendersAmong, encodeStamped, newStamp } from './retention-stamps.ts'
 import { asKept, haveSamePlacement, isRevision } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
@@ -228,8 +234,21 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   async logPin(pin: Pin, { isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
-    const value = encodePin(isRepin ? await this.#afterConflict(pin) : pin)
+    const value = isRepin
+      ? await this.#encodeChange(await this.#afterConflict(pin), await this.state.get(pin.cid), 'keep')
+      : encodeNew(pin)
     await this.#change({ type: 'add', key: pinKey(pin.cid), value, isRepin }, options)
+  }
+
+  /** Stamps a change that sets the retention. It overrides the writes that `before` accounts for, and no others. */
+  async #encodeChange(pin: Pin, before: Pin | undefined, cause: Cause | undefined): Promise<Uint8Array> {
+    if (before === undefined || isChildPin(pin)) return encodeNew(pin)
+    const [wanted, former] = [retentionOf(pin), retentionOf(before)]
+    if (cause !== 'keep' && isSameRetention(wanted, former)) return encodePin(pin)
+    if (keepsAllOf(wanted, former)) return encodeStamped(pin, newStamp([]))
+    const [values = []] = (await this.#read((view) => liveValues([pinKey(pin.cid)], view))).values()
+    const seen = contendersAmong(rank(values)).filter(({ retention }) => keepsAllOf(former, retention))
+    return encodeStamped(pin, newStamp(seen.map(({ id }) => id)))
   }
 
   /** Resolves a pending conflict before a re-pin. If the re-pin keeps the placement, it gets the one that has won. */
@@ -265,10 +284,17 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   ): Promise<boolean> {
     // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
     if (before !== undefined) await this.#reconciler?.reconcileKey(key)
+    // A removal would also revoke a version that has lost a merge, but that the reconciler has not considered yet.
+    const { generation } = this.#contested
+    const isOutdated = (): boolean => after === undefined && this.#contested.generation !== generation
+    if (after === undefined && (await this.#reconciler?.isContested(key)) === true) return false
     let isSwapped = true
     const onChanged = (): void => void (isSwapped = false)
-    const values = { before: before && encodePin(before), value: after && encodePin(after) }
-    const swap = { type: 'swap', key, ...values, cause, onChanged } as const
+    const values = {
+      before: before && encodePin(before),
+      value: after && (await this.#encodeChange(after, before, cause))
+    }
+    const swap = { type: 'swap', key, ...values, cause, isOutdated, onChanged } as const
     if (before === undefined || after !== undefined || controlOf(before).replacedBy === undefined)
       await this.#change(swap, options)
     else {
@@ -290,13 +316,18 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     await this.#components.datastore.batch([this.#contested.markRemoved(key, height)])
   }
 
-  async versions(cid: CID): Promise<PinVersion[]> {
-    let versions: PinVersion[] = []
+  versions(cid: CID): Promise<PinVersion[]> {
+    return this.#read((view) => versionsIn(view, cid))
+  }
+
+  /** Reads the set between two commits. */
+  async #read<T>(read: (view: SetView) => Promise<T>): Promise<T> {
+    const result = Promise.withResolvers<T>()
     await this.set.commit(async (view) => {
-      versions = await versionsIn(view, cid)
+      result.resolve(await read(view))
       return []
     })
-    return versions
+    return result.promise
   }
 
   /** Sorted by the bytes of the peer IDs. */
@@ -456,4 +487,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     if (value === undefined) this.#components.hooks.onDelete(cid)
     else this.#components.hooks.onPut(decodePin(value, cid))
   }
+}
+
+function encodeNew(pin: Pin): Uint8Array {
+  return keepsAllOf(retentionOf(pin), PERMANENT) ? encodePin(pin) : encodeStamped(pin, newStamp([]))
 }

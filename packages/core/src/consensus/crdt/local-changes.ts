@@ -3,6 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { decodePin, encodePin, pinKeyToCid } from '../../state/codec/index.ts'
 import type { Cause } from '../interface.ts'
+import { isMergeable, stampedAfter } from './retention-stamps.ts'
 import { haveSameLabels, haveSamePlacement, isRevision, revisionOf, withRevision } from './revision.ts'
 import type { Revision } from './revision.ts'
 
@@ -19,6 +20,8 @@ export interface Swap {
   readonly before: Uint8Array | undefined
   /** @default 'edit' */
   readonly cause?: Cause | undefined
+  /** True if the pin may have a new version although its value is the same. @default false */
+  readonly isOutdated?: () => boolean
   onChanged(): void
 }
 
@@ -37,7 +40,8 @@ export function setChange(change: LocalChange): Change {
   const { key } = change
   if (change.type === 'remove') return { type: 'delete', key }
   const { value } = change
-  return change.isRepin === true ? repin(key, value) : { type: 'put', key, value }
+  const isRepin = change.isRepin === true
+  return isRepin || isMergeable(value) ? replace(key, value, isRepin) : { type: 'put', key, value }
 }
 
 function swap(change: Swap): Change {
@@ -47,7 +51,7 @@ function swap(change: Swap): Change {
     key,
     size: value?.length ?? 0,
     resolve: (current, isCommitted) => {
-      if (!isUnchanged(change, current)) {
+      if (!isUnchanged(change, current) || change.isOutdated?.() === true) {
         change.onChanged()
         return undefined
       }
@@ -59,14 +63,15 @@ function swap(change: Swap): Change {
   }
 }
 
-/** A pin that keeps its placement revises the current one, so that it does not undo a concurrent move. */
-function repin(key: string, value: Uint8Array): Change {
+/** A re-pin that keeps its placement revises the current one, so that it does not undo a concurrent move. */
+function replace(key: string, value: Uint8Array, isRepin: boolean): Change {
   return {
     type: 'conditional',
     key,
     size: value.length,
     resolve: (current, isCommitted) => {
-      if (!satisfies(current, (pin) => haveSamePlacement(pin, decodePin(value)))) return { type: 'put', key, value }
+      if (!isRepin || !satisfies(current, (pin) => haveSamePlacement(pin, decodePin(value))))
+        return { type: 'put', key, value: stampedAfter(value, current, isCommitted) }
       const revision = revisionAfter(current, value, 'keep')
       return { type: 'put', key, value: revise(current, isCommitted, value, revision) }
     }
@@ -103,7 +108,8 @@ function revisionAfterPlacement(revision: Revision, before: Pin, after: Pin): Re
 }
 
 /** A value that is replaced within its commit gets no element of its own, so the new one inherits its flags. */
-function revise(current: Uint8Array, isCommitted: boolean, value: Uint8Array, revision: Revision): Uint8Array {
+function revise(current: Uint8Array, isCommitted: boolean, pin: Uint8Array, revision: Revision): Uint8Array {
+  const value = stampedAfter(pin, current, isCommitted)
   if (isCommitted) return withRevision(value, revision)
   if (!isRevision(current)) return value
   const { survivesUnpin, setsReplacement } = revisionOf(current)

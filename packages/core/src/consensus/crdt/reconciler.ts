@@ -1,14 +1,18 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { liveIds } from '@ipfs-cluster/merkle-crdt'
 import type { BlockId, Change, MerkleCrdt, SetView, Winner } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { hasOneRoot, removalOf } from '../../state/child-pin-metadata.ts'
 import { decodePin, pinKey } from '../../state/codec/index.ts'
 import type { PinVersion } from '../interface.ts'
 import type { ContestedKeys } from './contested-keys.ts'
 import { RECONCILE_DELAY } from './defaults.ts'
-import { asKept, covers, isRevision, mergeValues, revisionOf } from './revision.ts'
+import { mergeValues } from './merge-values.ts'
+import { isMergeable, retentionIn } from './retention-stamps.ts'
+import { asKept, covers, isRevision, revisionOf } from './revision.ts'
 
 /** Options of a {@link Reconciler}. */
 export interface ReconcilerInit {
@@ -142,17 +146,37 @@ async function correctionsFor(
   const current = keys.flatMap((key, i) => {
     const value = values[i]
     const removedAt = removed.get(key) ?? 0
-    return value !== undefined && (isRevision(value) || removedAt > 0) ? { key, value, removedAt } : []
+    return value !== undefined && (isMergeable(value) || removedAt > 0) ? { key, value, removedAt } : []
   })
   const live = await liveValues(
     current.map(({ key }) => key),
     set
   )
-  return current.flatMap(({ key, value, removedAt }): Change | [] => {
-    const merged = mergeValues(live.get(key)?.filter(({ priority }) => priority > removedAt) ?? [])
-    if (merged === undefined) return { type: 'delete', key }
-    return covers(revisionOf(value), revisionOf(merged)) ? [] : { type: 'put', key, value: merged }
-  })
+  const corrections: Change[] = []
+  for (const { key, value, removedAt } of current) {
+    const versions = live.get(key)?.filter(({ priority }) => priority > removedAt) ?? []
+    const wasRemoved = versions.every((version) => isRevision(version.value))
+    const areLost = wasRemoved ? await Promise.all(versions.map((version) => hasLostShards(version.value, set))) : []
+    const merged = mergeValues(versions.filter((_, i) => areLost[i] !== true))
+    if (merged === undefined) corrections.push({ type: 'delete', key })
+    else if (
+      (wasRemoved && (await hasLostShards(value, set))) ||
+      !covers(revisionOf(value), revisionOf(merged)) ||
+      !isDeepStrictEqual(retentionIn(value), retentionIn(merged))
+    )
+      corrections.push({ type: 'put', key, value: merged })
+  }
+  return corrections
+}
+
+/** A sharded pin can survive only an automatic removal, because `pin rm` takes its shards at once. */
+async function hasLostShards(value: Uint8Array, set: SetView): Promise<boolean> {
+  const pin = retentionIn(value) && decodePin(value)
+  if (pin?.type !== 'meta-pin' || pin.reference === null) return false
+  const [stored] = await set.values([pinKey(pin.reference)])
+  if (stored === undefined) return true
+  const clusterDag = retentionIn(stored) && decodePin(stored)
+  return clusterDag !== undefined && hasOneRoot(clusterDag) && removalOf(clusterDag) !== undefined
 }
 
 /** For each key, the values that no removal has revoked. */

@@ -1,19 +1,17 @@
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { controlOf, withControl } from '@ipfs-cluster/api'
+import { withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { beats } from '@ipfs-cluster/merkle-crdt'
-import type { Winner } from '@ipfs-cluster/merkle-crdt'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
-import { decodePin, encodePin } from '../../state/codec/index.ts'
-import { moveOf, restamped, withLabels } from '../../state/index.ts'
+import { encodePin } from '../../state/codec/index.ts'
+import { moveOf, withLabels } from '../../state/index.ts'
 
 /**
  * Position of a value in the history of a pin (docs/decisions/0015-conflict-resolution.md).
  *
  * A pin as a user created it is an original. Every later change of it is a revision: the changed pin with this record in
  * an additional protobuf field. The counters tell which of two concurrent revisions has the newer placement, and which
- * has the newer name, metadata and expiry.
+ * has the newer name and metadata.
  */
 export interface Revision {
   /** Short hash of the original, in hex. */
@@ -22,7 +20,7 @@ export interface Revision {
   readonly placements: number
   /** Number of reallocations since the last of those. */
   readonly moves: number
-  /** Number of changes of the name, the metadata, the expiry or the origins. */
+  /** Number of changes of the name, the metadata or the origins. */
   readonly edits: number
   /** True if a user asked to keep the pin, so that it survives a concurrent unpin. Set for every original. */
   readonly survivesUnpin: boolean
@@ -91,7 +89,7 @@ export function withRevision(pin: Uint8Array, revision: Revision): Uint8Array {
 
 /** Returns a revision that stays in the pinset without its original. */
 export function asKept(revision: Uint8Array): Uint8Array {
-  return withRevision(withoutRecord(revision), { ...revisionOf(revision), survivesUnpin: true })
+  return withRevision(withoutRevision(revision), { ...revisionOf(revision), survivesUnpin: true })
 }
 
 /** True if `a` has all changes that `b` has, or concurrent ones that are as recent. */
@@ -108,48 +106,18 @@ export function haveSamePlacement(a: Pin, b: Pin): boolean {
   return placementOf(a) === placementOf(b) && isDeepStrictEqual(moveOf(a), moveOf(b))
 }
 
-/** True if two pins have the same name, metadata, expiry and origins. */
+/** True if two pins have the same name, metadata and origins. */
 export function haveSameLabels(a: Pin, b: Pin): boolean {
-  return Buffer.compare(encodePin(withLabels(a, a)), encodePin(withLabels(a, b))) === 0
+  const labelsOf = (pin: Pin): Uint8Array =>
+    encodePin(withControl({ ...withLabels(a, pin), expireAt: a.expireAt }, { claimedUntil: undefined }))
+  return Buffer.compare(labelsOf(a), labelsOf(b)) === 0
 }
 
-/**
- * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result has
- * the newest placement among these, and the newest name, metadata and expiry, and the latest replacement.
- *
- * @returns a revision; undefined if no user has asked to keep the pin
- */
-export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
-  const ranked = values
-    .toSorted((a, b) => Number(beats(b, a)) - Number(beats(a, b)))
-    .map(({ value }) => ({ value, ...revisionOf(value) }))
-  const kept = ranked.find(({ value }) => !isRevision(value)) ?? ranked.find(({ survivesUnpin }) => survivesUnpin)
-  if (kept === undefined) return undefined
-  const family = ranked.filter(({ original }) => original === kept.original)
-  const placed = family.reduce((best, each) => (comparePlacements(each, best) > 0 ? each : best))
-  // In a tie, the policy in the metadata stays with the placement that was chosen for it.
-  const edited = family.reduce((best, each) => (each.edits > best.edits ? each : best), placed)
-  const replaced = family.find(({ setsReplacement }) => setsReplacement) ?? placed
-  const flags = { survivesUnpin: false, isReplaced: replaced.isReplaced, setsReplacement: false }
-  const revision = { ...placed, edits: edited.edits, ...flags }
-  return withRevision(combine(placed.value, edited.value, replaced.value), revision)
-}
-
-function combine(placed: Uint8Array, edited: Uint8Array, replaced: Uint8Array): Uint8Array {
-  try {
-    const [merged, source] = [withLabels(decodePin(placed), decodePin(edited)), decodePin(replaced)]
-    return encodePin(restamped(withControl(merged, { replacedBy: controlOf(source).replacedBy }), source))
-  } catch {
-    // Another peer may have written a value that is no pin.
-    return withoutRecord(placed)
-  }
-}
-
-function withoutRecord(value: Uint8Array): Uint8Array {
+export function withoutRevision(value: Uint8Array): Uint8Array {
   return isRevision(value) ? value.subarray(0, -FIELD_START.length - RECORD_SIZE) : value
 }
 
-function comparePlacements(a: Revision, b: Revision): number {
+export function comparePlacements(a: Revision, b: Revision): number {
   return a.placements - b.placements || a.moves - b.moves
 }
 

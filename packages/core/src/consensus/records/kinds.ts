@@ -9,6 +9,8 @@ import {
   isDefined,
   PinRequest,
   PublicKeys,
+  ReleaseRecord,
+  RemovedAlias,
   RoleRecord,
   SizeRecord,
   StoredPolicy,
@@ -116,8 +118,11 @@ export const REQUESTS = new RecordKind(
 /** By the full name of an alias. */
 export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 
+/** By the full name of an alias, whose version numbers continue if it is deployed again. */
+export const REMOVED_ALIASES = new RecordKind('removed-alias', RemovedAlias)
+
 /** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
-export const RELEASES = new RecordKind('released', EventRecord)
+export const RELEASES = new RecordKind('released', ReleaseRecord)
 
 /** By pin key. */
 export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
@@ -148,6 +153,7 @@ export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
   REVOKED_FAMILIES,
   REQUESTS,
   FOLLOW_FAILURES,
+  REMOVED_ALIASES,
   RELEASES,
   SIZES,
   DENIALS,

@@ -1,4 +1,5 @@
-import type { PinRequest, Usage } from '@ipfs-cluster/api'
+import type { Usage } from '@ipfs-cluster/api'
+import { PinRequest } from '@ipfs-cluster/api'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { CrdtKeys, Element, ValueChange } from '@ipfs-cluster/merkle-crdt'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -71,6 +72,13 @@ export class RecordIndex {
   /** Users who have a request for a pin key that has not failed. */
   async owners(key: string): Promise<string[]> {
     return [...readOwners(await this.#datastore.get(this.#key('owners', key))).keys()]
+  }
+
+  /** The pin keys that have {@link owners}, in batches. */
+  async *requestedKeys(options: AbortOptions): AsyncGenerator<string[]> {
+    const prefix = this.#key('owners', '')
+    for await (const keys of this.#datastore.keys({ prefix }, options))
+      yield keys.map((key) => key.slice(prefix.length))
   }
 
   /** Those of some pin keys that have {@link owners}. */
@@ -155,6 +163,12 @@ export class RecordIndex {
     return { key, dueAt: timeOfDigits(time), cause: cause as DueCause, subject }
   }
 
+  /** The request of a `removed` entry, as it was before. It may only have been edited. */
+  async removedRequest({ key }: DueEntry): Promise<PinRequest | undefined> {
+    const value = await this.#datastore.get(key)
+    return value?.length ? PinRequest.fromJSON(readJson(value, {})) : undefined
+  }
+
   dequeue({ key }: DueEntry): Promise<void> {
     return this.#datastore.delete(key)
   }
@@ -222,7 +236,9 @@ export class RecordIndex {
       ...(request.alias === undefined ? [] : [toggle(this.#key('versions', requestKey(request)), by)]),
       ...(replacedBy === undefined ? [] : [toggle(this.#key('predecessors', owner, pinKey(replacedBy), id), by)]),
       ...times.map((time) => toggle(this.#key('due', timeDigits(time), 'ending', requestKey(request)), by)),
-      ...(failure === '' ? [this.#enqueue(by > 0 ? 'added' : 'removed', pinKey(cid))] : [])
+      ...(failure === ''
+        ? [by > 0 ? this.#enqueue('added', pinKey(cid)) : this.#enqueue('removed', pinKey(cid), request)]
+        : [])
     ]
   }
 
@@ -286,8 +302,9 @@ export class RecordIndex {
   }
 
   /** Each entry has its own key, so that finishing one cannot drop a later entry for the same CID. */
-  #enqueue(cause: DueCause, subject: string): Write {
-    return toggle(this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence++)), 1)
+  #enqueue(cause: DueCause, subject: string, request?: PinRequest): Write {
+    const key = this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence++))
+    return { type: 'put', key, value: request === undefined ? EMPTY : Buffer.from(PinRequest.toText(request)) }
   }
 
   async #below(prefix: string): Promise<string[]> {

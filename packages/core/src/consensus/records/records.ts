@@ -17,6 +17,7 @@ import type {
 import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import { DENIALS, REQUESTS, SIZES, USERS } from './kinds.ts'
 import type { RecordKind } from './kinds.ts'
 import { LossWatch } from './loss-watch.ts'
@@ -141,6 +142,16 @@ export class Records implements Startable {
       }
     })
     this.#loss = new LossWatch(this.#set, components.mark, log)
+  }
+
+  /** The latest changes on this peer. */
+  get heads(): readonly CID[] {
+    return this.#set.heads
+  }
+
+  /** See `MerkleCrdt.syncFrom`. */
+  syncFrom(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean> {
+    return this.#set.syncFrom(heads, from, timeout)
   }
 
   /** Number of records. */

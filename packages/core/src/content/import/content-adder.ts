@@ -86,6 +86,7 @@ class AddRun {
     // A CAR does not mark its roots.
     if (session.roots[0] !== undefined) counter.endDag(session.roots[0])
     const { isConversion = false, isPolicyNamed = false, pinRoots } = this.#options
+    await this.#options.beforePin?.(session.roots)
     await target.complete(session.roots, { signal: this.#signal, isConversion, isPolicyNamed, pinRoots })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
     const details = [this.#redundancy, target.details].filter((text) => text !== undefined)

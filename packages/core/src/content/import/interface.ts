@@ -121,6 +121,8 @@ export interface AddOptions extends PinAddedOptions {
   onBlock?: ((bytes: number) => void) | undefined
   /** Receives the size of a DAG in bytes before it is pinned. Not called if it has missing or unrelated blocks. */
   onSize?: ((root: CID, bytes: number) => void) | undefined
+  /** Called with the roots just before they are pinned. */
+  beforePin?: ((roots: readonly CID[]) => Promise<void>) | undefined
 }
 
 export interface RelocateOptions extends AbortOptions {

@@ -8,6 +8,8 @@ export type HolderState =
   | { readonly node: 'down' | 'unknown' }
   | {
       readonly node: 'up'
+      /** Peers that share an IPFS node hold one replica together. */
+      readonly nodeId?: string | undefined
       readonly isFull: boolean
       /** See `PeerHoldings`. */
       readonly isLimited?: boolean | undefined
@@ -117,8 +119,12 @@ export class Holders {
     const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
     const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
     const claimed: PeerId[] = []
+    const nodes = new Set<string>()
     for (const [i, peer] of [...allocated, ...others].entries()) {
-      const presence = presenceOn(this.peers.get(peer), key ?? '', i < allocated.length)
+      const state = this.peers.get(peer)
+      const node = (state?.node === 'up' && state.nodeId) || peer
+      const presence = nodes.has(node) ? 'missing' : presenceOn(state, key ?? '', i < allocated.length)
+      if (presence !== 'missing') nodes.add(node)
       const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
       if (isClaim) claimed.push(peer)
       found[

@@ -32,6 +32,8 @@ export interface HoldingsWatchComponents {
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): HoldingsSource
+  /** ID of the IPFS node of a peer; empty if it is unknown. */
+  nodeOf(peer: PeerId): string
   datastore: LedgerStore
 }
 
@@ -230,6 +232,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {
     watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
+    // An untrusted peer could name the node of another one to hide its replicas.
+    if (watched.state.node === 'up' && this.#components.isTrusted(peer))
+      watched.state = { ...watched.state, nodeId: this.#components.nodeOf(peer) || undefined }
     const load = report?.holdings.load
     watched.load =
       load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined

@@ -81,7 +81,8 @@ export async function restoreBlocks(
   }
 }
 
-function isIntact({ cid, data }: Block): boolean {
+/** @throws ClusterError if the hash function is unknown */
+export function isIntact({ cid, data }: Block): boolean {
   try {
     verifyBlock({ cid: rawAlias(cid), data })
     return true

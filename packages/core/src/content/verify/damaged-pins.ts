@@ -1,6 +1,6 @@
 import { cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
@@ -15,7 +15,7 @@ import {
   mergeSorted,
   settledDetail
 } from '../../tracker/index.ts'
-import type { Holdings, ListPinsOptions, MemberEntry, PinTracker } from '../../tracker/index.ts'
+import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 
 /** Maximum number of recorded pins. Further ones are found again by the next scrub. */
 const MAX_PINS = 10_000
@@ -31,6 +31,8 @@ export interface DamagedPinsComponents {
 
 /** The pins of this peer with damage that is not repaired yet. The IPFS node still lists them as pinned. */
 export class DamagedPins {
+  /** Emits the key of each pin whose damage is new. */
+  readonly events = new EventBus<{ damage: string }>()
   readonly #components: DamagedPinsComponents
   readonly #ledger: Ledger
   readonly #log: Logger
@@ -51,6 +53,7 @@ export class DamagedPins {
   async add(cid: CID): Promise<void> {
     const key = pinKey(cid)
     if (this.#keys.has(key) ? !this.#unsaved.has(key) : this.#keys.size >= MAX_PINS) return
+    if (!this.#keys.has(key)) this.events.emit('damage', key)
     this.#keys.add(key)
     try {
       await this.#ledger.put(key)
@@ -90,6 +93,14 @@ export class DamagedPins {
     if (this.#keys.size === 0 || info.status !== 'pinned' || !this.#keys.has(pinKey(info.cid))) return info
     const detail = { ...settledDetail('pin_error', DAMAGED), reason: 'the peer retries the repair periodically' }
     return { ...asDamaged(info), detail }
+  }
+
+  /** Counts damaged replicas as failed pins. */
+  async correctCounts(counts: StatusCounts): Promise<StatusCounts> {
+    const { pinned = 0, pin_error: failed = 0 } = counts.statuses
+    const damaged = Math.min(pinned, (await this.list()).length)
+    if (damaged === 0) return counts
+    return { ...counts, statuses: { ...counts.statuses, pinned: pinned - damaged, pin_error: failed + damaged } }
   }
 
   /** Lists the statuses of the tracker, with damaged replicas as failed pins. */

@@ -51,7 +51,10 @@ export function memberCalls({ peers, consensus, metrics, known, trust, finder }:
 
 async function hasContent(member: Member, cid: CID, options: AbortOptions = {}): Promise<boolean> {
   try {
-    const { status } = await member.status(cid, { signal: withTimeout(MEMBER_TIMEOUT, options.signal) })
+    const { status } = await member.status(cid, {
+      readsBytes: true,
+      signal: withTimeout(MEMBER_TIMEOUT, options.signal)
+    })
     return status === 'pinned'
   } catch (err) {
     options.signal?.throwIfAborted()

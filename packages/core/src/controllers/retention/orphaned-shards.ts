@@ -15,6 +15,7 @@ import { controlKey } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { KnownMembers } from '../../members/known-members.ts'
 import type { Ownership } from '../../members/ownership.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { ChildPins } from '../../operations/pin/sharded/child-pins.ts'
 import type { RecentShards } from '../../operations/pin/sharded/recent-shards.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
@@ -33,6 +34,7 @@ export interface OrphanedShardsComponents {
   ownership: Pick<Ownership, 'isOwner'>
   known: Pick<KnownMembers, 'isForgotten'>
   childPins: Pick<ChildPins, 'isActive' | 'collect'>
+  removalGate: Pick<RemovalGate, 'allows'>
 }
 
 export function orphanedShardsController({
@@ -40,7 +42,8 @@ export function orphanedShardsController({
   state,
   ownership,
   known,
-  childPins
+  childPins,
+  removalGate
 }: OrphanedShardsComponents): Controller {
   function isOrphan(pin: Pin): boolean {
     const peer = leaseHolderOf(pin)
@@ -62,9 +65,11 @@ export function orphanedShardsController({
       })
       yield* orphans
     },
+    backoff: { initial: 1000, max: 60_000 },
     async reconcile(key, { signal }) {
+      if (!(await removalGate.allows({ signal }))) return 'wait'
       const pin = await state.get(pinKeyToCid(key), { signal })
-      if (pin !== undefined && isOrphan(pin)) await childPins.collect(pin, { signal })
+      return pin !== undefined && isOrphan(pin) ? childPins.collect(pin, { signal }) : undefined
     }
   }
 }

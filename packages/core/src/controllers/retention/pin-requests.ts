@@ -2,13 +2,13 @@
  * Keeps the pinset consistent with the pin requests, which replicate independently of it.
  *
  * States: a pin request ends when it expires, or when its replacement is replicated. After the last one for a CID, the pin
- * is *released*: it gets an expiry, and a release record. A pin request that arrives late clears the expiry, or pins the
- * CID again.
+ * is *released*: it gets an expiry, and a release record. A live pin request clears any expiry, and pins the CID again
+ * if the pinset lacks it, whatever the cause.
  *
  * Invariant: a pin is released only after a peer has seen the removal of a pin request. Their absence is no evidence,
  * because records can be lost or late.
  *
- * Restart: the record index stores the due work with each change, and the release records are listed periodically.
+ * Restart: the record index stores the due work with each change, and releases and missing pins are listed periodically.
  */
 import { Time } from '@ipfs-cluster/api'
 import type { PinRequest } from '@ipfs-cluster/api'
@@ -16,22 +16,29 @@ import type { EventSource, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { RELEASES, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { denialId, DENIALS, requestKey } from '../../consensus/records/kinds.ts'
 import type { ClusterEvents } from '../../members/events.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import { MAX_PARALLEL_CHANGES } from '../../operations/pin/defaults.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
+import { withRequests } from '../../operations/removal/owners.ts'
+import type { Owners } from '../../operations/removal/owners.ts'
+import type { Removals } from '../../operations/removal/removals.ts'
+import type { Trash } from '../../operations/removal/trash.ts'
 import type { PinRequests } from '../../operations/requests/index.ts'
+import { PIN_LAG } from '../../operations/requests/request-view.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { isRequested, neverExpires } from '../../state/index.ts'
+import { isExpired, isRequested } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
+import { isHeldForRequests, keepsAllOf, PERMANENT, retentionOf, sharedPin } from '../../state/retention.ts'
 import type { Attempt, Controller } from '../runtime/index.ts'
-import type { Removals } from './removals.ts'
 
 /** Milliseconds between two listings of the due work, and of all releases. */
 const INTERVAL = 5000
 const SWEEP_INTERVAL = 10 * 60_000
 
-/** Milliseconds for which a pin request that arrives late restores a released pin. */
+/** Milliseconds for which a release record is kept. */
 const RELEASE_RETENTION = 30 * 86_400_000
 
 const OPTIONS = {
@@ -42,13 +49,16 @@ const OPTIONS = {
 } as const
 
 export interface PinRequestComponents {
-  state: Pick<PinState, 'get'>
+  state: Pick<PinState, 'get' | 'has' | 'getStored'>
   records: Records
   events: EventSource<ClusterEvents>
   requests: PinRequests
   pinning: Pick<Pinning, 'pinRequested'>
   confirmations: Pick<Confirmations, 'confirm'>
   removals: Pick<Removals, 'release'>
+  removalGate: Pick<RemovalGate, 'allows' | 'sync'>
+  owners: Owners
+  trash: Pick<Trash, 'restoreRequested'>
 }
 
 /** Follows the changes of pin requests. Its keys are the due entries of the record index. */
@@ -65,7 +75,10 @@ export function pinRequestController(components: PinRequestComponents): Controll
     async reconcile(key, attempt) {
       const entry = records.index.dueEntry(key)
       if (entry.cause === 'ending') return removeIfEnded(components, entry.subject, attempt)
-      const result = await reconcilePin(components, entry.subject, entry.cause === 'removed', attempt)
+      const removed = await records.index.removedRequest(entry)
+      const result =
+        (removed && (await recordRemoval(components, removed, attempt))) ??
+        (await reconcilePin(components, entry.subject, attempt))
       return result ?? records.index.dequeue(entry)
     }
   }
@@ -73,7 +86,7 @@ export function pinRequestController(components: PinRequestComponents): Controll
 
 /** Follows the changes of requested pins, and deletes old releases. Its keys are those of pins. */
 export function releaseController(components: PinRequestComponents): Controller {
-  const { records, events } = components
+  const { state, records, events, removalGate } = components
   return {
     ...OPTIONS,
     name: 'releases',
@@ -82,75 +95,114 @@ export function releaseController(components: PinRequestComponents): Controller 
       // The records that explain a change of a pin can arrive shortly after it.
       const add = (cid: CID): void => void (records.tracksRequests && queue.add(pinKey(cid), INTERVAL / 2))
       const subscriptions = [
-        events.on('pin:put', ({ pin }) => void (isRequested(pin) && add(pin.cid))),
+        events.on(
+          'pin:put',
+          ({ pin }) => void (records.tracksRequests && !keepsAllOf(retentionOf(pin), PERMANENT) && add(pin.cid))
+        ),
         events.on('pin:delete', ({ cid }) => add(cid))
       ]
       return () => subscriptions.forEach((unsubscribe) => unsubscribe())
     },
-    async *keys() {
+    async *keys({ signal }) {
       for await (const ids of records.ids(RELEASES)) yield* ids.filter(isPinKey)
+      for await (const keys of records.index.requestedKeys({ signal }))
+        yield* new Set(keys).difference(new Set((await state.getStored(keys)).map(({ key }) => key)))
     },
     async reconcile(key, attempt) {
-      if ((await reconcilePin(components, key, false, attempt)) === 'wait') return 'wait'
-      const release = await records.get(RELEASES, key)
-      const isOld = release !== undefined && Date.now() - release.at.toMilliseconds() > RELEASE_RETENTION
-      return isOld && attempt.owns(pinKeyToCid(key)) ? records.change([RELEASES.delete(key)]) : undefined
+      const result = await reconcilePin(components, key, attempt)
+      const deadline = ((await records.get(RELEASES, key))?.at.toMilliseconds() ?? Infinity) + RELEASE_RETENTION
+      if (result !== undefined || Date.now() < deadline || !attempt.owns(pinKeyToCid(key))) return result
+      if (await removalGate.allows({ deadline, signal: attempt.signal })) await records.change([RELEASES.delete(key)])
     }
   }
 }
 
-/** @param hasLostRequest - true if this peer has seen the removal of a pin request for the CID */
-function reconcilePin(
-  { state, records, requests, pinning, removals }: PinRequestComponents,
-  key: string,
-  hasLostRequest: boolean,
+/** Writes the evidence for a release after the last pin request. Otherwise, passes the choice of the policy on. */
+function recordRemoval(
+  { state, records, requests, owners }: PinRequestComponents,
+  request: PinRequest,
   { signal, owns }: Attempt
 ): Promise<WorkResult> {
+  const [{ cid }, key] = [request, pinKey(request.cid)]
   return requests.exclusively(key, async (): Promise<WorkResult> => {
-    const cid = pinKeyToCid(key)
-    const [pin, owners, isReleased] = await Promise.all([
-      state.get(cid, { signal }),
-      records.index.owners(key),
-      records.has(RELEASES, key)
-    ])
-    if (owners.length > 0) {
-      // A pin that is absent without a release was removed by an operator, or has not arrived yet.
-      const mustRestore = pin === undefined ? isReleased : isRequested(pin) && !neverExpires(pin)
-      if (!mustRestore) return
-      if (!owns(cid)) return 'wait'
-      await pinning.pinRequested(cid, { signal, ...(await requests.requestedPlacement(key)), isAccepted: true })
-      if (pin === undefined) await records.change([RELEASES.delete(key)])
-      return
+    const [pin, oldest] = await Promise.all([state.get(cid, { signal }), requests.oldest(key)])
+    if (oldest !== undefined) {
+      if (oldest.id <= request.id || (await owners.pendingPolicy(pin)) === undefined) return
+      return owns(cid) ? owners.followPolicy(cid, { signal }) : 'wait'
     }
-    const isHeld = pin !== undefined && isRequested(pin) && neverExpires(pin)
-    if (!(isReleased ? isHeld : hasLostRequest)) return
-    if (!owns(cid)) return 'wait'
-    if (!isReleased) await records.change([RELEASES.put(key, { at: Time.now() })])
-    if (isHeld) await removals.release(pin, { signal })
+    // A request that still exists has failed. Under the claim of an operator, nothing goes to the trash.
+    const isRestorable = pin !== undefined && isRequested(pin) && !(await records.has(REQUESTS, requestKey(request)))
+    const before = await records.get(RELEASES, key)
+    const release = withRequests(before, isRestorable ? [request] : [])
+    if (release === before) return
+    return owns(cid) ? records.change([RELEASES.put(key, release)]) : 'wait'
+  })
+}
+
+async function reconcilePin(components: PinRequestComponents, key: string, attempt: Attempt): Promise<WorkResult> {
+  const { state, records, owners, removals } = components
+  const cid = pinKeyToCid(key)
+  const [pin, hasOwners] = await Promise.all([state.get(cid), owners.exist(key)])
+  if (hasOwners)
+    return pin !== undefined && sharedPin(pin, Infinity) === pin ? undefined : repin(components, cid, attempt)
+  if (pin === undefined || !isHeldForRequests(pin) || !(await records.has(RELEASES, key))) return
+  return attempt.owns(cid) && (await removals.release(pin, { signal: attempt.signal })) ? undefined : 'wait'
+}
+
+/** Gives a live owner their pin. Keeping needs no majority. */
+async function repin(
+  { state, records, requests, pinning, owners, trash, removalGate }: PinRequestComponents,
+  cid: CID,
+  { signal, age, owns }: Attempt
+): Promise<WorkResult> {
+  const key = pinKey(cid)
+  if (!(await state.has(cid))) {
+    // The pin of a new request is still on its way, and a second one would compete with its placement.
+    const created = (await requests.oldest(key))?.created.toMilliseconds() ?? 0
+    if (Date.now() - created < PIN_LAG && age() < PIN_LAG && !(await records.has(RELEASES, key))) return 'wait'
+    owners.reportUnpinned(key)
+  }
+  if (!owns(cid)) return 'wait'
+  await removalGate.sync({ signal })
+  await requests.exclusively(key, async () => {
+    if (!(await owners.exist(key))) return
+    if (!(await state.has(cid))) {
+      const release = await records.get(RELEASES, key)
+      if (release?.takedown !== undefined && (await records.has(DENIALS, denialId(cid))))
+        return requests.failAll(key, () => release)
+      await trash.restoreRequested(cid, { signal })
+    }
+    await pinning.pinRequested(cid, { signal, ...(await requests.requestedPlacement(key)), isAccepted: true })
+    await records.change([RELEASES.delete(key)])
   })
 }
 
 async function removeIfEnded(
-  { state, records, requests, confirmations }: PinRequestComponents,
+  { state, records, requests, confirmations, removalGate }: PinRequestComponents,
   id: string,
   { signal, owns }: Attempt
 ): Promise<WorkResult> {
   const request = await records.get(REQUESTS, id)
   if (request === undefined) return
   if (!owns(request.cid)) return 'wait'
-  if (hasExpired(request)) return requests.update(request, (current) => (hasExpired(current) ? undefined : current))
+  if (isExpired(request, Time.now())) {
+    const deadline = request.expireAt.toMilliseconds()
+    if (!(await removalGate.allows({ deadline, signal }))) return 'wait'
+    return requests.update(request, (current) => (current.expireAt.toMilliseconds() === deadline ? undefined : current))
+  }
   const { owner, replacedBy } = request
   if (replacedBy === undefined) return
-  const [pin, successors] = await Promise.all([
-    state.get(replacedBy, { signal }),
-    requests.find(owner, pinKey(replacedBy))
-  ])
   // Two pin requests that replace each other must not both be removed.
-  const isKept = successors.some((each) => each.failure === '' && each.replacedBy === undefined)
-  if (pin === undefined || !isKept || (await confirmations.confirm(pin, { signal })) !== undefined) return 'wait'
+  const successors = async (): Promise<PinRequest[]> =>
+    (await requests.find(owner, pinKey(replacedBy))).filter((each) => each.replacedBy === undefined)
+  // The successor has expired, or was removed concurrently, so the user gets the hidden request back.
+  if ((await successors()).length === 0)
+    return requests.update(request, (current) =>
+      replacedBy.equals(current.replacedBy) ? { ...current, replacedBy: undefined } : current
+    )
+  const pin = await state.get(replacedBy, { signal })
+  if (pin === undefined || (await confirmations.confirm(pin, { signal })) !== undefined) return 'wait'
+  if (!(await removalGate.allows({ signal }))) return 'wait'
+  if (!(await successors()).some((each) => each.failure === '')) return 'wait'
   await requests.update(request, (current) => (replacedBy.equals(current.replacedBy) ? undefined : current))
-}
-
-function hasExpired({ expireAt }: PinRequest): boolean {
-  return !expireAt.isZero && expireAt.toMilliseconds() <= Date.now()
 }

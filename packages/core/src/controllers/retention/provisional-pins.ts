@@ -10,8 +10,9 @@
  *
  * Restart: provisional pins are in a ledger, and their timeout starts again.
  */
-import { cidToText, parseCid, Time } from '@ipfs-cluster/api'
+import { cidToText, emptyPin, parseCid, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { pinKey } from '../../state/codec/index.ts'
 import { withPin } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -27,6 +28,7 @@ import { Ledger } from '../../state/index.ts'
 import type { LedgerStore } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
 import { operationFor } from '../../tracker/index.ts'
+import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { Controller } from '../runtime/index.ts'
 
 /** Depth of a recursive pin. */
@@ -36,7 +38,8 @@ export interface ProvisionalPinsComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'get' | 'has'>
-  ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus' | 'unpin'>
+  ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus'>
+  localTrash: Pick<LocalTrash, 'get' | 'beforePin' | 'discard'>
   datastore: LedgerStore
   events: EventSource<ClusterEvents>
   consensus: Pick<Consensus, 'quorum'>
@@ -115,7 +118,7 @@ export class ProvisionalPins implements Controller, Startable {
     if (isPinned) return this.#forget(text)
     if (this.#mayLackPin(pin)) return
     pin.timeLeft -= elapsed
-    if (pin.timeLeft <= 0) await this.#unpin(text, { signal })
+    if (pin.timeLeft <= 0) await this.#discard(text, { signal })
   }
 
   /** True if a CID has a provisional pin. */
@@ -145,10 +148,14 @@ export class ProvisionalPins implements Controller, Startable {
   /** @returns false if the IPFS node has pinned the CID already; that pin must not be removed later */
   async #record(cid: CID, uploader: PeerId, options: AbortOptions): Promise<boolean> {
     const text = cidToText(cid)
-    const status = await this.#components.ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
-    if (isPinnedAs(status, RECURSIVE) && !this.#pins.has(text)) return false
+    const { ipfs, localTrash } = this.#components
+    // The pin of trash is no protection, because it can be purged during the upload.
+    const isTrash = (await localTrash.get(pinKey(cid))) !== undefined
+    const status = await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
+    if (isPinnedAs(status, RECURSIVE) && !isTrash && !this.#pins.has(text)) return false
     const { uploaders } = this.#add(text, [...(this.#pins.get(text)?.uploaders ?? []), uploader])
     await this.#ledger.put(text, [...uploaders].join(' '))
+    await localTrash.beforePin(emptyPin(cid), options)
     return true
   }
 
@@ -192,7 +199,7 @@ export class ProvisionalPins implements Controller, Startable {
     await this.#ledger.delete(text)
   }
 
-  async #unpin(text: string, options: AbortOptions): Promise<void> {
+  async #discard(text: string, options: AbortOptions): Promise<void> {
     const { state, ipfs } = this.#components
     const cid = parseCid(text)
     const pin = await state.get(cid, options)
@@ -203,7 +210,7 @@ export class ProvisionalPins implements Controller, Startable {
       else await this.#forget(text)
       return
     }
-    await ipfs.unpin(cid, options)
+    await this.#components.localTrash.discard(cid, options)
     this.#components.log.info(`${text} was added but never pinned here: releasing its blocks for garbage collection`)
     await this.#forget(text)
   }

@@ -19,18 +19,17 @@ import type { ClusterEvents } from '../../members/events.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import { MAX_REPLACEMENTS } from '../../operations/pin/replacements.ts'
 import type { PendingReplacement, Replacements } from '../../operations/pin/replacements.ts'
+import type { Removals } from '../../operations/removal/removals.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Attempt, Controller } from '../runtime/index.ts'
-import type { Removals } from './removals.ts'
 
 const KEY = controlKey('replacedBy')
 
 /** Successors that are followed in search of a cycle. A longer chain shrinks from its end. */
 const MAX_CHAIN = 100
 
-const DEFERRED =
-  'waiting for the latest changes to the pin and its pin requests. If a trusted peer is down, start it or remove it'
+const DEFERRED = 'waiting for the latest changes of the other peers. Run "ipfs-cluster-ctl health checks"'
 
 export interface ReplacementComponents {
   log: Logger
@@ -74,7 +73,7 @@ export function replacementController(components: ReplacementComponents): Contro
     if (!isActing || obstacle !== undefined || !isIndexed || (await whyCanceled(pin, pending))) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
-    const result = await removals.retire(pin, { signal })
+    const result = await removals.retire(pin, { signal, isStillDue: async () => !(await whyCanceled(pin, pending)) })
     if (result === 'deferred') return void (pending.reason = DEFERRED)
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`
     log.info(result === 'kept' ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)

@@ -180,7 +180,8 @@ export class PinWatch implements Startable {
     const { pin, failure, result } = subject
     if (failure !== '') return { writes: [removal], result: await result(failure) }
     // A request can arrive before its pin.
-    const unconfirmed = pin === undefined ? NO_PIN : await this.#components.confirmations.confirm(pin, { signal })
+    const unconfirmed =
+      pin === undefined ? NO_PIN : await this.#components.confirmations.confirm(pin, { readsBytes: false, signal })
     if (unconfirmed === undefined) return { writes: [removal], result: await result('') }
 
     const isOverdue = Date.now() - item.watchedAt > MAX_DAYS * DAY

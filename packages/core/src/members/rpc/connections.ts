@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
+import { EXTENSION_PROTOCOL, persistentNetwork, RPC_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
 import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
@@ -85,6 +85,10 @@ export function openConnections(
           : new RemoteMember(limited.rpc, peer, limited.extensions, suspects),
       addresses: () => net.addresses(),
       addressesOf: (peers) => net.addressesOf(peers),
+      async isGoPeer(peer) {
+        const protocols = await net.protocolsOf(peer)
+        return protocols.includes(RPC_PROTOCOL) && !protocols.includes(EXTENSION_PROTOCOL)
+      },
       isIsolated: () => net.isIsolated?.() === true,
       bandwidthByProtocol: () => net.bandwidthByProtocol()
     }

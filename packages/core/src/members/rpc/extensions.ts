@@ -6,6 +6,7 @@ import { holdingsMsgpack } from '../../content/replicas/index.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
+import { syncMsgpack } from './sync-message.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -29,6 +30,7 @@ const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
 export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
     Report: unary(msgpack.empty, peerReportMsgpack, 'trusted'),
+    Sync: unary(syncMsgpack, syncMsgpack, 'trusted'),
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
   }),
   IPFSConnector: defineService('IPFSConnector', {
@@ -40,6 +42,8 @@ export const EXTENSIONS = {
     Holdings: unary(msgpack.list(msgpack.cid), holdingsMsgpack, 'trusted', { maxReplyBytes: MAX_HOLDINGS_REPLY }),
     /** The argument is one CID, or empty for all retained content. */
     Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
+    /** Like `Status`, after a sample of the replica. */
+    Sample: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted'),
     Verify: unary(msgpack.cid, replicaReadingMsgpack, 'trusted')
   }),

@@ -13,7 +13,7 @@ import type { ReplicaReading } from '../../content/verify/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
 import { EXTENSIONS } from './extensions.ts'
-import type { Member, MemberListOptions } from '../member.ts'
+import type { Member, MemberListOptions, MemberStatusOptions } from '../member.ts'
 import type { PeerReport } from '../peer-report.ts'
 import { listRemote } from './remote-listing.ts'
 
@@ -56,7 +56,12 @@ export class RemoteMember implements Member {
     return this.#rpc.stream(this.#peer, Cluster.Peers, [], options)
   }
 
-  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
+  async status(cid: CID, { readsBytes = false, ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
+    if (readsBytes && (await this.#extensions?.offeredBy(this.#peer, options)) === true)
+      return this.#statusOf(
+        cid,
+        await this.#callWithTimeout(EXTENSIONS.PinTracker.Sample, cid, options, this.#extensions?.rpc)
+      )
     return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Status, cid, options))
   }
 
@@ -177,11 +182,16 @@ export class RemoteMember implements Member {
     )
   }
 
-  async #callWithTimeout<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions = {}): Promise<R> {
+  async #callWithTimeout<A, R>(
+    method: UnaryMethod<A, R>,
+    argument: A,
+    options: AbortOptions = {},
+    rpc = this.#rpc
+  ): Promise<R> {
     using detection = new DeadPeerDetection(this.#detection(options))
     detection.resume()
     return await withDeadline(MEMBER_TIMEOUT, detection.signal, (signal) =>
-      this.#rpc.call(this.#peer, method, argument, { signal })
+      rpc.call(this.#peer, method, argument, { signal })
     )
   }
 

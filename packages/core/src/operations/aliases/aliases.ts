@@ -7,6 +7,8 @@ import type { Denials } from '../../access/denylist/index.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
 import { CLUSTER_OWNER, FOLLOW_FAILURES, SIZES, USERS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { REMOVED_ALIASES } from '../../consensus/records/kinds.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { policyNameOf, withoutControl, withPolicyName } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
@@ -36,12 +38,13 @@ export interface AliasesComponents {
   peerId: PeerId
   records: Records
   table: AliasTable
-  requests: Pick<PinRequests, 'find' | 'put' | 'update' | 'remove'>
+  requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'checkWritable' | 'checkFactors'>
   denials: Pick<Denials, 'denies'>
   policies: Pick<Policies, 'select'>
   confirmations: Pick<Confirmations, 'confirm'>
+  removalGate: Pick<RemovalGate, 'allows' | 'whyNeverSynced'>
 }
 
 /** The settings of a new version. */
@@ -115,13 +118,14 @@ export class Aliases {
     deployment: Deployment,
     put: Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
   ): Promise<void> {
-    const { peerId: peer, table, requests } = this.#components
+    const { peerId: peer, table, requests, records } = this.#components
     await this.#changes.run(alias.owner, async () => {
       const options = await this.prepare(alias, deployment, put)
       const { name, metadata, origins, replicationFactorMin, replicationFactorMax } = options
       const history = table.history(fullName(alias))
       const { keep = history.keep, follow } = deployment
-      const number = (history.newest?.alias.number ?? 0) + 1
+      const removed = await records.get(REMOVED_ALIASES, fullName(alias))
+      const number = Math.max(history.newest?.alias.number ?? 0, removed?.number ?? 0) + 1
       const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
       await requests.put(alias.owner, cid, () => labels, {
         ...put,
@@ -163,30 +167,16 @@ export class Aliases {
   remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {
     const { records, requests } = this.#components
     return this.#changes.run(alias.owner, async () => {
-      const { versions, current } = await this.#latest(alias, abort)
-      if (versions.length === 0) throw unknownAlias(alias)
+      const { versions, current, newest } = await this.#latest(alias, abort)
+      if (newest === undefined) throw unknownAlias(alias)
+      await records.change([
+        REMOVED_ALIASES.put(fullName(alias), { number: newest.alias.number, current: current?.id ?? '' })
+      ])
       // The current version goes last, so that an interruption cannot publish an older one.
       await requests.remove(versions.filter((version) => version !== current))
       await requests.remove(versions)
       await records.change([FOLLOW_FAILURES.delete(fullName(alias))])
     })
-  }
-
-  /**
-   * Keeps operators from taking their own sites offline by mistake. They can still remove the content of users.
-   *
-   * @throws ClusterError `ERR_ALIAS_CONFLICT` if the CID is the current version of an alias of the cluster
-   */
-  async checkUnpin(cid: CID): Promise<void> {
-    const { records, requests, table } = this.#components
-    if (!records.tracksRequests) return
-    for (const { id, alias } of await requests.find(CLUSTER_OWNER, pinKey(cid))) {
-      if (alias === undefined || table.history(alias.name).current?.id !== id) continue
-      throw new ClusterError(
-        'ERR_ALIAS_CONFLICT',
-        `cannot unpin the current version of the alias ${quote(alias.name)}. Deploy another version, roll back or remove the alias first`
-      )
-    }
   }
 
   /** Marks the replicated versions of an alias as ready, and prunes it. Several peers can do so at the same time. */
@@ -198,6 +188,7 @@ export class Aliases {
         stored.alias?.readyAt.isZero === true ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } } : stored
       )
     }
+    if (table.history(name).obsolete.length === 0 || !(await this.#components.removalGate.allows(options))) return
     for (const version of table.history(name).obsolete) {
       const isObsolete = (): boolean => table.history(name).obsolete.some(({ id }) => id === version.id)
       await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
@@ -223,6 +214,12 @@ export class Aliases {
     const { pinning, records, table } = this.#components
     pinning.checkWritable()
     await records.caughtUp(options)
+    const reason = await this.#components.removalGate.whyNeverSynced(options)
+    if (reason !== undefined)
+      throw new ClusterError(
+        'ERR_RECORDS_INCOMPLETE',
+        `cannot change the alias: ${reason}. Use another peer, or remove a lost peer with "ipfs-cluster-ctl peers rm PEER"`
+      )
     if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return table.history(fullName(alias))
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',

@@ -22,12 +22,13 @@ export function versionId({ alias, id }: Version): string {
 export class History {
   /** Newest first. The request ID starts with a time, but it only orders versions with the same number. */
   readonly versions: readonly Version[]
-  /** The newest version that has reached its minimum number of replicas. */
+  /** The newest version that has reached its minimum number of replicas. If an operator has removed that, no older one takes over. */
   readonly current: Version | undefined
 
   constructor(versions: readonly Version[] = []) {
     this.versions = versions.toSorted((a, b) => b.alias.number - a.alias.number || compareText(b.id, a.id))
-    this.current = this.versions.find(isReady)
+    const published = this.versions.find(({ alias }) => !alias.readyAt.isZero)
+    this.current = published?.failure === '' ? published : undefined
   }
 
   get newest(): Version | undefined {
@@ -54,10 +55,19 @@ export class History {
 
   /** The versions to prune. Unfinished deployments and repetitions of a CID do not displace a rollback target. */
   get obsolete(): Version[] {
-    const { versions, current } = this
-    const unfinished = versions.slice(0, current && versions.indexOf(current))
+    const { versions } = this
+    const published = versions.find(({ alias }) => !alias.readyAt.isZero)
+    const unfinished = versions.slice(0, published && versions.indexOf(published))
+    // A peer that lacked some versions gives a later deployment a lower number.
+    const later = versions.filter(
+      (version) =>
+        published !== undefined &&
+        isReady(version) &&
+        version.alias.peer !== published.alias.peer &&
+        version.id > published.id
+    )
     const changes = versions.filter(isReady).filter(({ cid }, i, all) => !cid.equals(all[i - 1]?.cid))
-    const kept = new Set([...unfinished.slice(0, MAX_UNFINISHED), ...changes.slice(0, this.keep)])
+    const kept = new Set([published, later[0], ...unfinished.slice(0, MAX_UNFINISHED), ...changes.slice(0, this.keep)])
     return versions.filter((version) => !kept.has(version))
   }
 

@@ -17,6 +17,8 @@ import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 /** Shards whose peers are asked at the same time. */
 const SHARDS_AT_ONCE = 8
 
+const SHARED_NODE = 'an allocated peer uses the IPFS node of this peer. Give each peer its own node'
+
 /** Why a pin is not known to have its minimum of replicas. */
 export interface Unconfirmed {
   readonly reason: string
@@ -33,6 +35,10 @@ export interface ConfirmOptions extends AbortOptions {
   onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
   /** Replicas of each allocated pin and shard that are sufficient. Absent: its minimum. */
   replicas?: number | undefined
+  /** Set it to false if no removal depends on the result, so that the peers need not sample their replicas. @default true */
+  readsBytes?: boolean
+  /** ID of the IPFS node that is about to unpin the content. @default none */
+  releasingNode?: string | undefined
 }
 
 export interface ConfirmationsComponents extends MetaPinSources {
@@ -52,7 +58,8 @@ export interface ConfirmationsComponents extends MetaPinSources {
  * (docs/decisions/0047-safe-release.md).
  *
  * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
- * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. So a peer that waits to
+ * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. Peers of this
+ * implementation also sample its blocks. Peers that share an IPFS node count once. A peer that waits to
  * release the content never confirms, and two peers cannot release it by relying on each other.
  */
 export class Confirmations {
@@ -96,7 +103,9 @@ export class Confirmations {
     const live = new Set(this.#components.livePeers())
     const down = peers.filter((peer) => !live.has(peer)).map((peer) => this.#obstacle(peer, 'down'))
     const asked = peers.length - down.length < needed ? [] : peers.filter((peer) => live.has(peer))
-    const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options)))
+    const nodes = new Set<string>()
+    const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options, nodes)))
+    if (nodes.has(options.releasingNode ?? '')) return summarize(SHARED_NODE)
     const obstacles = answers.filter((answer) => answer !== undefined)
     const holders = asked.filter((_, i) => answers[i] === undefined)
     if (this.isConfirmedBy(pin, holders)) return undefined
@@ -121,7 +130,10 @@ export class Confirmations {
     return { ...summarize('no trusted peer has a replica', obstacles), ...(isFailed && { isFailed }) }
   }
 
-  async #confirmShards({ cid, reference }: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+  async #confirmShards(
+    { cid, reference }: Pin,
+    { releasingNode: _, ...options }: ConfirmOptions
+  ): Promise<Unconfirmed | undefined> {
     const { state } = this.#components
     const clusterDag = reference === null ? undefined : await state.get(reference, options)
     if (clusterDag === undefined) return summarize('its list of shards is not pinned')
@@ -144,12 +156,28 @@ export class Confirmations {
     return this.#confirmAny(clusterDag.cid, options)
   }
 
-  /** @returns undefined if the peer confirms its replica */
-  async #ask(peer: PeerId, cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+  /**
+   * @param nodes - the IPFS nodes that have confirmed so far, to which that of the peer is added
+   * @returns undefined if the peer confirms its replica
+   */
+  async #ask(
+    peer: PeerId,
+    cid: CID,
+    options: ConfirmOptions,
+    nodes = new Set<string>()
+  ): Promise<Unconfirmed | undefined> {
     try {
       const member = this.#components.member(peer)
-      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { signal }))
-      if (info.status === 'pinned' && info.cid.equals(cid)) return undefined
+      const { readsBytes = true } = options
+      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) =>
+        member.status(cid, { readsBytes, signal })
+      )
+      if (info.status === 'pinned' && info.cid.equals(cid)) {
+        // An untrusted peer could name the node of another one.
+        const node = (this.#components.isTrusted(peer) && info.ipfsPeerId) || peer
+        if (nodes.has(node)) return this.#obstacle(peer, 'shares its IPFS node with another peer')
+        return void nodes.add(node)
+      }
       // An untrusted peer could report progress forever.
       if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
       return { ...this.#obstacle(peer, plainReason(info.error) || info.status), hasError: info.status === 'pin_error' }

@@ -19,3 +19,6 @@ export const STATE_CHECK_INTERVAL = 20
 
 /** Every peer. */
 export const DEFAULT_REPLICATION_FACTOR = -1
+
+/** Time between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
+export const DEFAULT_GRACE_PERIOD = 3_600_000

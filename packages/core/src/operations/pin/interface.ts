@@ -19,6 +19,13 @@ export interface PinCidOptions extends ChangeOptions {
   isAdded?: boolean
 }
 
+export interface UnpinCidOptions extends ChangeOptions {
+  /** Removes all owners. The role `user` cannot set it. @default false */
+  force?: boolean | undefined
+  /** Returns or throws as usual, but changes nothing. @default false */
+  dryRun?: boolean | undefined
+}
+
 export interface ChangePinOptions extends ChangeOptions {
   /**
    * Pin the CID if it is not pinned.

@@ -5,7 +5,9 @@ import {
   controlOf,
   defaultPinOptions,
   emptyPin,
+  isReleased,
   pinWithOptions,
+  POLICY_KEY,
   SCHEDULING_LABELS,
   Time,
   withControl,
@@ -20,22 +22,18 @@ import { withChosenPeers } from '../../allocation/allocator/index.ts'
 import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../../allocation/allocator/index.ts'
 import { factorsOf, haveSameFactors } from '../../allocation/policies/index.ts'
 import type { Cause, PinWriter } from '../../consensus/index.ts'
-import type { ChangeOptions, Consensus, UnpinOptions } from '../../consensus/interface.ts'
+import type { ChangeOptions, Consensus } from '../../consensus/interface.ts'
 import type { ChildPin, PinAddedOptions, PinChildOptions } from '../../content/import/interface.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import { isSamePin } from '../../state/codec/pin.ts'
 import {
-  asOperatorPin,
   asRequested,
-  isBefore,
   isCodedPin,
-  isExpired,
   isPinnedEverywhere,
   isReplicated,
   isRequested,
   moveOf,
-  neverExpires,
   notPinned,
   policyNameOf,
   unreadablePin,
@@ -43,6 +41,7 @@ import {
   withMove,
   withPolicyName
 } from '../../state/index.ts'
+import { asOperatorPin, isHeldForRequests, keepsAllOf, retentionOf, sharedPin } from '../../state/retention.ts'
 import { MAX_PARALLEL_CHANGES } from './defaults.ts'
 import type { ChangePinOptions, ResolveOptions } from './interface.ts'
 import {
@@ -51,7 +50,6 @@ import {
   checkExpiry,
   checkPinType,
   checkRepin,
-  checkUnpin,
   withReplicationFactors
 } from './pin-checks.ts'
 import type { ReplicationDefaults } from './pin-checks.ts'
@@ -178,20 +176,32 @@ export class Pinning {
     const { writer, denials } = this.#components
     if (create) await denials.check(cid)
     const edit = async (existing: Pin | undefined): Promise<Pin> => {
-      const base = create ? asOperatorPin(existing ?? emptyPin(cid)) : (existing ?? (await this.#throwMissing(cid)))
-      checkChange(base, changes)
-      const changed = withControl(withPinChanges(base, changes), controlOf(base))
-      const wanted = await this.#pinPolicies.change(changed, existing, changes, options)
-      const isReallocated = existing === undefined || requiresAllocation(existing, changes)
-      const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, existing, options)
-      await this.#pinPolicies.updateShards(prepared, existing, options)
-      return !create && isSamePin(base, prepared) ? base : prepared
+      const current = existing ?? (create ? emptyPin(cid) : await this.#throwMissing(cid))
+      // The expiry of an operator applies to their claim, and creates one.
+      const { claim, end } = retentionOf(current)
+      const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
+      return this.#changed(base, existing, changes, options)
     }
     const causeOf = (before: Pin | undefined, after: Pin): Cause => {
       if (options.transitionFrom !== undefined) return 'placement'
       return create || (before !== undefined && isExtended(before, after)) ? 'keep' : 'edit'
     }
     return (await writer.update(cid, causeOf, edit, options)).pin
+  }
+
+  async #changed(
+    base: Pin,
+    existing: Pin | undefined,
+    changes: PinChanges,
+    options: TransitionOptions & AllocateOptions
+  ): Promise<Pin> {
+    checkChange(base, changes)
+    const changed = withControl(withPinChanges(base, changes), controlOf(base))
+    const wanted = await this.#pinPolicies.change(changed, existing, changes, options)
+    const isReallocated = existing === undefined || requiresAllocation(existing, changes)
+    const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, existing, options)
+    await this.#pinPolicies.updateShards(prepared, existing, options)
+    return isSamePin(base, prepared) ? base : prepared
   }
 
   /** Reallocates the pins of a peer that is about to be removed, as the Go release does. Logs failures. */
@@ -256,32 +266,16 @@ export class Pinning {
     const edit = async (read: Pin | undefined): Promise<Pin> => {
       // An unreadable pin may be that of an operator.
       const existing = read ?? ((await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined)
-      if (existing !== undefined) return keptForRequest(existing, origins, policies.find(policyNameOf(existing))?.name)
+      if (existing !== undefined) {
+        const kept = keptForRequest(existing, origins)
+        // The policy of former owners does not apply to the new one.
+        const name = isReleased(existing) && !isAccepted ? policyNameOf(desired) : undefined
+        if (name === undefined || name === policyNameOf(existing)) return kept
+        return this.#changed(kept, existing, { metadata: { [POLICY_KEY]: name } }, options)
+      }
       return this.#prepare({ ...desired, allocations: [...allocations], origins }, undefined, options)
     }
     return (await writer.update(cid, 'keep', edit, options)).pin
-  }
-
-  /** @returns the removed pin; of type `bad-type` if it could not be decoded */
-  async unpin(cid: CID, options: ChangeOptions = {}): Promise<Pin> {
-    this.checkWritable()
-    const pin = await this.get(cid, options).catch((err: unknown): Pin => {
-      if (err instanceof ClusterError && err.code === 'ERR_PIN_UNREADABLE')
-        return { ...emptyPin(cid), type: 'bad-type' }
-      throw err
-    })
-    await this.remove(pin, options)
-    return pin
-  }
-
-  /** Removes a pin with its child pins. @returns false if `ifUnchanged` is set, and the pin has changed */
-  async remove(pin: Pin, options: UnpinOptions): Promise<boolean> {
-    checkUnpin(pin)
-    const unpin = (): Promise<boolean> => this.#components.writer.remove(pin, options)
-    const { ifUnchanged: _, ...ofChildren } = options
-    const isRemoved = await (pin.type === 'meta-pin' ? this.#childPins.remove(pin, unpin, ofChildren) : unpin())
-    if (isRemoved) this.#changeLog.debug('removed from the pinset', `removed ${cidToText(pin.cid)} from the pinset`)
-    return isRemoved
   }
 
   /** The shards and the cluster DAG of a sharded pin; empty for any other CID. */
@@ -412,7 +406,7 @@ export class Pinning {
       withMoveOf(existing, { ...pin, allocations: await this.#allocations(pin, existing, options) })
     const where = isPinnedEverywhere(placed) ? 'everywhere' : `on ${placed.allocations?.join(', ')}`
     this.#changeLog.debug('added to the pinset', `pinning ${cidToText(pin.cid)} ${where}`)
-    return withChosenPeers(placed, this.#components.isTrustedToStore)
+    return withChosenPeers(withRequestsOf(existing, placed), this.#components.isTrustedToStore)
   }
 
   /**
@@ -535,7 +529,10 @@ export class Pinning {
     if (isCodedPin(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
     const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
-    await this.#components.writer.put(placed, options)
+    await this.#components.writer.put(withRequestsOf(replaced, placed), {
+      ...options,
+      ...(replaced && { isRepin: true })
+    })
     return placed
   }
 }
@@ -568,18 +565,21 @@ function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
 }
 
 /** An existing pin after a user has requested its CID. Requests are always recursive. */
-function keptForRequest(existing: Pin, origins: Multiaddr[], policy: string | undefined): Pin {
+function keptForRequest(existing: Pin, origins: Multiaddr[]): Pin {
   if (existing.type !== 'pin' && existing.type !== 'meta-pin') {
     throw new ClusterError('ERR_PIN_CONFLICT', 'this CID belongs to sharded content. Pin the root CID instead')
   }
-  const pin = existing.type === 'pin' ? withPinChanges(existing, { mode: 'recursive' }) : existing
-  if (isRequested(pin)) return { ...pin, expireAt: Time.ZERO, ...(origins.length > 0 && { origins }) }
-  return isExpired(pin, Time.now()) ? asRequested(pin, policy) : pin
+  return { ...sharedPin(existing, Infinity), ...(isRequested(existing) && origins.length > 0 && { origins }) }
 }
 
-/** True if a pin expires later than before, or no longer at all. */
+/** The expiry of an operator does not end a pin that other owners have. */
+function withRequestsOf(existing: Pin | undefined, pin: Pin): Pin {
+  return existing !== undefined && isHeldForRequests(existing) ? sharedPin(pin, Infinity) : pin
+}
+
+/** True if a pin is kept for longer than before, or for another owner. */
 function isExtended(before: Pin, after: Pin): boolean {
-  return !neverExpires(before) && (neverExpires(after) || isBefore(before.expireAt, after.expireAt))
+  return !keepsAllOf(retentionOf(before), retentionOf(after))
 }
 
 /** A change that keeps the peers and the factors of a pin lets its move continue. Any other change ends it. */

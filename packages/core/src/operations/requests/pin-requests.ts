@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { ClusterError, Time } from '@ipfs-cluster/api'
-import type { AliasTag, PeerId, PinOptions, PinRequest, User } from '@ipfs-cluster/api'
+import type { AliasTag, PeerId, Pin, PinOptions, PinRequest, ReleaseRecord, User } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -8,6 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Users } from '../../access/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Denials } from '../../access/denylist/index.ts'
+import { retentionOf } from '../../state/retention.ts'
 import type { Pinning, RequestedPlacement } from '../pin/pinning.ts'
 import {
   CLUSTER_OWNER,
@@ -26,7 +27,7 @@ import type { Policies } from '../../allocation/policies/index.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
 import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
-import { ownedPin } from './request-view.ts'
+import { ownedPin, TAKEDOWN } from './request-view.ts'
 
 /** Requests of one user for one CID, which are read together. */
 const MAX_DUPLICATES = 1000
@@ -123,9 +124,17 @@ export class PinRequests {
     return this.#components.policies.selectFor(await this.#components.users.get(owner), policyNameOf(labels))
   }
 
+  /** The oldest live request for a pin key, which chooses the placement. */
+  async oldest(key: string): Promise<PinRequest | undefined> {
+    let oldest: PinRequest | undefined
+    for await (const request of this.ofOwners(key))
+      if (request.failure === '' && (oldest === undefined || request.id < oldest.id)) oldest = request
+    return oldest
+  }
+
   /** The placement for a pin key whose requests were accepted earlier. */
   async requestedPlacement(key: string): Promise<RequestedPlacement> {
-    const { value: request } = await this.ofOwners(key).next()
+    const request = await this.oldest(key)
     const policy = request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
     return { policy, factors: request?.alias }
   }
@@ -150,6 +159,7 @@ export class PinRequests {
     return this.exclusively(key, async () => {
       // Before the request is written, because other peers act on it.
       await this.#components.denials.check(cid)
+      checkNotDirect(await this.#components.state.get(cid))
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)
@@ -240,11 +250,40 @@ export class PinRequests {
     }
   }
 
-  /** Fails all requests for a CID permanently, so that they no longer keep it pinned. */
-  async failAll(cid: CID, failure: string): Promise<void> {
-    if (!this.#records.tracksRequests) return
-    for await (const request of this.ofOwners(pinKey(cid)))
-      await this.update(request, (current) => ({ ...current, failure }))
+  /**
+   * Fails the live requests for a pin key on behalf of an operator. Call it within {@link exclusively}.
+   *
+   * @param release - precedes the failures, so that no other peer writes a release of its own
+   */
+  async failAll(key: string, release: (failed: PinRequest[]) => ReleaseRecord): Promise<void> {
+    const live = (await Array.fromAsync(this.ofOwners(key))).filter((request) => request.failure === '')
+    const failed = live.map((request) => ({ ...request, failure: TAKEDOWN }))
+    await this.#records.change([
+      RELEASES.put(key, release(failed.map((request) => ({ ...request, name: '', metadata: {}, origins: [] })))),
+      ...failed.map((request) => REQUESTS.put(requestKey(request), request))
+    ])
+  }
+
+  /**
+   * Writes a request from the trash, without its pin. Call it within {@link exclusively}.
+   *
+   * @param options - `bytes` is the size of the content, if the trash has it. An operator is not bound by quotas
+   * @throws ClusterError `ERR_QUOTA`
+   */
+  restore(request: PinRequest, options: { bytes: number | undefined; checksQuota: boolean }): Promise<void> {
+    const [{ owner, id }, key] = [request, pinKey(request.cid)]
+    return this.#byOwner.run(owner, async () => {
+      const bytes = (await this.#records.get(SIZES, key))?.bytes ?? options.bytes
+      const existing = await this.find(owner, key)
+      if (options.checksQuota)
+        checkQuotas(await this.#components.users.get(owner), {
+          isNewRequest: existing.every((each) => each.id !== id),
+          isNewContent: existing.every(({ failure }) => failure !== ''),
+          bytes
+        })
+      const size = bytes === undefined ? [] : [SIZES.put(key, { bytes })]
+      await this.#records.change([...size, REQUESTS.put(requestKey(request), request)])
+    })
   }
 
   /** Fails the requests for a pin key whose owners have fewer bytes left than a fetch has already received. */
@@ -311,4 +350,13 @@ export class PinRequests {
     const time = (this.#lastCreated = Math.max(Date.now(), this.#lastCreated + 1))
     return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }
   }
+}
+
+/** A request would make the pin recursive, and no quota would bound that. */
+function checkNotDirect(pin: Pin | undefined): void {
+  if (pin === undefined || !retentionOf(pin).isDirect) return
+  throw new ClusterError(
+    'ERR_PIN_OWNED',
+    'cannot pin this CID: an operator has pinned only its root block. Ask them to remove that pin'
+  )
 }

@@ -1,14 +1,15 @@
 import { emptyPin } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
+import { policyNameOf, withPolicyName } from '../../state/policy-pins.ts'
 import type { OwnedPin } from './interface.ts'
 
 /** Milliseconds for which a new request can lack its pin, because the two replicate independently. */
-const PIN_LAG = 10_000
+export const PIN_LAG = 10_000
 
 /** Failure of the requests of a pin that an operator has removed. */
 export const TAKEDOWN = 'an operator removed the pin'
 
-const NO_PIN = `the CID is not in the pinset: ${TAKEDOWN}, or the request was interrupted. Pin the CID again, or unpin it`
+const NO_PIN = 'the CID is not in the pinset. The cluster pins it again automatically'
 
 /**
  * Joins a request with its shared pin. Fields of the pin are copied by name, so that a new field is hidden by default.
@@ -30,6 +31,9 @@ export function ownedPin(request: PinRequest, shared: Pin | undefined): OwnedPin
   const { type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax } = shared
   return {
     request,
-    pin: { ...own, type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax }
+    pin: withPolicyName(
+      { ...own, type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax },
+      policyNameOf(shared) ?? policyNameOf(request)
+    )
   }
 }

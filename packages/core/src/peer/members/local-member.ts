@@ -25,6 +25,7 @@ import { noHoldings } from '../../content/replicas/index.ts'
 import type { PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
+import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
 import type { HealthRegistry, OpenApi } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
@@ -33,10 +34,12 @@ import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
 import type { Disk, DiskUsage } from '../../members/disk-usage.ts'
-import type { ClusterNetwork, Member, PutBlocksOptions } from '../../members/member.ts'
+import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { TrustWatch } from '../../members/trust-watch.ts'
 import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { LocalPeer } from './interface.ts'
 
 export interface LocalMemberComponents {
@@ -53,7 +56,10 @@ export interface LocalMemberComponents {
   capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
-  damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings'>
+  damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
+  sampler: Sampler
+  localTrash: Pick<LocalTrash, 'usage'>
+  removalGate: Pick<RemovalGate, 'obstacle'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
   /** Absent: other peers find the log empty. */
@@ -119,8 +125,13 @@ export class LocalMember implements Member, LocalPeer {
     }
   }
 
-  async status(cid: CID, options?: AbortOptions): Promise<PinInfo> {
-    return this.#correct(await this.#components.tracker.status(cid, options), options)
+  async status(cid: CID, { readsBytes = false, ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
+    const { tracker, sampler } = this.#components
+    const info = await this.#correct(await tracker.status(cid, options), options)
+    if (!readsBytes || info.status !== 'pinned') return info
+    await sampler.check(cid, options)
+    // The pin can also have moved while its blocks were read.
+    return this.status(cid, options)
   }
 
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
@@ -136,7 +147,8 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async pinCounts(options?: AbortOptions): Promise<StatusCounts> {
-    const counts = await this.#components.tracker.counts(options)
+    const { tracker, damaged } = this.#components
+    const counts = await damaged.correctCounts(await tracker.counts(options))
     return this.#isUnreadable ? outageCounts(counts) : counts
   }
 
@@ -170,17 +182,21 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #checkHoldings(): Promise<PeerHoldings> {
-    const { ipfs, tracker, consensus } = this.#components
-    const isBehind = lacksChanges(consensus) || (consensus.outage ?? consensus.fault) !== undefined
+    const { ipfs, tracker, consensus, sampler } = this.#components
+    // A Raft member that has just started knows of no missing entries.
+    const isSyncing = consensus.quorum !== undefined && consensus.progress?.state === 'syncing'
+    const isBehind = isSyncing || lacksChanges(consensus) || (consensus.outage ?? consensus.fault) !== undefined
     this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
     const isNodeNew = !this.#wasNodeUp
     try {
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
         const { repoSize } = await ipfs.repoStat({ signal })
+        await sampler.audit(isNodeNew, { signal })
         const held = await this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
         const { inProgress, failed } = tracker.operationTotals()
         return {
           ...held,
+          ...(sampler.isInDoubt && { unlisted: held.pinsetSize }),
           load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
         }
       })
@@ -212,7 +228,8 @@ export class LocalMember implements Member, LocalPeer {
     const { peerId, peername, ipfs } = this.#components
     const keys: IpfsRepoGc[] = []
     for await (const key of ipfs.repoGc(options)) keys.push(key)
-    return { peer: peerId, peername, keys, error: '' }
+    const trash = this.#components.localTrash.usage
+    return { peer: peerId, peername, keys, error: '', ...(trash.pins > 0 && { trash }) }
   }
 
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
@@ -242,6 +259,7 @@ export class LocalMember implements Member, LocalPeer {
     const openApis = this.#components.openApis
       .filter(({ isExposed }) => isExposed || records.hasUsers)
       .map(({ name }) => name)
+    const removalObstacle = this.#components.removalGate.obstacle
     const problems = await health.evaluate({
       ...bucket,
       ...repoStat,
@@ -250,6 +268,7 @@ export class LocalMember implements Member, LocalPeer {
       ipfsNetwork,
       diskFree: disk?.free,
       historyFaults,
+      removalObstacle,
       openApis
     })
     return {
@@ -262,6 +281,7 @@ export class LocalMember implements Member, LocalPeer {
       apiUrl: this.#components.apiUrl(),
       stalled: stalled?.slice(),
       ...(historyFaults.length > 0 && { historyFaults }),
+      ...(removalObstacle !== undefined && { removalObstacle }),
       ...(openApis.length > 0 && { openApis })
     }
   }

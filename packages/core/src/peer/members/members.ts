@@ -36,8 +36,11 @@ import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { DownMember, KnownMembers } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
-import { pingOf } from '../../members/metrics.ts'
+import { livePeers, pingOf } from '../../members/metrics.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
+import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
+import type { Owners } from '../../operations/removal/owners.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import type { ClusterMembers, OverviewOptions } from './interface.ts'
 
@@ -53,6 +56,9 @@ export interface MembersComponents
   events: EventSource<ClusterEvents>
   holdings: Pick<HoldingsWatch, 'latest' | 'loads'>
   repair: Pick<Repair, 'progress' | 'removeDrained'>
+  schedulingStates: SchedulingStates
+  removalGate: Pick<RemovalGate, 'expects'>
+  owners: Pick<Owners, 'countUnpinned'>
   pinning: Pick<Pinning, 'reallocateFrom'>
 }
 
@@ -114,12 +120,15 @@ export class Members implements ClusterMembers, Startable {
   }
 
   async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { log, consensus } = this.#components
-    // CRDT has no membership, so there is only a drained peer to forget.
-    const isForgotten = consensus.quorum === undefined && (await this.#components.repair.removeDrained(peer, options))
-    if (!isForgotten) {
+    const { log, peerId, consensus, metrics, schedulingStates, removalGate } = this.#components
+    const isCrdt = consensus.quorum === undefined
+    if (!isCrdt || !(await this.#components.repair.removeDrained(peer, options))) {
       await this.#components.pinning.reallocateFrom(peer, options)
-      await consensus.removePeer(peer, options)
+      // CRDT has no membership, so only a peer that is down can be removed. That must not cancel its drain.
+      const isDown = !livePeers(metrics, peerId).includes(peer) && schedulingStates.kindOf(peer) !== 'drain'
+      if (isCrdt && isDown && (await removalGate.expects(peer)))
+        await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
+      else await consensus.removePeer(peer, options)
     }
     log.info(`Peer removed ${peer}`)
   }

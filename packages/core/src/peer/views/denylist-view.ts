@@ -1,9 +1,9 @@
+import { pinKey } from '../../state/codec/index.ts'
 import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
 import { spellingsOf } from '../../access/denylist/index.ts'
 import type { ClusterDenylist } from '../../access/denylist/index.ts'
 import type { ClusterContent } from '../../content/content.ts'
-import { TAKEDOWN } from '../../operations/requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
 import { reads } from './bound-methods.ts'
@@ -14,7 +14,7 @@ import { reads } from './bound-methods.ts'
  * @param unpin - admits and audits each removal for that caller
  */
 export function denylistView(
-  { denials, consensus, requests }: UseCases,
+  { denials, consensus, owners, trash }: UseCases,
   { call }: Gate,
   unpin: Cluster['unpin']
 ): ClusterDenylist {
@@ -24,12 +24,14 @@ export function denylistView(
       // First, so that no user can pin the content again between the two steps.
       const denial = await call({ kind: 'deny', cid }, { signal }, () => denials.add(cid, reason))
       const pins: CID[] = []
-      for (const each of spellingsOf(cid)) {
-        const isPinned = await consensus.state.has(each)
-        if (isPinned) pins.push(each)
-        // A request can arrive before its pin.
-        if (unpins) await (isPinned ? unpin(each, { isTakedown: true }) : requests.failAll(each, TAKEDOWN))
-      }
+      const spellings = [...spellingsOf(cid)]
+      for (const each of spellings) if (await consensus.state.has(each)) pins.push(each)
+      if (unpins)
+        await trash.takeDown(cid, spellings, async (each) => {
+          // A request can arrive before its pin.
+          if ((await consensus.state.has(each)) || (await owners.exist(pinKey(each))))
+            await unpin(each, { force: true })
+        })
       return { denial, unpinned: unpins ? pins : [], pinned: unpins ? [] : pins }
     },
     remove: (cid, options) => call({ kind: 'remove-denial', cid }, options, () => denials.remove(cid))

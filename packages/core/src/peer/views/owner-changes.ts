@@ -17,6 +17,7 @@ import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
 import { withAliases } from './aliases-view.ts'
+import { callUnpin } from './removal-views.ts'
 import { uploadRequested } from './requested-upload.ts'
 
 /** Segments of a path that a user can resolve. */
@@ -92,16 +93,18 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
   }
 
   const unpin: Cluster['unpin'] = (cid, options) =>
-    call({ kind: 'unpin', cid }, options, async () => {
+    callUnpin(gate, cid, options, async () => {
       const all = await requestsFor(cid)
-      await requests.remove(all)
-      await requests.endReplacements(owner, cid, 'restore')
+      if (options?.dryRun !== true) {
+        await requests.remove(all)
+        await requests.endReplacements(owner, cid, 'restore')
+      }
       return (await requests.join(all[0])).pin
     })
 
   const reserve: OwnedRequests['reserve'] = () => reservations.reserve(owner, caller.token?.maxBytes)
 
-  const upload: Cluster['add'] = async function* (entries, params, { signal } = {}) {
+  const upload: Cluster['add'] = async function* (entries, params, { signal, beforePin } = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
     // A token for uploads must not rename an existing request, or make it expire.
@@ -110,6 +113,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
     const placed = { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }
     yield* uploadRequested(useCases, entries, placed, {
       signal,
+      beforePin,
       user: owner,
       token,
       request: (root, options) => requests.put(owner, root, labelsFor, options)
@@ -138,7 +142,8 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
         async () => {
           if (create) return (await requests.put(owner, cid, (previous) => labelsOf(changed(previous)), { signal })).pin
           const [request] = await requestsFor(cid)
-          if (![undefined, policyNameOf(request)].includes(policyNameOf(changed(request))))
+          const effective = policyNameOf((await requests.join(request)).pin)
+          if (![undefined, policyNameOf(request), effective].includes(policyNameOf(changed(request))))
             throw new ClusterError(
               'ERR_FORBIDDEN',
               'the role "user" cannot change the policy of a pin, which other users can share. Ask an operator'

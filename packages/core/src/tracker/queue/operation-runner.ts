@@ -51,10 +51,14 @@ export interface PinCallOptions extends AbortOptions {
 /**
  * Decides whether this peer may unpin content that the pinset allocates to others.
  *
- * @param options - `retainedFor`: milliseconds since the first refusal; 0 at the first request
+ * @param options - `retainedFor`: milliseconds since the first refusal; 0 at the first request. `releasingNode`: ID of
+ * the IPFS node of this peer
  * @returns the reason to keep the content; undefined if it may be released
  */
-export type ReleaseCheck = (pin: Pin, options: AbortOptions & { retainedFor: number }) => Promise<string | undefined>
+export type ReleaseCheck = (
+  pin: Pin,
+  options: AbortOptions & { retainedFor: number; releasingNode?: string }
+) => Promise<string | undefined>
 
 /** Components that the runner uses. */
 export interface OperationRunnerComponents {

@@ -34,7 +34,7 @@ export interface ShareComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'has' | 'list' | 'count'>
   datastore: Pick<Datastore, 'get' | 'getMany' | 'entries' | 'batch'>
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'ready' | 'repoGc' | 'getBlock' | 'dagSize'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinName' | 'pinStatus' | 'ready' | 'repoGc' | 'getBlock' | 'dagSize'>
   /** True while changes of the pinset are being fetched from other peers. */
   isBehind: () => boolean
   tracker: () => Pick<PinTracker, 'track' | 'recoverAll' | 'lastCounts' | 'operationTotals'>

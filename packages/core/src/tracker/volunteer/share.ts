@@ -13,7 +13,7 @@ import { isPinnedEverywhere } from '../../state/index.ts'
 import { Fetches } from './fetches.ts'
 import type { Fetch } from './fetches.ts'
 import type { ShareComponents, VolunteerInit } from './interface.ts'
-import { ShareLedger, undoPin } from './ledger.ts'
+import { PIN_NAME, ShareLedger, undoPin } from './ledger.ts'
 import type { LedgerEntry, ReplicaKind } from './ledger.ts'
 
 /** Fraction of the budget below which the share grows. */
@@ -158,18 +158,20 @@ export class Share implements PinShare, Startable {
     if (entry === undefined) return this.#components.ipfs.pin(pin, options)
     if (entry.bytes !== undefined) return
     const fetch: Fetch = { bytes: 0, isExact: false }
+    const named = this.#init.ownsNode === true ? options : { ...options, name: PIN_NAME }
     let isComplete = true
     try {
-      if (entry.kind === 'shared') isComplete = await this.#fetches.run(pin, fetch, options)
-      else await this.#components.ipfs.pin(pin, options)
+      if (entry.kind === 'shared') isComplete = await this.#fetches.run(pin, fetch, named)
+      else await this.#components.ipfs.pin(pin, named)
     } catch (err) {
       this.#garbage += fetch.bytes
       throw err
     }
     const bytes = fetch.isExact || !isComplete ? fetch.bytes : await this.#measure(pin, options)
+    const isNamed = named !== options && (await this.#components.ipfs.pinName?.(pin.cid, options)) === PIN_NAME
     await this.#exclusive(async () => {
       const fits = entry.kind === 'allocated' || (isComplete && bytes <= this.#space)
-      if (fits) return this.#ledger.replace(entry, { ...entry, bytes })
+      if (fits) return this.#ledger.replace(entry, { ...entry, bytes, ...(isNamed && { isNamed }) })
       await this.#skip(entry.cid, bytes)
       this.#garbage += bytes
       await this.#evict(entry, { signal: this.#stopped.signal })

@@ -1,9 +1,16 @@
-import { controlOf, defaultPinOptions, withControl } from '@ipfs-cluster/api'
+import { controlOf, defaultPinOptions, Time, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import { decodePin, encodePin } from '@ipfs-cluster/core/codec'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
-import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import { afterEach, describe, expect, it } from '@jest/globals'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { mergeValues } from '../../../src/consensus/crdt/merge-values.ts'
+import type { Cause } from '../../../src/consensus/interface.ts'
+import { PinWriter } from '../../../src/consensus/pin-writer.ts'
 import { reallocated } from '../../../src/controllers/placement/placement-rules.ts'
+import { asRequested } from '../../../src/state/control.ts'
+import { PERMANENT, retentionOf } from '../../../src/state/retention.ts'
+import type { Retention } from '../../../src/state/retention.ts'
 import { replacingPeer } from '../../controllers/retention/replacing-peer.ts'
 import type { ReplacingPeer } from '../../controllers/retention/replacing-peer.ts'
 import { testCid } from '../../tracker/fakes.ts'
@@ -89,8 +96,8 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     replacements.index(CID, withControl(pinOf(CID), { replacedBy: { cid: NEXT, timesPinned: 1, timestamp: 0 } }))
     return replacements.keepPredecessors(NEXT)
   }
-  const finish = async ({ pinning }: ReplacingPeer): Promise<void> =>
-    expect(await pinning.remove(await pinning.get(CID), { ifUnchanged: true })).toBe(true)
+  const finish = async ({ pinning, writer }: ReplacingPeer): Promise<void> =>
+    expect(await writer.removePin(await pinning.get(CID), { ifUnchanged: true })).toBe(true)
   const loop = ({ replacements }: ReplacingPeer): Promise<boolean> =>
     replacements.redirect({ from: CID, to: NEXT, reason: '' }, CID)
   type Step = (peer: ReplacingPeer) => Promise<unknown>
@@ -133,13 +140,83 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
   })
 })
 
-it.each([
-  ['meta-pin', true, 'deferred'],
-  ['meta-pin', false, 'removed'],
-  ['pin', true, 'removed']
-] as const)('a replaced %s, with a trusted peer offline: %s, is %s', async (type, isOffline, result) => {
-  const { removals, known, pinning } = replacingPeer(await start(new TestBlocks()), async () => undefined)
-  known.lacksTrustedMember = () => isOffline
-  jest.spyOn(pinning, 'remove').mockResolvedValue(true)
-  expect(await removals.retire({ ...pinOf(CID), type }, {})).toBe(result)
+describe.each([0, 1])('the retention of a pin, if replica %i has the longer history,', (longer) => {
+  type Step = (writer: PinWriter) => Promise<unknown>
+  const at = (n: number): Time => (n === Infinity ? Time.ZERO : new Time(4_000_000_000 + n))
+  const add =
+    (n: number, fields: Partial<Pin> = {}): Step =>
+    (writer) =>
+      writer.put({ ...pinOf(CID), expireAt: at(n), ...fields })
+  const edit =
+    (change: (pin: Pin) => Pin, cause: Cause = 'edit'): Step =>
+    (writer) =>
+      writer.update(CID, cause, (pin) => change(pin!))
+  const shorten = (n: number): Step => edit((pin) => ({ ...pin, expireAt: at(n) }))
+  const extend = (n: number): Step => edit((pin) => ({ ...pin, expireAt: at(n) }), 'keep')
+  const name = (text: string): Step => edit((pin) => ({ ...pin, name: text }))
+  const move = edit((pin) => ({ ...pin, allocations: [PEER_B] }), 'placement')
+  const request: Step = (writer) => writer.put(asRequested(pinOf(CID)))
+  const remove =
+    (cid = CID): Step =>
+    (writer) =>
+      writer.removePin(pinOf(cid))
+  const DAG = testCid(77)
+  const sharded = [add(Infinity, { cid: DAG, type: 'clusterdag-pin' }), add(1, { type: 'meta-pin', reference: DAG })]
+  const until = (n: number): Partial<Retention> => ({ end: 4_000_000_000 + n })
+
+  /** Runs each pair of step lists concurrently, and merges after it. */
+  async function outcome(...rounds: Step[][][]): Promise<Retention | undefined> {
+    const deltas = new TestBlocks()
+    const replicas = [await start(deltas), await start(deltas)]
+    for (const round of rounds) {
+      for (let i = 0; i < 4; i++) await replicas[longer]!.logPin(pinOf(testCid(50 + i)))
+      for (const [i, steps] of round.entries()) for (const step of steps) await step(new PinWriter(replicas[i]!))
+      for (const i of [0, 1, 0]) {
+        await replicas[i]!.syncFrom(replicas[1 - i]!.heads, PEER_A, 60_000)
+        await replicas[i]!.set.settled()
+        // A swap resolves the conflicts of its key before it fails.
+        await replicas[i]!.swapPin(pinOf(CID, 'no such version'), pinOf(CID))
+      }
+    }
+    const [a, b] = await Promise.all(replicas.map((replica) => replica.state.get(CID)))
+    expect(a).toEqual(b)
+    return a && retentionOf(a)
+  }
+
+  it.each<[string, Step[], Step[], Step[], Partial<Retention>]>([
+    ['keeps an extension beside renames', [add(1)], [extend(Infinity)], [name('a'), name('b')], PERMANENT],
+    ['keeps a shortening beside a rename and a move', [add(9)], [shorten(1)], [name('a'), move], until(1)],
+    ['is the later of two shortenings', [add(9)], [shorten(1)], [shorten(2)], until(2)],
+    ['follows a re-pin that a shortening has not seen', [add(9)], [shorten(1)], [extend(9)], until(9)],
+    ['is the later of two new pins', [], [add(1)], [add(2, { allocations: [PEER_B] })], until(2)],
+    ['is permanent if one new pin is', [], [add(1)], [add(Infinity)], PERMANENT],
+    ['is recursive if one new pin is', [], [add(Infinity, { mode: 'direct', maxDepth: 0 })], [add(1)], PERMANENT],
+    ['keeps the claim of the operator beside a request', [], [add(Infinity)], [request], PERMANENT],
+    ['keeps a request beside an expiring claim', [], [add(1)], [request], { claim: at(1).seconds, end: Infinity }],
+    [
+      'does not revive a claim that was removed',
+      [add(Infinity), move],
+      [edit(asRequested, 'keep')],
+      [name('a')],
+      { claim: -Infinity }
+    ],
+    ['ignores the move of a pin that was removed', [add(Infinity)], [remove(), add(1)], [move], until(1)],
+    ['keeps an extended sharded pin whose shards remain', sharded, [remove()], [extend(5)], until(5)]
+  ])('%s', async (_, common, a, b, expected) => {
+    expect(await outcome([common], [a, b])).toMatchObject(expected)
+  })
+
+  it('can be shortened below all writes that were merged', async () => {
+    expect(await outcome([[add(5)], [add(9)]], [[shorten(1)], [move]])).toMatchObject(until(1))
+  })
+
+  it('does not keep a sharded pin whose shards were removed', async () => {
+    expect(await outcome([sharded], [[remove(), remove(DAG)], [extend(5)]])).toBeUndefined()
+  })
+})
+
+it('lets a Go peer shorten the expiry of a pin', () => {
+  const [permanent, expiring] = [pinOf(CID), { ...pinOf(CID), expireAt: new Time(4_000_000_000) }]
+  const merged = mergeValues([permanent, expiring].map((pin, priority) => ({ value: encodePin(pin), priority })))
+  expect(decodePin(merged!).expireAt).toEqual(expiring.expireAt)
 })

@@ -4,10 +4,11 @@ import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { deltasFor } from '../../../../lib/merkle-crdt/src/set/changes.ts'
+import { mergeValues } from '../../../src/consensus/crdt/merge-values.ts'
 import { decodePin, encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { setChange } from '../../../src/consensus/crdt/local-changes.ts'
 import type { LocalChange } from '../../../src/consensus/crdt/local-changes.ts'
-import { covers, isRevision, mergeValues, revisionOf, withRevision } from '../../../src/consensus/crdt/revision.ts'
+import { covers, isRevision, revisionOf, withRevision } from '../../../src/consensus/crdt/revision.ts'
 import type { Revision } from '../../../src/consensus/crdt/revision.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
@@ -146,7 +147,7 @@ describe('a change of an existing pin', () => {
   it.each<[string, Partial<Pin>, Partial<Revision>]>([
     ['name', { name: 'new' }, { edits: 4 }],
     ['metadata', { metadata: { a: 'b' } }, { edits: 4 }],
-    ['expiry', { expireAt: new Time(1_900_000_000) }, { edits: 4 }],
+    ['expiry', { expireAt: new Time(1_900_000_000) }, {}],
     ['form', { type: 'meta-pin', reference: testCid(2) }, { placements: 2, moves: 0 }],
     ['replication factor', { replicationFactorMax: 2 }, { placements: 2, moves: 0 }],
     ['name and allocations', { name: 'new', allocations: [OTHER_PEER] }, { placements: 2, moves: 0, edits: 4 }],

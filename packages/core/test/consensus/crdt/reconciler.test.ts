@@ -448,6 +448,7 @@ class EditedPin {
   static async after(steps: readonly (Edit | Step)[]): Promise<{ pin: Pin | undefined; history: EditedPin }> {
     const all = (await peers(3)) as [Peer, Peer, Peer]
     const history = new EditedPin(all)
+    await all[0].pin(1, { name: 'cluster DAG' })
     await all[0].pin(0, { name: 'first', allocations: [PEER_A] })
     history.requests.add(all[0].replica.heads.ids()[0]!)
     await agree(all)
@@ -474,8 +475,7 @@ class EditedPin {
     const name = `name ${++this.#changes}`
     const allocations = [peerIdFromBytes(Buffer.from(peerIdToBytes(PEER_A)).fill(this.#changes, 6))]
     if (one.do === 'move') await peer.repair(0, allocations)
-    else if (one.do === 'convert')
-      await peer.edit(0, { type: 'meta-pin', reference: testCid(this.#changes), allocations })
+    else if (one.do === 'convert') await peer.edit(0, { type: 'meta-pin', reference: CIDS[1]!, allocations })
     else if (one.do === 'repin') await peer.repin(0, name)
     else await peer.edit(0, { name, expireAt: new Time(1_900_000_000 + this.#changes) }, one.do === 'extend')
     this.replaced.add(one.do === 'move' || one.do === 'convert' ? String(pin.allocations) : pin.name)

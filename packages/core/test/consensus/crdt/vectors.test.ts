@@ -1,10 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { parseCid } from '@ipfs-cluster/api'
-import { decodePin } from '@ipfs-cluster/core/codec'
+import { decodePin, encodePin } from '@ipfs-cluster/core/codec'
 import { crdtTopic } from '@ipfs-cluster/core/consensus/crdt'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { decodeBroadcast, encodeBroadcast } from '../../../../lib/merkle-crdt/src/sync/broadcast.ts'
+import { stampOf } from '../../../src/consensus/crdt/retention-stamps.ts'
 import { readVector } from '../../helpers/vectors.ts'
 import { dump, PEER_B, pinOf, TestBlocks, testReplica, TestTopic, vectorPin, withoutRevoked } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'
@@ -44,15 +45,18 @@ describe('a replica that is alone', () => {
       replica.events.length = 0
 
       await apply(step, replica, vector.steps)
+      // A direct or expiring pin ends with a retention stamp, which changes the hash of its block.
+      let isStamped = false
       if (step.block && step.broadcast_hex) {
         const expected = readBlock(Buffer.from(step.block.block_hex, 'hex'))
         const [made] = decodeBroadcast(topic.sent[0]!.data)
         const { delta, links } = readBlock((await replica.consensus.set.blocks.get(made!))!)
         expect([step.op, comparable(delta), links]).toEqual([step.op, comparable(expected.delta), expected.links])
+        isStamped = delta.elements.some(({ value }) => stampOf(value) !== undefined)
         source.bytes.set(expected.id, expected.bytes)
         head = step.block.cid
       }
-      if ((step.block?.delta?.tombstones.length ?? 0) < 2) {
+      if (!isStamped && (step.block?.delta?.tombstones.length ?? 0) < 2) {
         const stored = await dump(replica.datastore, '/c/')
         expect([step.op, stored]).toEqual([step.op, withoutRevoked(step.datastore_after)])
         expect(topic.sent.map(({ data }) => hex(data))).toEqual(step.broadcast_hex ? [step.broadcast_hex] : [])
@@ -80,7 +84,10 @@ describe('a replica that is alone', () => {
   }
 
   const comparable = ({ elements, tombstones, priority }: Delta): unknown => ({
-    elements: elements.map(({ key, value }) => [key, hex(value)]),
+    elements: elements.map(({ key, value }) => [
+      key,
+      hex(stampOf(value) === undefined ? value : value.subarray(0, encodePin(decodePin(value)).length))
+    ]),
     tombstones: tombstones.map(({ key, id }) => `${key} ${id}`).sort(),
     priority
   })

@@ -54,6 +54,7 @@ async function start(init: Partial<HoldingsWatchInit> = {}): Promise<void> {
       state,
       events,
       datastore,
+      nodeOf: () => '',
       heads: () => [],
       volunteers: () => [],
       livePeers: () => live,

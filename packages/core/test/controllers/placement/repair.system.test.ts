@@ -393,7 +393,7 @@ describe('a drain', () => {
     expect(cluster.of(B).schedulingStates()).toMatchObject([{ peer: A, kind: 'drain', pins: 3 }])
     await cluster.kill(A)
     await until('the peer is removed from the allocations', () => cluster.of(B).schedulingStates().length === 0)
-    expect(cluster.lines).toContain(`${A} was drained and has been removed`)
+    expect(cluster.lines).toContain(`${A} has been removed`)
     await cluster.startOne(A)
     expect(cluster.of(B).schedulingStates()).toEqual([])
   })

@@ -52,6 +52,7 @@ async function start(timeout: number): Promise<void> {
       log,
       peerId: PEER,
       ipfs: node,
+      localTrash: { get: async () => undefined, beforePin: async () => {}, discard: (cid) => node.unpin(cid) },
       state,
       datastore,
       events,

@@ -3,7 +3,8 @@ import { Users } from '../../../src/access/index.ts'
 import { PinWriter } from '../../../src/consensus/index.ts'
 import type { Consensus } from '../../../src/consensus/index.ts'
 import { Records } from '../../../src/consensus/records/index.ts'
-import { Removals } from '../../../src/controllers/retention/removals.ts'
+import { Owners } from '../../../src/operations/removal/owners.ts'
+import { Removals } from '../../../src/operations/removal/removals.ts'
 import { replacementController } from '../../../src/controllers/retention/replacements.ts'
 import type { ClusterEvents } from '../../../src/members/events.ts'
 import type { Confirmations } from '../../../src/operations/pin/confirmations.ts'
@@ -12,7 +13,7 @@ import { Replacements } from '../../../src/operations/pin/replacements.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { PinRequests } from '../../../src/operations/requests/index.ts'
 import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
-import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
+import { openGate, testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { scratchDatastore } from '../../helpers/datastore.ts'
 import { FakeIpfsNode } from '../../peer/fakes.ts'
 import { PEER } from '../../tracker/fakes.ts'
@@ -24,7 +25,6 @@ export interface ReplacingPeer {
   replacements: Replacements
   runtime: TestRuntime
   removals: Removals
-  known: { lacksTrustedMember: () => boolean }
 }
 
 /** Its runtime is not started. */
@@ -67,10 +67,10 @@ export function replacingPeer(
     { disableRepinning: true, followerMode: false, replicationFactorMin: 1, replicationFactorMax: 2 }
   )
   const requests = new PinRequests({ ...base, pinning, users: new Users(base.records) })
-  const known = { lacksTrustedMember: () => false }
-  const removals = new Removals({ ...base, pinning, requests, known }, 0)
   const replacements = new Replacements(base)
+  const parts = { ...base, pinning, requests, replacements, childPins: new ChildPins(base), removalGate: openGate() }
+  const removals = new Removals({ ...parts, owners: new Owners(parts) }, 0)
   const runtime = new TestRuntime(base)
   runtime.add(replacementController({ ...base, replacements, removals, confirmations: { confirm } }))
-  return { writer: base.writer, pinning, replacements, runtime, removals, known }
+  return { writer: base.writer, pinning, replacements, runtime, removals }
 }

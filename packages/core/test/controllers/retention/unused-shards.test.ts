@@ -8,7 +8,7 @@ import { unusedShardsController } from '../../../src/controllers/retention/unuse
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
 import { convertedPinsOf, withAddLease, withOwnShards } from '../../../src/state/child-pin-metadata.ts'
-import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
+import { openGate, testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 import { FakeIpfsNode, SyncingConsensus } from '../../peer/fakes.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
@@ -52,7 +52,9 @@ beforeEach(async () => {
   })
   start = () => {
     runtime = new TestRuntime({ state, events, ownership, freshness: testFreshness({ consensus }) })
-    runtime.run(unusedShardsController({ state, childPins, confirmations: { confirm } }, GRACE_PERIOD))
+    runtime.run(
+      unusedShardsController({ removalGate: openGate(), state, childPins, confirmations: { confirm } }, GRACE_PERIOD)
+    )
   }
   start()
 })
@@ -233,7 +235,7 @@ describe('a form with several roots', () => {
     putForm([ITEM, SECOND_ROOT])
     await convert()
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
-    await childPins.remove(consensus.state.now(SECOND_ROOT)!, () => consensus.logUnpin(testPin(SECOND_ROOT)), {})
+    await childPins.removeWith(consensus.state.now(SECOND_ROOT)!, () => consensus.logUnpin(testPin(SECOND_ROOT)), {})
     await childPins.sweep([consensus.state.now(SHARDS[0])!, consensus.state.now(BLOCK.cid)!], {})
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     isConfirmed = true

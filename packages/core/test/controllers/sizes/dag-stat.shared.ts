@@ -109,6 +109,7 @@ export function dagStatSuite(startNode: () => Promise<{ api: string; stop(): Pro
     await ipfs.putBlocks([leaf, root])
     const pin = await peer.cluster.pin(root.cid, { ...defaultPinOptions(), mode: 'direct' })
     await until(async () => (await ipfs.pinStatus(pin)) === 'direct')
+    await peer.cluster.pin(root.cid, defaultPinOptions())
     await user.pin(root.cid, defaultPinOptions())
     await expectDagStat(root.cid)
   })

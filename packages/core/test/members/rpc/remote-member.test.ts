@@ -168,7 +168,7 @@ describe('the extension protocol', () => {
 
   beforeEach(async () => {
     network = new MemoryNetwork()
-    await serveExtensions(extensionServices(peer.useCases.local, { syncFrom }))
+    await serveExtensions(extensionServices(peer.useCases.local, { syncFrom }, peer.useCases.removalGate))
     isOffered = true
     extended = new RemoteMember(client, PEER, {
       rpc: rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: OTHER_PEER, network: network.of(OTHER_PEER) }),

@@ -6,14 +6,14 @@ import type { Version } from '../../../src/operations/aliases/history.ts'
 
 const CIDS = { a: parseCid('bafkqaalb'), b: parseCid('bafkqaalc'), c: parseCid('bafkqaald') }
 
-/** @param text - the number, the content, and `?` for a pending or `!` for a failed version, such as `2b?` */
+/** @param text - the number, the content, and `?` for a pending, `!` for a failed or `x` for a removed version, such as `2b?` */
 function version(text: string, keep: number, id = text): Version {
-  const readyAt = text.endsWith('?') ? Time.ZERO : Time.now()
+  const readyAt = /[?!]$/.test(text) ? Time.ZERO : Time.now()
   return {
     ...PinRequest.zero(),
     id,
     cid: CIDS[text[1] as keyof typeof CIDS],
-    failure: text.endsWith('!') ? 'failed' : '',
+    failure: /[!x]$/.test(text) ? 'failed' : '',
     alias: { ...AliasTag.zero(), number: Number(text[0]), keep, readyAt }
   }
 }
@@ -26,6 +26,7 @@ it.each([
   ['1a 2b? 3b! 4c', '4c', '4c 1a', '1a'],
   ['1a 2b 3b 4b', '4b', '4b 1a', '1a'],
   ['1a 2b 2c', '2c', '2c 2b', '2b'],
+  ['1a 2b 3cx', undefined, '3cx 2b 1a', '2b'],
   ['1a?', undefined, '1a?', undefined]
 ])('of the versions %s, serves %s, keeps %s and rolls back to %s', (all, current, kept, target) => {
   const history = new History(all.split(' ').map((text) => version(text, 2)))
@@ -50,4 +51,14 @@ it('keeps the current version and bounds the history, whichever versions a pruni
       expect(new History(pruned(all)).obsolete).toEqual([])
     })
   )
+})
+
+it('keeps the latest deployment although an outdated peer has given it a low number', () => {
+  const late = version('1c', 1, '9')
+  const history = new History([
+    version('5a', 1),
+    version('6b', 1),
+    { ...late, alias: { ...late.alias, peer: 'other' } }
+  ])
+  expect(pruned(history).map(({ id }) => id)).toEqual(['6b', '9'])
 })

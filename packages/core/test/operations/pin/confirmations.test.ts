@@ -69,6 +69,13 @@ describe('an allocated pin', () => {
     expect(confirmations.isConfirmedBy(allocated(1, ['a', 'follower']), ['follower'])).toBe(false)
   })
 
+  it('counts a shared IPFS node once, and is not released from it', async () => {
+    answers = { a: { ipfsPeerId: 'node' }, b: { ipfsPeerId: 'node' } }
+    expect(await reasonOf(allocated(2, ['a', 'b']))).toBe('1 of 2 (B: shares its IPFS node with another peer)')
+    const release = await confirmations.confirm(allocated(1, ['a', 'c']), { releasingNode: 'node' })
+    expect(release?.reason).toMatch('uses the IPFS node of this peer')
+  })
+
   it('is confirmed by its minimum of replicas', async () => {
     const pin = allocated(2, ['a', 'b', 'c'])
     answers.c = { status: 'pinning' }

@@ -10,7 +10,7 @@ import { fromHex, readFixture, readVectors, toHex } from './vectors.ts'
 const { decodeMsgpack, encodeMsgpack, field, optional, struct } = msgpack
 
 // Types that the Go release encodes but never sends. They also serve as an example of a declaration.
-const addedOutput = struct<Omit<api.AddedOutput, 'redundancy'>>({
+const addedOutput = struct<Omit<api.AddedOutput, 'redundancy' | 'warning'>>({
   name: optional('n', msgpack.text),
   cid: field('c', msgpack.nullable(msgpack.cid)),
   bytes: optional('b', msgpack.uint),

@@ -181,6 +181,17 @@ describe('a volunteer', () => {
     expect(ipfs.held).toEqual(own)
   })
 
+  it("keeps content that the node's owner has pinned later", async () => {
+    await using volunteer = new Volunteer(3)
+    const own = volunteer.pins[0]!.cid.toString()
+    await volunteer.start(100)
+    await volunteer.settle(3)
+    volunteer.ipfs.names.set(own, '')
+    await volunteer.start(0)
+    await volunteer.settle(1)
+    expect([...volunteer.ipfs.held.keys()]).toEqual([own])
+  })
+
   it('applies a first budget to the pins that its own node already has', async () => {
     await using volunteer = new Volunteer(100)
     for (const { cid } of volunteer.pins) volunteer.ipfs.held.set(cid.toString(), 'recursive')

@@ -17,6 +17,7 @@ export const MB = 1_000_000
 /** Reports its progress in steps of 1 MB, which is also the default size of a DAG. */
 class SizedIpfs extends FakeIpfs {
   readonly sizes = new Map<string, number>()
+  readonly names = new Map<string, string>()
   /** False for Kubo before 0.40. */
   reportsBytes = true
   /** Leaves each pin unanswered after it has taken effect. */
@@ -37,8 +38,13 @@ class SizedIpfs extends FakeIpfs {
       options.onProgress?.(Math.floor(bytes / 262_144))
     }
     await super.pin(pin, options)
+    this.names.set(pin.cid.toString(), options.name ?? '')
     if (this.losesReplies) await until(() => options.signal?.aborted === true)
     options.signal?.throwIfAborted()
+  }
+
+  async pinName(cid: CID): Promise<string> {
+    return this.names.get(cid.toString()) ?? ''
   }
 
   async dagSize(cid: CID): Promise<number> {

@@ -3,7 +3,7 @@ import { peerArg } from '../../arguments/flags.ts'
 import { resolvePeerAsGo } from '../../arguments/peer-argument.ts'
 
 export class PeersRmCommand extends CtlCommand {
-  static override summary = 'Remove a peer from a Raft cluster'
+  static override summary = 'Remove a peer from the cluster'
   static override description = `
 Removes a peer from a cluster that uses Raft consensus. The removed peer then
 shuts down. Make sure that the other peers are up, so that they all record
@@ -11,7 +11,8 @@ the removal.
 
 Clusters that use CRDT consensus, the default, have no fixed membership. To
 remove a peer from a CRDT cluster, run "peers drain" and then stop the peer.
-It is listed as down for another hour, unless you then run this command.
+Then run this command, which accepts any peer that is down. The peer no
+longer counts toward the majority that automatic removals need.
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }

@@ -1,5 +1,5 @@
 import { parsePinMode } from '@ipfs-cluster/api'
-import type { PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
+import type { BatchResult, PeerId, PinOptions } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
@@ -77,9 +77,13 @@ line. Use "pin add -" to read CIDs from standard input.
       const options = await pinOptions(client, flags, given)
       this.#warnOfMode(flags.mode)
       const path = readPath(args.path ?? '')
-      const pin = flags.keep
-        ? await addKeepingOptions(client, path, options)
-        : await this.#overwrite(client, path, options)
+      const { keep } = flags
+      if (keep) await requireExtended(client, KEEP)
+      const before = keep && options.expireAt === undefined ? undefined : await pinAt(client, path, options)
+      const pin = await client.pinPath(path, options, { keep })
+      const report = new OverwrittenReport(this.context.stderr, { isExpiryOnly: keep })
+      report.add(before, pin)
+      report.finish()
       await printPinResult(client, output, pin, {
         flags,
         given,
@@ -103,29 +107,18 @@ line. Use "pin add -" to read CIDs from standard input.
       const { keep } = flags
       if (keep) await requireExtended(client, KEEP)
       const changeOf = (cid: CID): BatchChange => ({ cid, keep, ...options })
-      return changeMany(client, output, this.context, { lines, changeOf, badLineStatus: 1 })
+      const report = new OverwrittenReport(this.context.stderr, { isExpiryOnly: keep })
+      const onResult = ({ replaced, pin }: BatchResult): void => report.add(replaced, pin)
+      const status = await changeMany(client, output, this.context, { lines, changeOf, onResult, badLineStatus: 1 })
+      report.finish()
+      return status
     })
-  }
-
-  /** Overwrites the options of an existing pin, as the Go release does, and reports them. */
-  async #overwrite(client: ClusterClient, path: string, options: Partial<PinOptions>): Promise<Pin> {
-    const before = await pinAt(client, path)
-    const pin = await client.pinPath(path, options)
-    const report = new OverwrittenReport(this.context.stderr)
-    report.add(before, pin)
-    report.finish()
-    return pin
   }
 
   #warnOfMode(mode: string): void {
     if (mode === 'recursive' || mode === 'direct') return
     this.context.stderr.write(`warning: unknown pin mode ${JSON.stringify(mode)}. Using recursive mode.\n`)
   }
-}
-
-async function addKeepingOptions(client: ClusterClient, path: string, options: Partial<PinOptions>): Promise<Pin> {
-  await requireExtended(client, KEEP)
-  return client.pinPath(path, options, { keep: true })
 }
 
 async function pinOptions(

@@ -15,7 +15,8 @@ export class PinLsCommand extends CtlCommand {
   static override description = `
 Lists the pins and the peers that they are allocated to. Pass a CID to show a
 single pin. To check whether the peers have actually pinned the content, run
-"status".
+"status". With "--enc table", the list includes the users and aliases that own
+each pin, and the names that they gave it.
 
 To search the pinset, use --name, --meta, --replicas, --peer or --owner. To
 select pins by type, use --filter with these values:
@@ -39,16 +40,17 @@ select pins by type, use --filter with these values:
     return this.ask(async (client, output) => {
       const { cid } = args
       const size = (flags.size || output.isTable) && !flags.count
+      const details = { size, owners: size && output.isTable }
       const printer = (size ? sizedPinPrinter : pinPrinter)(await namesFor(client, output))
       if (cid !== undefined && cid !== '') {
         refuseSelection(given, 'a CID')
-        output.print(printer, await client.allocation(readCid(cid, 'parsing cid'), { size }))
+        output.print(printer, await client.allocation(readCid(cid, 'parsing cid'), details))
         return
       }
       const types = this.#readTypes(flags.filter)
       const pins = selectItems(client, flags, {
-        all: () => client.allocations(types, { size }),
-        page: (options) => client.allocationPage(types, { ...options, size })
+        all: () => client.allocations(types, details),
+        page: (options) => client.allocationPage(types, { ...options, ...details })
       })
       if (flags.count) output.raw(`${await countItems(pins)}\n`)
       else await output.printEach(printer, pins)

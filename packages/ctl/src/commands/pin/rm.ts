@@ -1,13 +1,20 @@
-import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { cidToText, escapeControls, ownerLabels, RemovedPin } from '@ipfs-cluster/api'
+import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient, UnpinOptions } from '@ipfs-cluster/client'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
 import { pinResultFlags } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { pinPrinter } from '../../output/pin.ts'
 import { countOf } from '../../output/text/humanize.ts'
+import { namesFor } from '../../peer-names.ts'
 import { areMany } from '../../pin/options.ts'
 
 const flags = {
   file: string({ char: 'f', summary: 'unpin the CIDs in this file, one per line (- for standard input)' }),
+  'dry-run': bool({ summary: 'print the pins and their other owners without removing anything' }),
+  force: bool({ summary: 'also remove the pin for all users and aliases' }),
   ...pinResultFlags
 }
 
@@ -16,7 +23,11 @@ export class PinRmCommand extends CtlCommand {
   static override description = `
 Removes a CID or IPFS path from the pinset. The peers then unpin the content
 from their IPFS nodes in the background. The command prints the status of the
-pin on each peer.
+pin on each peer. If the trash is enabled, "trash restore" undoes the removal.
+
+If users or aliases also own the CID, it stays pinned, and the command lists
+them. If only they own it, the command fails. With --force, their pin requests
+fail, and an alias that serves the CID goes offline.
 
 To unpin many CIDs, pass them as arguments, or use --file with one CID per
 line. Use "pin rm -" to read CIDs from standard input. If a pin cannot be
@@ -30,35 +41,60 @@ and exits with status 2.
 
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinRmCommand)
+    const options = { force: flags.force, dryRun: flags['dry-run'] }
     if (areMany(argv, flags.file)) {
       if (flags.wait)
         throw new ExitError(
           'error : --wait supports only a single CID. To track several unpins, run "status --filter unpinning"'
         )
-      return this.#removeAll(argv, flags.file)
+      return this.#removeAll(argv, flags.file, options)
     }
     return this.ask(async (client, output) => {
-      const pin = await client.unpinPath(readPath(args.path ?? ''))
+      await requireSupport(client, options)
+      const pin = await client.unpinPath(readPath(args.path ?? ''), options)
+      this.#report(pin, options)
+      if (options.dryRun)
+        return output.print({ ...pinPrinter(await namesFor(client, output)), json: RemovedPin.toJSON }, pin)
+      const isKept = pin.owners !== undefined && !options.force
       await printPinResult(client, output, pin, {
-        flags,
+        flags: { ...flags, wait: flags.wait && !isKept },
         given,
-        target: 'unpinned',
+        target: isKept ? 'pinned' : 'unpinned',
         stderr: this.context.stderr
       })
     })
   }
 
-  async #removeAll(argv: readonly string[], file: string): Promise<number> {
+  async #removeAll(argv: readonly string[], file: string, options: UnpinOptions): Promise<number> {
     const { linesOf } = await import('../../pin/lines.ts')
     const { changeMany } = await import('../../pin/many.ts')
     const lines = linesOf(argv, file, this.context)
-    return this.ask((client, output) =>
-      changeMany(client, output, this.context, {
+    return this.ask(async (client, output) => {
+      await requireSupport(client, options)
+      let kept = 0
+      return changeMany(client, output, this.context, {
         lines,
-        changeOf: (cid) => ({ op: 'rm', cid }),
+        changeOf: (cid) => ({ op: 'rm', cid, ...options }),
+        onResult: ({ pin }) => {
+          if (pin !== undefined) this.#report(pin, options)
+          if (pin?.owners !== undefined && !options.force) kept++
+        },
         badLineStatus: 2,
-        summary: (count) => `Removed ${countOf(count)} from the pinset.`
+        summary: (count) => `${options.dryRun ? 'Would remove' : 'Removed'} ${countOf(count - kept)} from the pinset.`
       })
-    )
+    })
   }
+
+  #report({ cid, owners }: RemovedPin, { force, dryRun }: UnpinOptions): void {
+    const print = (text: string): void => void this.context.stderr.write(`${cidToText(cid)} ${escapeControls(text)}\n`)
+    const labels = ownerLabels(owners)
+    if (labels === '') {
+      if (dryRun) print('would be removed.')
+    } else if (force) print(`${dryRun ? 'would be' : 'was'} removed, also for ${labels}.`)
+    else print(`${dryRun ? 'would stay' : 'stays'} pinned for ${labels}. To remove it for them too, use --force.`)
+  }
+}
+
+async function requireSupport(client: ClusterClient, { force, dryRun }: UnpinOptions): Promise<void> {
+  if (force || dryRun) await requireExtended(client, `unpin with ${dryRun ? '--dry-run' : '--force'}`)
 }

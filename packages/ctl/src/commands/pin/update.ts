@@ -5,6 +5,7 @@ import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { pinResultFlags, expireInFlag, nameFlag } from '../../arguments/flags.ts'
 import { readCid, readExpiry, readPath } from '../../arguments/parse.ts'
+import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
 
 export class PinUpdateCommand extends CtlCommand {
   static override summary = 'Pin a new CID with the options of an existing pin'
@@ -37,7 +38,9 @@ or unpin the new CID.
       const expireAt = readExpiry(flags['expire-in'])
       const path = readPath(args.to ?? '')
       if (flags.unpin) await requireExtended(client, 'remove a pin after its replacement')
+      const before = await pinAt(client, path, { pinUpdate })
       const pin = await client.pinPath(path, { pinUpdate, name: flags.name, expireAt }, { unpin: flags.unpin })
+      new OverwrittenReport(this.context.stderr, { isExpiryOnly: true }).add(before, pin)
       await printPinResult(client, output, pin, {
         flags,
         given,

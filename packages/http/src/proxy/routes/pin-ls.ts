@@ -1,4 +1,4 @@
-import { ClusterError, quote, tryParseCid } from '@ipfs-cluster/api'
+import { ClusterError, isReleased, quote, tryParseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { document } from '../../reply/reply.ts'
@@ -126,8 +126,8 @@ async function* keysMap(pins: AsyncIterable<Pin>, options: Listing): AsyncGenera
   yield '}}'
 }
 
-function isListed({ mode, name }: Pin, options: Listing): boolean {
-  return (options.type === 'all' || options.type === mode) && name.includes(options.name)
+function isListed(pin: Pin, options: Listing): boolean {
+  return (options.type === 'all' || options.type === pin.mode) && pin.name.includes(options.name) && !isReleased(pin)
 }
 
 function pinObject(pin: Pin, options: Listing): string {

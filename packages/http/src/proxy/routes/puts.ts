@@ -1,5 +1,8 @@
+import { Readable } from 'node:stream'
 import { ClusterError, defaultPinOptions, encodeQuery, parseCid } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { assertPinnable } from '@ipfs-cluster/dag/read'
+import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { messageFor } from '../../reply/failure.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -65,7 +68,7 @@ export async function storedReply(
 
 /** Fails with an error status if the first block cannot be pinned. Later ones are listed, since the node has them. */
 async function* pinEach(
-  { cluster, logger }: ProxyContext,
+  { cluster, node, logger }: ProxyContext,
   body: NodeResponse['body'],
   request: CommandRequest
 ): AsyncGenerator<string, void, undefined> {
@@ -78,6 +81,8 @@ async function* pinEach(
       // Other blocks may link to content that has not arrived yet, for which the node would wait.
       if (cid.code === RAW) {
         await cluster.pinProvisionally(cid, { signal }).catch((err: unknown) => logger.debug(messageOf(err)))
+      } else {
+        await checkPinnable(node, cid, request)
       }
       await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
     } catch (err) {
@@ -89,4 +94,19 @@ async function* pinEach(
     yield `${JSON.stringify(object)}\n`
   }
   errors.throwEach()
+}
+
+/** Reads a block back, because nodes store any bytes under any codec. @throws ClusterError if no node could pin it */
+async function checkPinnable(node: ProxyContext['node'], cid: CID, { raw, signal }: CommandRequest): Promise<void> {
+  const target = `/api/v0/block/get?offline=true&arg=${cid.toString()}`
+  try {
+    const { status, body } = await node.upload(target, node.credentialsFor(raw), Readable.from([]), { signal })
+    const bytes = Buffer.concat(await Array.fromAsync(limitSize(body, 'the block', 'split it')))
+    // The credentials for Kubo may allow only uploads.
+    if (status === 403) return
+    if (status !== 200) throw new Error(`the IPFS node does not return it (status ${status})`)
+    await timeSliced(() => assertPinnable(cid, bytes))
+  } catch (cause) {
+    throw new ClusterError('ERR_BAD_REQUEST', `cannot pin the block: ${messageOf(cause)}`, { cause })
+  }
 }

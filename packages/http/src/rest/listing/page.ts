@@ -9,7 +9,7 @@ import type { Place } from './cursor.ts'
 import type { Selection, SelectionFilter } from './selection.ts'
 
 /** The pinset, and what the IPFS nodes hold of it. */
-export type PinSource = Pick<Cluster, 'holdings' | 'state'>
+export type PinSource = Pick<Cluster, 'holdings' | 'owners' | 'state'>
 
 export interface PageOptions {
   /** Sum of `PinTypeBits`; 0: all. */
@@ -58,13 +58,14 @@ export async function* listSelected(
 
 /** Scans the pinset. */
 async function* search(
-  { holdings, state }: PinSource,
+  source: PinSource,
   { replicas: states, ...filter }: SelectionFilter,
   options: ListOptions
 ): AsyncIterable<readonly FoundPin[]> {
-  if (states === undefined) return yield* scan(state, filter, options)
+  const { holdings, state } = source
+  if (states === undefined) return yield* scan(state, filter, options, source)
   const holders = await holdings.refresh(options)
-  yield* scan({ listLines: (range) => listByReplicas(state, { states, holders }, range) }, filter, options)
+  yield* scan({ listLines: (range) => listByReplicas(state, { states, holders }, range) }, filter, options, source)
 }
 
 /** Reads only as many pins as it returns, if there is no predicate. */

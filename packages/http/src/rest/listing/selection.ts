@@ -44,7 +44,11 @@ export const selection: QueryGroup<Selection | undefined> = {
       doc: `Number of pins per page, from 1 to ${MAX_LIMIT}. By default, the response includes all matching pins`
     },
     { name: 'cursor', type: 'string', doc: 'Value of the `X-Next-Cursor` header from the previous page' },
-    { name: 'name', type: 'string', doc: 'Return only pins with this name' },
+    {
+      name: 'name',
+      type: 'string',
+      doc: 'Return only pins with this name. A pin that no operator owns has the names that its owners gave it'
+    },
     {
       name: 'match',
       type: 'string',

@@ -75,9 +75,10 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
       },
       {
         type: 'object',
-        properties: { op: { const: 'rm' }, cid },
+        properties: { op: { const: 'rm' }, cid, force: { type: 'boolean' }, dry_run: { type: 'boolean' } },
+        additionalProperties: false,
         required: ['op', 'cid'],
-        description: 'The `rm` operation removes a pin'
+        description: 'The `rm` operation removes a pin. `force` removes all its owners, and `dry_run` changes nothing'
       }
     ]
   }

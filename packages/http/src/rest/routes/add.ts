@@ -4,9 +4,10 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import { empty, lines } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
 import { addReply } from '../add/add-reply.ts'
+import { withExpiryWarning } from '../add/expiry-warning.ts'
 import { awaitFirst } from '../add/peek.ts'
 import { addParams, cidParameter } from '../parameters.ts'
-import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, OWNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 
 const redundancyLevel: QueryGroup<Redundancy> = {
@@ -56,10 +57,12 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: {
       400: BAD_ARGUMENT,
+      409: OWNED,
       410: DENIED,
       500: `${FAILED}. Errors that occur after the stream has started are reported in an HTTP trailer instead`
     },
-    handle: (cluster, { params }, request) => addReply(cluster, params, request, AddedOutput.toLine)
+    handle: (cluster, { params }, request) =>
+      addReply(params.expireAt.isZero ? cluster : withExpiryWarning(cluster), params, request, AddedOutput.toLine)
   }),
   clusterRoute({
     name: 'convert',

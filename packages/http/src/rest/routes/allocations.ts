@@ -1,4 +1,5 @@
 import { SizedPin } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { line, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
@@ -12,6 +13,7 @@ import { BAD_ARGUMENT, clusterRoute, FAILED, NOT_PINNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 
 const sizeFlag = flag('size', 'Include the size of each pin, if it is known')
+const ownersFlag = flag('owners', 'Include the users and aliases that keep each pin. Ignored for the role `user`')
 
 /** Routes that list the pinset, without the status on the peers. */
 export const allocationRoutes: readonly Route<Cluster>[] = [
@@ -21,19 +23,22 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     path: '/allocations',
     access: 'pins:read',
     summary: 'Lists the pinset',
-    query: { types: pinTypeFilter, selected: selection, size: sizeFlag },
+    query: { types: pinTypeFilter, selected: selection, size: sizeFlag, owners: ownersFlag },
     responses: [
       { status: 200, doc: 'A stream of pins', type: SizedPin, form: 'lines', headers: PAGE_HEADERS },
       { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (shared, { types, selected, size }, { signal }) => {
+    handle: async (shared, { types, selected, ...details }, { signal }) => {
       const cluster = viewFor(shared, selected)
       const options = { types, signal }
-      const { state, sizes } = cluster
-      const encode: typeof storedPinLines = size ? (batches) => sizedPinLines(batches, sizes) : storedPinLines
+      const { state } = cluster
+      const hasDetails = details.size || details.owners
+      const encode: typeof storedPinLines = hasDetails
+        ? (batches) => sizedPinLines(batches, (pins) => withDetails(cluster, pins, details, signal))
+        : storedPinLines
       if (selected === undefined)
-        return lines(size ? encode(state.listStored(options)) : pinLines(state.listLines(options)))
+        return lines(hasDetails ? encode(state.listStored(options)) : pinLines(state.listLines(options)))
       if (selected.limit === undefined) return lines(encode(listSelected(cluster, selected, options)))
       const { pins, next } = await readPage(cluster, selected, selected.limit, options)
       return pageLines(encode([pins]), next)
@@ -46,12 +51,12 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     access: 'pins:read',
     summary: 'Returns a pin with its options and allocations',
     params: { cid: cidParameter },
-    query: { checked: checkedPinOptions, size: sizeFlag },
+    query: { checked: checkedPinOptions, size: sizeFlag, owners: ownersFlag },
     responses: [{ status: 200, doc: 'The pin', type: SizedPin }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
-    handle: async (cluster, { cid, size }, { signal }) => {
+    handle: async (cluster, { cid, ...details }, { signal }) => {
       const pin = await cluster.pinGet(cid, { signal })
-      const [sized = pin] = size ? await cluster.sizes.attach([pin], { signal }) : []
+      const [sized = pin] = await withDetails(cluster, [pin], details, signal)
       return line(SizedPin.toLine(sized))
     }
   }),
@@ -82,3 +87,14 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     handle: ({ sizes }, { cid }, { signal }) => lines(mapStream(sizes.measure(cid, { signal }), SizedPin.toLine))
   })
 ]
+
+async function withDetails(
+  cluster: Cluster,
+  pins: Pin[],
+  details: { size: boolean; owners: boolean },
+  signal: AbortSignal
+): Promise<SizedPin[]> {
+  const sized = details.size ? await cluster.sizes.attach(pins, { signal }) : pins
+  const owners = details.owners ? await cluster.owners(pins.map(({ cid }) => cid)) : []
+  return sized.map((pin, i) => (owners[i]?.length ? { ...pin, owners: owners[i] } : pin))
+}

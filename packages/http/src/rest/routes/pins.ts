@@ -1,11 +1,14 @@
 import {
   BatchResult,
+  ClusterError,
   ExplainedPinInfo,
+  getBoolean,
   GlobalPinInfo,
   parseIpfsPath,
   Pin,
   PinCountsInfo,
   PinTypeBits,
+  RemovedPin,
   ReplacementInfo,
   stringify
 } from '@ipfs-cluster/api'
@@ -14,7 +17,7 @@ import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core/pee
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../reply/reply.ts'
 import type { Reply, LinesReply } from '../../reply/reply.ts'
-import type { Route } from '../../routing/route.ts'
+import type { QueryGroup, Route } from '../../routing/route.ts'
 import { bodyOf, readText } from '../../routing/body.ts'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import { changeBatch, readChanges, readObject } from '../batch.ts'
@@ -35,7 +38,7 @@ import {
   statusSelection
 } from '../parameters.ts'
 import type { PinRequest } from '../parameters.ts'
-import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, NOT_PINNED } from '../route.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, NOT_PINNED, OWNED } from '../route.ts'
 import { mapUnordered, mapStream } from '../streams.ts'
 import * as schemas from '../openapi/schemas.ts'
 import type { Selection } from '../listing/selection.ts'
@@ -45,6 +48,24 @@ const STATUS_LINES = [
   { status: 200, doc: 'A stream of pin statuses', type: GlobalPinInfo, form: 'lines' },
   { status: 204, doc: 'No pins match' }
 ] as const
+
+const forceFlag: QueryGroup<boolean> = {
+  ...flag('force', 'Also remove the pin for all users and aliases. Requires the role `operator`'),
+  read(query) {
+    // Other routes have this parameter. Here, a client that relied on it would lose a pin on a Go peer.
+    if (getBoolean(query, 'dry-run', false))
+      throw new ClusterError('ERR_BAD_REQUEST', 'dry-run is not a parameter. Use DELETE /dry-run/pins/ipfs/{cid}')
+    return getBoolean(query, 'force', false)
+  }
+}
+
+const UNPIN = {
+  method: 'DELETE',
+  access: 'pins:write',
+  query: { checked: checkedPinOptions, fsync: fsyncFlag, force: forceFlag },
+  responses: [{ status: 200, doc: 'The pin, and its other owners', type: RemovedPin }],
+  errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'Only users or aliases own the pin', 500: FAILED }
+} as const
 
 /** Routes that change and list pins, and their status on the peers. */
 export const pinRoutes: readonly Route<Cluster>[] = [
@@ -179,7 +200,13 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 410: DENIED, 500: FAILED },
+    errors: {
+      400: BAD_ARGUMENT,
+      404: 'The CID in `pin-update` is not in the pinset',
+      409: OWNED,
+      410: DENIED,
+      500: FAILED
+    },
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
   }),
@@ -214,7 +241,13 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: 'The CID in `pin-update` is not in the pinset', 410: DENIED, 500: FAILED },
+    errors: {
+      400: BAD_ARGUMENT,
+      404: 'The CID in `pin-update` is not in the pinset',
+      409: OWNED,
+      410: DENIED,
+      500: FAILED
+    },
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
       const options = { signal, sync: fsync }
@@ -248,29 +281,34 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     handle: (cluster, _values, request) => lines(changeBatch(cluster, bodyOf(request), request))
   }),
   clusterRoute({
+    ...UNPIN,
     name: 'unpin',
-    method: 'DELETE',
     path: '/pins/{cid}',
-    access: 'pins:write',
-    summary: 'Removes a pin',
+    summary: 'Removes a pin. The CID stays pinned if it has other owners',
     params: { cid: cidParameter },
-    query: { checked: checkedPinOptions, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'An alias needs the pin', 500: FAILED },
-    handle: async (cluster, { cid, fsync }, { signal }) => pinLine(await cluster.unpin(cid, { signal, sync: fsync }))
+    handle: async (cluster, { cid, fsync, force }, { signal }) =>
+      line(RemovedPin.toLine(await cluster.unpin(cid, { signal, sync: fsync, force })))
   }),
   clusterRoute({
+    ...UNPIN,
     name: 'unpinPath',
-    method: 'DELETE',
     path: '/pins/{namespace}/{path...}',
-    access: 'pins:write',
     summary: 'Resolves an IPFS path and removes the pin of the CID',
     params: { namespace: namespaceParameter, path: pathParameter },
-    query: { checked: checkedPinOptions, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The removed pin', type: Pin }],
-    errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'An alias needs the pin', 500: FAILED },
-    handle: async (cluster, { namespace, path, fsync }, { signal }) =>
-      pinLine(await cluster.unpinPath(readPath(namespace, path), { signal, sync: fsync }))
+    handle: async (cluster, { namespace, path, fsync, force }, { signal }) =>
+      line(RemovedPin.toLine(await cluster.unpinPath(readPath(namespace, path), { signal, sync: fsync, force })))
+  }),
+  clusterRoute({
+    ...UNPIN,
+    name: 'unpinDryRun',
+    path: '/dry-run/pins/{namespace}/{path...}',
+    isExtension: true,
+    summary:
+      'Responds like an unpin, but changes nothing. It has its own path because Go peers ignore unknown parameters',
+    params: { namespace: namespaceParameter, path: pathParameter },
+    query: { force: forceFlag },
+    handle: async (cluster, { namespace, path, force }, { signal }) =>
+      line(RemovedPin.toLine(await cluster.unpinPath(readPath(namespace, path), { signal, force, dryRun: true })))
   })
 ]
 

@@ -4,6 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
+import { Rank } from '../../network/members.ts'
 import type { Members } from '../../network/members.ts'
 import type { BlockStore } from '../../store/block-store.ts'
 import {
@@ -26,6 +27,8 @@ export type ServedStore = Pick<BlockStore, 'get' | 'size' | 'locate'>
 
 export interface BlockServerComponents {
   store: ServedStore
+  /** Blocks for the nodes of trusted peers. @default store */
+  trustedStore?: ServedStore | undefined
   members: Pick<Members, 'rankOf'>
   log: LimitLog
   /** Limits the rate at which blocks are served. Absent: no limit. */
@@ -60,7 +63,10 @@ export class BlockServer {
    */
   async serve(stream: Stream, id: string): Promise<void> {
     const isAdmitted = this.#freeSlot(id)
-    const slot = { id, stream, session: new Session(stream, this.#components, !isAdmitted) }
+    const { members, upload, store, trustedStore = store } = this.#components
+    // The rank can change while the stream is open.
+    const currentStore = (): ServedStore => (members.rankOf(id) === Rank.TRUSTED ? trustedStore : store)
+    const slot = { id, stream, session: new Session(stream, currentStore, upload, !isAdmitted) }
     if (isAdmitted) this.#slots.add(slot)
     try {
       await slot.session.run()
@@ -123,7 +129,7 @@ interface PendingRead {
 /** Serves one stream. */
 class Session {
   readonly #stream: Stream
-  readonly #store: ServedStore
+  readonly #store: () => ServedStore
   readonly #upload: BandwidthLimiter | undefined
   readonly #isBusy: boolean
   readonly #wants: CID[] = []
@@ -134,7 +140,7 @@ class Session {
   #isWaiting = false
   #wake = (): void => {}
 
-  constructor(stream: Stream, { store, upload }: BlockServerComponents, isBusy: boolean) {
+  constructor(stream: Stream, store: () => ServedStore, upload: BandwidthLimiter | undefined, isBusy: boolean) {
     this.#stream = stream
     this.#store = store
     // Streams without a slot get no blocks, and must end at once.
@@ -209,12 +215,12 @@ class Session {
     const block = this.#read(multihash)
     // Errors are handled when the block is sent.
     block.catch(() => {})
-    return { size: this.#store.locate(multihash)?.length ?? 0, block }
+    return { size: this.#store().locate(multihash)?.length ?? 0, block }
   }
 
   async #read(multihash: Uint8Array): Promise<Uint8Array | undefined> {
-    const size = await this.#store.size(multihash)
-    return size === undefined || size > MAX_BLOCK_SIZE ? undefined : this.#store.get(multihash)
+    const size = await this.#store().size(multihash)
+    return size === undefined || size > MAX_BLOCK_SIZE ? undefined : this.#store().get(multihash)
   }
 
   /** @param stallTimer - restarted whenever bytes were sent */

@@ -23,6 +23,8 @@ import { Source } from './source.ts'
 export interface DirectComponents {
   libp2p: Pick<Libp2p, 'handle' | 'unhandle' | 'register' | 'unregister' | 'dialProtocol'>
   store: ServedStore
+  /** Blocks for the nodes of trusted peers. @default store */
+  trustedStore?: ServedStore | undefined
   reputation: Reputation
   log: LimitLog
   /** Limits the rate at which blocks are served. Absent: no limit. */
@@ -51,11 +53,11 @@ export class DirectExchange {
   #trial: { source: Source; endsAt: number } | undefined
   #topology: string | undefined
 
-  constructor({ libp2p, store, reputation, log, upload }: DirectComponents, init: DirectInit = {}) {
+  constructor({ libp2p, store, trustedStore, reputation, log, upload }: DirectComponents, init: DirectInit = {}) {
     this.#libp2p = libp2p
     this.#reputation = reputation
     this.#hedgeDelay = init.hedgeDelay ?? HEDGE_DELAY
-    this.#server = new BlockServer({ store, members: reputation, log, upload })
+    this.#server = new BlockServer({ store, trustedStore, members: reputation, log, upload })
     this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
   }
 

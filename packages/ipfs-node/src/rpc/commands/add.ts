@@ -102,7 +102,10 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
   await writes.end()
   // Clients may rely on the root as soon as they receive it, so it is reported once it is durable.
   if (!onlyHash) await blocks.store.flush()
-  if (request.pin) await pins.record(root, 'recursive', request.pinName)
+  if (request.pin) {
+    await pins.record(root, 'recursive', request.pinName)
+    blocks.store.recent.onPinned(lease.blocks)
+  }
   await report(context, request, last)
 }
 

@@ -1,5 +1,6 @@
 import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
-import { codecByName, resolveBlock } from '@ipfs-cluster/dag/read'
+import { assertPinnable, codecByName, resolveBlock } from '@ipfs-cluster/dag/read'
+import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { digest, hashCode } from '../../dag/hashes.ts'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
@@ -42,6 +43,8 @@ export const blockPut: Command = {
       if (typeOfPart(headers) !== 'file') throw new KuboError('expected a file')
       const { bytes, release } = await buffers.read(body)
       const cid = CID.create(prefix.version, prefix.codec, digest(bytes, prefix.hash, prefix.hashLength))
+      // A pin with unreadable links would stop all garbage collection.
+      if (pin) await timeSliced(() => assertPinnable(cid, bytes))
       await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
         if (pin) await pins.record(cid, 'recursive')
         await reply.emit({ Key: encode(cid), Size: bytes.length })
@@ -52,11 +55,14 @@ export const blockPut: Command = {
   }
 }
 
-/** `block/get` */
+/** `block/get`. Kubo does not have `uncached`, with which the cluster peer samples replicas. It implies `offline`. */
 export const blockGet: Command = {
   args: { name: 'cid', min: 1, max: 1 },
-  async run({ node: { blocks }, args: [path = ''], read, reply }) {
-    const bytes = await blocks.get(await resolveBlock(blocks, path, read), read)
+  options: { uncached: 'bool' },
+  async run({ node: { blocks }, args: [path = ''], options, read, reply }) {
+    const uncached = options.bool('uncached') === true
+    const cid = await resolveBlock(blocks, path, uncached ? { ...read, offline: true } : read)
+    const bytes = await (uncached ? blocks.getUncached(cid) : blocks.get(cid, read))
     await reply.stream(
       (async function* () {
         yield bytes

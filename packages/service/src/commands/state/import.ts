@@ -12,6 +12,7 @@ import type { ImportTarget } from '@ipfs-cluster/core/state'
 import { during } from '@ipfs-cluster/daemon'
 import { knownAddresses } from '../../known-addresses.ts'
 import { Prompt } from '../../prompt.ts'
+import { warnOfShortenedExpiries } from '../../state/shortened-expiries.ts'
 import { StateCommand } from '../../state/state-command.ts'
 import type { StoppedPeer } from '../../state/stopped-peer.ts'
 
@@ -68,8 +69,15 @@ from the original peers to the new peers.
       const work = async ({ consensus, datastore }: StoppedPeer): Promise<void> => {
         const components = { peerId: loaded.identity.id, state: consensus.state, datastore }
         const nonce = randomBytes(NONCE_SIZE)
+        const warn = (warning: string): void => {
+          line.clear()
+          this.context.stderr.write(`warning: ${warning}\n`)
+        }
         const target: ImportTarget = {
-          replaceAll: (pins, how) => consensus.replaceAll(recordUnpins(pins, components), { ...how, nonce })
+          replaceAll: (pins, how) => {
+            const checked = warnOfShortenedExpiries(pins, consensus.state, warn)
+            return consensus.replaceAll(recordUnpins(checked, components), { ...how, nonce })
+          }
         }
         const count = await importState(text, target, options).finally(() => line.clear())
         const log = this.logger.forComponent('state')

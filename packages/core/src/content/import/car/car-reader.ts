@@ -1,9 +1,11 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import { parseCar, verifyBlock } from '@ipfs-cluster/dag'
+import { parseCar, RAW, verifyBlock } from '@ipfs-cluster/dag'
 import type { Car } from '@ipfs-cluster/dag'
+import { assertPinnable } from '@ipfs-cluster/dag/read'
+import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
 
 /**
- * Reads a CAR with at least one root, and verifies its blocks against their CIDs.
+ * Reads a CAR with at least one root, and verifies that its blocks match their CIDs and can be pinned.
  *
  * @throws ClusterError `ERR_BAD_CAR`, also while iterating over the blocks
  */
@@ -16,6 +18,11 @@ export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8A
 async function* verified(blocks: Car['blocks']): Car['blocks'] {
   for await (const block of blocks) {
     verifyBlock(block)
+    if (block.cid.code !== RAW) await timeSliced(() => assertPinnable(block.cid, block.data)).catch(refuse)
     yield block
   }
+}
+
+function refuse(cause: unknown): never {
+  throw new ClusterError('ERR_BAD_CAR', `IPFS nodes cannot pin this CAR: ${messageOf(cause)}`, { cause })
 }

@@ -4,6 +4,7 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { GroupCommit, messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
 import type { PinWriter } from '../../../consensus/index.ts'
 import type { Consensus } from '../../../consensus/interface.ts'
 import { childPinsOfClusterDag, childPinsOfMetaPin } from '../../../content/meta-pins.ts'
@@ -149,7 +150,7 @@ export class ChildPins {
    * @param unpin - removes the sharded pin, and returns false if it stays after all
    * @returns the result of `unpin`
    */
-  async remove(rootPin: Pin, unpin: () => Promise<boolean>, options: AbortOptions): Promise<boolean> {
+  async removeWith(rootPin: Pin, unpin: () => Promise<boolean>, options: AbortOptions): Promise<boolean> {
     const { reference } = rootPin
     const childPins = new Map<string, CID>()
     const leaveChildPins = (err: unknown): void => {
@@ -178,9 +179,34 @@ export class ChildPins {
     return isRemoved
   }
 
-  /** Records in a cluster DAG that its sharded pins are about to be converted. The `unused-shards` controller removes them later. */
+  /** Records in a cluster DAG that its sharded pins are about to be converted, or to expire. The `unused-shards` controller removes them later. */
   async recordConverted(clusterDag: CID, rootPins: readonly CID[]): Promise<void> {
     await this.#swap(clusterDag, (pin) => withConvertedPins(pin, [...convertedPinsOf(pin), ...rootPins]), {})
+  }
+
+  /** Pins a sharded pin from the trash, in the order of an add. @param childPins - with the cluster DAG first */
+  async restore(rootPin: Pin, childPins: readonly Pin[]): Promise<void> {
+    const { writer } = this.#components
+    const { index = [], other = [] } = Object.groupBy(childPins.map(withoutLease), (pin) =>
+      isIndexPin(pin) ? 'index' : 'other'
+    )
+    const leased = index.map((pin) =>
+      this.leaseForAdd(
+        withConvertedPins(
+          pin,
+          convertedPinsOf(pin).filter((root) => !root.equals(rootPin.cid))
+        )
+      )
+    )
+    try {
+      for (const pins of [leased, other, [rootPin]])
+        await pMap(pins, (pin) => writer.update(pin.cid, 'keep', () => pin), { concurrency: MAX_PARALLEL_CHANGES })
+    } finally {
+      await this.complete(
+        [rootPin],
+        leased.map(({ cid }) => cid)
+      )
+    }
   }
 
   /** Changes each shard of a sharded pin atomically. */
@@ -346,7 +372,7 @@ export class ChildPins {
     const unpin = async (childPin: CID, indexPin: CID | null): Promise<void> => {
       const pin = indexPin === null ? undefined : await consensus.state.get(indexPin, options)
       const isRemovable = pin === undefined || !isIndexPin(pin) || (isOurs(pin) && !this.#adding.has(pin.cid))
-      if (isRemovable) await writer.remove(emptyPin(childPin), options)
+      if (isRemovable) await writer.removePin(emptyPin(childPin), options)
       else kept.add(cidToText(childPin))
     }
     await changeAll(childPins, async (childPin) => {

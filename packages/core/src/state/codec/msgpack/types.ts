@@ -13,7 +13,8 @@ import type {
   PinInfo,
   PinInfoShort,
   PinOptions,
-  RepoGc
+  RepoGc,
+  TrashUsage
 } from '@ipfs-cluster/api'
 import {
   absentable,
@@ -203,10 +204,17 @@ const ipfsRepoGcMsgpack: MsgpackCodec<IpfsRepoGc> = struct<IpfsRepoGc>({
   error: optional('e', text)
 })
 
+export const trashUsageMsgpack: MsgpackCodec<TrashUsage> = struct<TrashUsage>({
+  pins: optional('p', int),
+  bytes: optional('b', int)
+})
+
 export const repoGcMsgpack: MsgpackCodec<RepoGc> = struct<RepoGc>({
   peer: optional('p', peerId),
   peername: optional('pn', text),
   keys: field('k', list(ipfsRepoGcMsgpack)),
+  // Go peers ignore it.
+  trash: optional('tr', absentable(trashUsageMsgpack)),
   error: optional('e', text)
 })
 

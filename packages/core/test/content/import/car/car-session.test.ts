@@ -94,3 +94,15 @@ it('nothing is pinned if the CAR is truncated', async () => {
   expect([outputs, pinned]).toEqual([[], []])
   expect(sink.abortReason).toBe(error)
 })
+
+it.each([DAG_PB, 0x71, 0x72, 0x78, 0x85, 0x0200])(
+  'a block that no node can pin as codec %i is refused',
+  async (codec) => {
+    const car = await carOf([blockOf('malformed', 'sha2-256', codec)])
+    expect(await runAdd([file('x.car', car)], { format: 'car' })).toMatchObject({
+      outputs: [],
+      pinned: [],
+      error: { code: 'ERR_BAD_CAR' }
+    })
+  }
+)

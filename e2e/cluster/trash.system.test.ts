@@ -1,0 +1,3 @@
+import { trashSuite } from './trash.shared.ts'
+
+trashSuite(40)

@@ -1,0 +1,145 @@
+/**
+ * An IPFS node lists its pins even if it has lost their blocks, for example with an unmounted disk. A *sample* reads the
+ * root of a replica and a random path to a leaf, from the storage of the node. A failed sample marks that replica as
+ * damaged, and puts all others *in doubt* until more samples pass.
+ */
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { cidToText } from '@ipfs-cluster/api'
+import { pinKey } from '../../state/codec/index.ts'
+import type { IpfsConnector } from '../../ipfs/index.ts'
+import type { PinState } from '../../state/index.ts'
+import { linksOf } from '@ipfs-cluster/dag/read'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { isNodeUnreachable, isPinnedAs, KuboError } from '../../ipfs/index.ts'
+import { notPinned } from '../../state/index.ts'
+import { operationFor } from '../../tracker/index.ts'
+import { isIntact } from '../shards/stored-blocks.ts'
+import type { DamagedPins } from './damaged-pins.ts'
+
+/** Samples that must pass in a row after a failure. An audit takes as many after a failure or a restart, and else one. */
+const PROBATION = 8
+
+/** Milliseconds between two audits, and for the samples of one. A report of the holdings waits for them. */
+const AUDIT = { interval: 10_000, timeout: 1000 }
+
+/** Pins among which an audit looks for those of this peer. */
+const PAGE_SIZE = 200
+
+/** Blocks of one sample. Files are far shallower, but a DAG can be a long chain. */
+const MAX_DEPTH = 32
+
+const IDENTITY = 0x00
+
+/** Errors of IPFS nodes for a block that is missing or corrupt. */
+const DAMAGE = /(?<!command )not found|could not find|different hash|input\/output error|permission denied/
+
+export interface SamplerComponents {
+  log: Logger
+  peerId: PeerId
+  state: Pick<PinState, 'get' | 'list'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pinStatus' | 'isCluster'>
+  damaged: Pick<DamagedPins, 'add' | 'has'>
+}
+
+export class Sampler {
+  readonly #components: SamplerComponents
+  /** Samples that still have to pass. */
+  #doubt = 0
+  /** Key of the last audited pin. */
+  #after: string | undefined
+  /** On the clock of `performance.now`. 0 until the first audit. */
+  #dueAt = 0
+
+  constructor(components: SamplerComponents) {
+    this.#components = components
+  }
+
+  get isInDoubt(): boolean {
+    return this.#doubt > 0
+  }
+
+  /**
+   * Samples a replica that another peer is about to rely on, several times if the node is in doubt.
+   *
+   * @throws ClusterError if the IPFS node or its bucket does not respond
+   */
+  async check(cid: CID, options: AbortOptions = {}): Promise<void> {
+    const { state, damaged } = this.#components
+    const pin = await state.get(cid, options)
+    if (pin === undefined) throw notPinned()
+    for (let left = this.isInDoubt ? PROBATION : 1; left > 0 && !damaged.has(cid); left--)
+      await this.#sample(pin, options)
+  }
+
+  /** Samples the next replicas, if that is due. @param isNodeNew - true if the node may have restarted */
+  async audit(isNodeNew: boolean, options: AbortOptions): Promise<void> {
+    if (!isNodeNew && performance.now() < this.#dueAt) return
+    const count = isNodeNew || this.#dueAt === 0 || this.isInDoubt ? PROBATION : 1
+    this.#dueAt = performance.now() + AUDIT.interval
+    try {
+      await withDeadline(AUDIT.timeout, options.signal, (signal) => this.#sampleNext(count, { signal }))
+    } catch (err) {
+      this.#components.log.debug(`could not sample a replica: ${messageOf(err)}`)
+    }
+  }
+
+  async #sampleNext(count: number, options: AbortOptions): Promise<void> {
+    const { peerId, state, damaged } = this.#components
+    const read = (after: string | undefined): Promise<Pin[]> =>
+      Array.fromAsync(state.list({ ...options, limit: PAGE_SIZE, ...(after !== undefined && { after }) }))
+    const page = await read(this.#after)
+    if (page.length < PAGE_SIZE && this.#after !== undefined) page.push(...(await read(undefined)))
+    let [left, hasFailed] = [count, false]
+    for (const pin of page) {
+      this.#after = pinKey(pin.cid)
+      if (operationFor(pin, peerId) !== 'pin' || damaged.has(pin.cid)) continue
+      const result = await this.#sample(pin, options)
+      if (result === 'passed' && this.isInDoubt) this.#doubt--
+      hasFailed ||= result === 'failed'
+      if (--left === 0) return
+    }
+    // Every replica of a small pinset has its own result by now.
+    if (page.length < PAGE_SIZE && !hasFailed) this.#doubt = 0
+  }
+
+  async #sample(pin: Pin, options: AbortOptions): Promise<'passed' | 'failed' | 'skipped'> {
+    const { log, ipfs, damaged } = this.#components
+    const isPinned = async (): Promise<boolean> => isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth)
+    if (!(await isPinned())) return 'skipped'
+    const block = await this.#findDamage(pin, options)
+    if (block === undefined) return 'passed'
+    // A child cluster reads from only one of its nodes.
+    if ((await ipfs.isCluster?.(options)) === true || !(await isPinned())) return 'skipped'
+    log.warn(
+      `the IPFS node has pinned ${cidToText(pin.cid)}, but block ${cidToText(block)} is missing or corrupt. Check its disk`
+    )
+    this.#doubt = PROBATION
+    await damaged.add(pin.cid)
+    return 'failed'
+  }
+
+  /** @returns the first damaged block of a random path */
+  async #findDamage({ cid: root, maxDepth }: Pin, options: AbortOptions): Promise<CID | undefined> {
+    let cid: CID | undefined = root
+    for (let depth = 0; cid !== undefined && depth <= (maxDepth < 0 ? MAX_DEPTH : maxDepth); depth++) {
+      try {
+        const data: Uint8Array =
+          cid.multihash.code === IDENTITY
+            ? cid.multihash.digest
+            : await this.#components.ipfs.getBlock(cid, { ...options, isLocal: true, isUncached: true })
+        if (!isIntact({ cid, data })) return cid
+        const links: CID[] = Array.from(linksOf(cid, data), (link) => link.cid)
+        cid = links[Math.floor(Math.random() * links.length)]
+      } catch (err) {
+        options.signal?.throwIfAborted()
+        if (err instanceof KuboError && DAMAGE.test(err.kuboMessage)) return cid
+        if (isNodeUnreachable(err) || messageOf(err).includes(' in s3:')) throw err
+        // A denied block, an unknown codec and an unknown hash function are no evidence of damage.
+        return undefined
+      }
+    }
+    return undefined
+  }
+}

@@ -1,0 +1,296 @@
+/**
+ * The one condition for every automatic removal: this peer is in sync with a majority of the members that can write, and
+ * a deadline has passed on their clocks (docs/concepts/data-safety.md#automatic-removals).
+ *
+ * In a *round*, this peer sends its heads to each such member, which merges them and replies with its own heads and its
+ * time. Any two majorities overlap, so a round finds every change that a majority had merged before it began. Concurrent
+ * callers share a round. Read the subject of a removal again after the gate, because the round may have changed it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import type { Consensus } from '../consensus/index.ts'
+import type { RpcClient } from '@ipfs-cluster/gorpc'
+import { isRefusal } from '@ipfs-cluster/gorpc'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import { GroupCommit, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
+import type { AdmissionCheck } from '../access/admission/index.ts'
+import type { Freshness } from '../consensus/freshness.ts'
+import type { Records } from '../consensus/records/index.ts'
+import { Ledger } from '../state/ledger.ts'
+import type { LedgerStore } from '../state/ledger.ts'
+import type { PeerDirectory } from './directory.ts'
+import type { KnownMembers, MemberRole } from './known-members.ts'
+import type { Requirement, Round, Vote } from './majority.ts'
+import { findObstacle, majorityTime } from './majority.ts'
+import type { ClusterNetwork } from './member.ts'
+import { EXTENSIONS } from './rpc/extensions.ts'
+import type { SyncMessage } from './rpc/sync-message.ts'
+import type { SchedulingStates } from './scheduling-states.ts'
+
+/** Milliseconds for the exchange with one member, and for each merge in it. */
+const EXCHANGE_TIMEOUT = 3000
+const MERGE_TIMEOUT = 1000
+
+/** Milliseconds for which a round answers further callers, so that a bulk expiry needs few. */
+const REUSE_TIME = 500
+
+/** Milliseconds after which a refused removal no longer counts as waiting. Controllers retry sooner. */
+const WAITING_TIME = 70_000
+
+/** Milliseconds between two checks whether the stores have caught up. */
+const POLL_INTERVAL = 20
+
+export interface RemovalGateComponents {
+  log: Logger
+  peers: Pick<PeerDirectory, 'peerId' | 'livePeers' | 'isTrusted' | 'nameOf'>
+  consensus: Pick<Consensus, 'heads' | 'syncFrom' | 'quorum' | 'peers'>
+  records: Pick<Records, 'heads' | 'syncFrom' | 'tracksRequests'>
+  freshness: Pick<Freshness, 'whyStale'>
+  disk: { hasUnverifiedTables(): boolean; isDamaged(): boolean }
+  known: Pick<KnownMembers, 'roles' | 'setRole' | 'countAbsence'>
+  schedulingStates: Pick<SchedulingStates, 'subscribers' | 'hasLeft'>
+  network: Pick<ClusterNetwork, 'isGoPeer' | 'isIsolated'>
+  /** Undefined if the peer has no connections. */
+  extensionRpc: Pick<RpcClient, 'call'> | undefined
+  datastore: LedgerStore
+  /** The peers that the configuration or the peerstore names. */
+  configuredPeers(): Promise<PeerId[]>
+  /** The peers whose clocks differ from that of this one. */
+  clocks(): ReadonlyMap<PeerId, unknown>
+}
+
+export interface RemovalGateInit {
+  /** Milliseconds between two rounds while a member is absent or new. */
+  interval: number
+  isFollower: boolean
+}
+
+export class RemovalGate implements Startable {
+  readonly #components: RemovalGateComponents
+  readonly #init: RemovalGateInit
+  readonly #ledger: Ledger
+  readonly #task: RepeatingTask
+  readonly #stopping = new AbortController()
+  readonly #rounds = new GroupCommit<undefined>({
+    commit: async () => void (this.#last = { ...(await this.#runRound()), at: performance.now() }),
+    sizeOf: () => 1,
+    maxSize: Infinity,
+    maxWaiting: Infinity
+  })
+  /** Both with a time on the clock of `performance.now`. */
+  #last: Round & { at: number } = { votes: [], usesRecords: false, fault: undefined, at: -Infinity }
+  #refused: Requirement & { at: number } = { at: -Infinity }
+  /** True once this datastore has been in sync with the peers of the configuration. */
+  #hasJoined = false
+
+  constructor(components: RemovalGateComponents, init: RemovalGateInit) {
+    this.#components = components
+    this.#init = init
+    this.#ledger = new Ledger(components.datastore, 'members')
+    this.#task = new RepeatingTask({
+      name: 'removal-gate',
+      interval: init.interval,
+      run: (signal) => this.#watch({ signal }),
+      onError: (err) => components.log.warn(`could not sync with the other peers: ${messageOf(err)}`)
+    })
+  }
+
+  start(): void {
+    if (!this.#init.isFollower) this.#task.start()
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.all([this.#task.stop(), this.#rounds.idle()])
+  }
+
+  /** Why removals are waiting; undefined if none is. */
+  get obstacle(): string | undefined {
+    return performance.now() - this.#refused.at < WAITING_TIME ? findObstacle(this.#last, this.#refused) : undefined
+  }
+
+  /** Unix milliseconds on the clocks of the majority, or on this one if no round was needed lately. */
+  now(): number {
+    const [time, age] = [majorityTime(this.#last.votes), performance.now() - this.#last.at]
+    return time === undefined || age > 2 * this.#init.interval + EXCHANGE_TIMEOUT ? Date.now() : time + age
+  }
+
+  /** Resolves to true if an automatic removal can proceed now. */
+  async allows({ deadline, needsAll, signal }: Requirement & AbortOptions = {}): Promise<boolean> {
+    // Raft orders all changes of the pinset, so none arrives late.
+    const requirement = { deadline, needsAll: needsAll === true && this.#components.consensus.quorum === undefined }
+    const isMet = (wanted: Requirement): boolean => findObstacle(this.#last, wanted) === undefined
+    // Only a deadline shows that an earlier round was late enough.
+    const isDecided = !isMet({}) || (deadline !== undefined && isMet(requirement))
+    if (!isDecided || performance.now() - this.#last.at > REUSE_TIME) await this.sync({ signal })
+    if (!isMet(requirement)) this.#refused = { ...requirement, at: performance.now() }
+    return isMet(requirement)
+  }
+
+  /** Exchanges the latest changes with the members that can be reached, however few they are. */
+  sync(options?: AbortOptions): Promise<void> {
+    return this.#rounds.add(undefined, options)
+  }
+
+  /** Resolves to the reason why this peer may lack everything that the cluster has; to undefined after its first sync. */
+  async whyNeverSynced(options?: AbortOptions): Promise<string | undefined> {
+    if (!this.#hasJoined) await this.sync(options)
+    return this.#checkJoin(this.#last.votes)
+  }
+
+  /** True if removals can wait for that peer. */
+  async expects(peer: PeerId): Promise<boolean> {
+    return (await this.#members()).has(peer) || (await this.#components.configuredPeers()).includes(peer)
+  }
+
+  /** Refuses an expiry that only the clock of this peer has not reached, because the others would remove the pin at once. */
+  readonly checkExpiry: AdmissionCheck = (change) => {
+    const { expireAt } = {
+      ...('options' in change && change.options),
+      ...('params' in change && change.params),
+      ...('changes' in change && change.changes)
+    }
+    const time = expireAt?.toMilliseconds() ?? 0
+    if (time <= Date.now() || time > this.now()) return
+    throw new ClusterError(
+      'ERR_EXPIRED',
+      'the expiry has passed: the clock of this peer is behind the others. Synchronize it'
+    )
+  }
+
+  /** Handles the round of another peer. */
+  async answer(message: SyncMessage, from: PeerId): Promise<SyncMessage> {
+    const hasMerged =
+      !this.#init.isFollower && (await this.#merge(message, from)) && (await this.#whyStale(false)) === undefined
+    return { ...this.#describe(), hasMerged }
+  }
+
+  /** Learns the roles of new members before they leave, and measures the absence of the others. */
+  async #watch(options: AbortOptions): Promise<void> {
+    const { known, peers, schedulingStates } = this.#components
+    const [live, subscribers] = [new Set(peers.livePeers()), schedulingStates.subscribers()]
+    const isSettled = (await this.#members())
+      .entries()
+      .every(
+        ([peer, role]) => this.#hasJoined && live.has(peer) && role === (subscribers.includes(peer) ? 'writer' : 'go')
+      )
+    if (isSettled && this.obstacle === undefined && this.#components.clocks().size === 0) return
+    await this.sync(options)
+    if (findObstacle(this.#last, {}) === undefined) known.countAbsence(this.#init.interval)
+  }
+
+  /** The other members that can write. Followers and Go peers do not subscribe to the scheduling states. */
+  async #members(): Promise<Map<PeerId, MemberRole | undefined>> {
+    const { consensus, known, peers, schedulingStates } = this.#components
+    const [roles, subscribers] = [known.roles(), schedulingStates.subscribers()]
+    const all =
+      consensus.quorum === undefined ? [...roles.keys(), ...peers.livePeers(), ...subscribers] : await consensus.peers()
+    const canWrite = (peer: PeerId): boolean => roles.get(peer) !== 'follower' || subscribers.includes(peer)
+    return new Map(all.filter((peer) => this.#isOther(peer) && canWrite(peer)).map((peer) => [peer, roles.get(peer)]))
+  }
+
+  async #runRound(): Promise<Round> {
+    const { consensus, known, peers, records, schedulingStates } = this.#components
+    const own = this.#describe()
+    const reachable = new Set([...peers.livePeers(), ...schedulingStates.subscribers()])
+    const asked = [...(await this.#members()).keys()].filter((peer) => reachable.has(peer))
+    const replies = new Map(await Promise.all(asked.map(async (peer) => [peer, await this.#ask(peer, own)] as const)))
+    const [members, remembered] = [await this.#members(), known.roles()]
+    // A peer with a new or restored disk can lack some members.
+    const reported = consensus.quorum === undefined ? replies.values().flatMap((reply) => reply?.writers ?? []) : []
+    for (const peer of reported)
+      if (this.#isOther(peer) && !remembered.has(peer) && !schedulingStates.hasLeft(peer, 0))
+        members.set(peer, 'writer')
+    const votes: Vote[] = [{ name: peers.nameOf(peers.peerId), isGoPeer: false, time: own.time, hasMerged: true }]
+    for (const [peer, role] of members) {
+      const { time, hasMerged = false } = replies.get(peer) ?? {}
+      votes.push({ name: peers.nameOf(peer), isGoPeer: role === 'go', time, hasMerged })
+    }
+    const usesRecords = records.tracksRequests || replies.values().some((reply) => (reply?.records.length ?? 0) > 0)
+    return { votes, usesRecords, fault: (await this.#checkJoin(votes)) ?? (await this.#whyStale(usesRecords)) }
+  }
+
+  /** @returns undefined unless the heads of the member are merged */
+  async #ask(peer: PeerId, own: SyncMessage): Promise<SyncMessage | undefined> {
+    const { log, known, network, extensionRpc, schedulingStates } = this.#components
+    const isSubscriber = schedulingStates.subscribers().includes(peer)
+    try {
+      if (!isSubscriber && (await network.isGoPeer?.(peer)) === true) {
+        await known.setRole(peer, 'go')
+        // Its valid ping shows that its clock is not behind, and `Freshness` covers the heads that it has announced.
+        return { ...own, hasMerged: true }
+      }
+      const reply = await withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) =>
+        extensionRpc?.call(peer, EXTENSIONS.Cluster.Sync, own, { signal })
+      )
+      if (reply !== undefined) await known.setRole(peer, reply.isFollower ? 'follower' : 'writer')
+      return reply?.isFollower === false && (await this.#merge(reply, peer)) ? reply : undefined
+    } catch (err) {
+      if (isRefusal(err) && !isSubscriber && known.roles().get(peer) === undefined)
+        await known.setRole(peer, 'follower')
+      log.debug(`could not sync with ${peer}: ${messageOf(err)}`)
+      return undefined
+    }
+  }
+
+  #describe(): SyncMessage {
+    const { consensus, known, records } = this.#components
+    return {
+      time: Date.now(),
+      pinset: [...(consensus.heads ?? [])],
+      records: records.tracksRequests ? [...records.heads] : [],
+      writers: [...known.roles()]
+        .filter(([peer, role]) => role === 'writer' && this.#isOther(peer))
+        .map(([peer]) => peer),
+      isFollower: this.#init.isFollower,
+      hasMerged: false
+    }
+  }
+
+  async #merge(message: SyncMessage, from: PeerId): Promise<boolean> {
+    const { consensus, records } = this.#components
+    const results = await Promise.all([
+      consensus.syncFrom?.(message.pinset, from, MERGE_TIMEOUT),
+      records.syncFrom(message.records, from, MERGE_TIMEOUT)
+    ])
+    return !results.includes(false)
+  }
+
+  /** Waits briefly, because a busy cluster has a change in transit most of the time. */
+  async #whyStale(usesRecords: boolean): Promise<string | undefined> {
+    const { disk, freshness } = this.#components
+    if (disk.isDamaged() || disk.hasUnverifiedTables()) return 'the datastore is not verified'
+    const end = performance.now() + MERGE_TIMEOUT
+    for (;;) {
+      const reason = freshness.whyStale('pinset') ?? (usesRecords ? freshness.whyStale('records') : undefined)
+      if (reason === undefined || performance.now() > end) return reason
+      await sleep(POLL_INTERVAL, undefined, { signal: this.#stopping.signal })
+    }
+  }
+
+  /** An empty datastore remembers no members, which must not make this peer its own majority. */
+  async #checkJoin(votes: readonly Vote[]): Promise<string | undefined> {
+    const { consensus, known, network, peers, schedulingStates } = this.#components
+    this.#hasJoined ||= (await this.#ledger.get('joined')) !== undefined
+    if (this.#hasJoined) return undefined
+    if (votes.filter(({ time }) => time !== undefined).length < 2) {
+      const configured = consensus.quorum === undefined ? await this.#components.configuredPeers() : []
+      const others = [...(await this.#members()).keys(), ...configured].filter((peer) => this.#isOther(peer))
+      const roles = known.roles()
+      const awaited = others.find((peer) => roles.get(peer) !== 'follower' && !schedulingStates.hasLeft(peer, 0))
+      if (awaited !== undefined) return `the first sync with ${peers.nameOf(awaited)} is pending`
+      if (others.length === 0)
+        return network.isIsolated?.() === true ? 'no peer of peer_addresses was reached yet' : undefined
+    }
+    this.#hasJoined = true
+    // A full disk must not prevent the removals that free it.
+    await this.#ledger.put('joined', 'true').catch((err: unknown) => this.#components.log.debug(messageOf(err)))
+    return undefined
+  }
+
+  #isOther(peer: PeerId): boolean {
+    const { peers } = this.#components
+    return peer !== peers.peerId && peers.isTrusted(peer)
+  }
+}

@@ -1,0 +1,102 @@
+import { PinRequest, POLICY_KEY, Time } from '@ipfs-cluster/api'
+import type { Pin, PinOwner, ReleaseRecord } from '@ipfs-cluster/api'
+import { pinKey } from '../../state/codec/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { CLUSTER_OWNER } from '../../consensus/records/kinds.ts'
+import { isRequested } from '../../state/control.ts'
+import { policyNameOf } from '../../state/policy-pins.ts'
+import { fullName } from '../aliases/index.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { PinRequests } from '../requests/index.ts'
+
+/** Owners that are listed for one CID. */
+const MAX_LISTED = 100
+
+/** Characters of JSON in a release record. Owners who do not fit can still pin the CID again. */
+const MAX_RELEASE_SIZE = 256 * 1024
+
+/** CIDs with owners but without a pin that are counted. */
+const MAX_UNPINNED = 10_000
+
+export interface OwnersComponents {
+  state: Pick<PinState, 'get' | 'getStored'>
+  records: Records
+  requests: Pick<PinRequests, 'ofOwners' | 'requestedPlacement'>
+  policies: Pick<Policies, 'find' | 'defaultName'>
+  pinning: Pick<Pinning, 'change'>
+}
+
+/** The users and aliases that keep CIDs pinned. `state/retention.ts` describes the claim of the operator. */
+export class Owners {
+  readonly #components: OwnersComponents
+  #unpinned = new Set<string>()
+
+  constructor(components: OwnersComponents) {
+    this.#components = components
+  }
+
+  /** True if the records of this peer have a live pin request for a pin key. False is no evidence for a removal. */
+  async exist(key: string): Promise<boolean> {
+    const { records } = this.#components
+    return records.tracksRequests && (await records.index.owners(key)).length > 0
+  }
+
+  async list(cid: CID): Promise<PinOwner[]> {
+    const { records, requests } = this.#components
+    const owners: PinOwner[] = []
+    for await (const request of records.tracksRequests ? requests.ofOwners(pinKey(cid)) : [])
+      if (request.failure === '' && owners.push(ownerOf(request)) === MAX_LISTED) break
+    return owners
+  }
+
+  /** Counts a pin key as unavailable until it has a pin again, or no owner. */
+  reportUnpinned(key: string): void {
+    if (this.#unpinned.size < MAX_UNPINNED) this.#unpinned.add(key)
+  }
+
+  async countUnpinned(): Promise<number> {
+    const { state, records } = this.#components
+    if (this.#unpinned.size === 0) return 0
+    const keys = await records.index.filterRequested([...this.#unpinned])
+    for (const { key } of await state.getStored([...keys])) keys.delete(key)
+    return (this.#unpinned = keys).size
+  }
+
+  /** The policy that the oldest pin request chooses, unless the pin has it, has moved on from it, or has a claim. */
+  async pendingPolicy(pin: Pin | undefined): Promise<string | undefined> {
+    const { requests, policies } = this.#components
+    if (pin === undefined || !isRequested(pin) || !(await this.exist(pinKey(pin.cid)))) return undefined
+    const { policy, factors } = await requests.requestedPlacement(pinKey(pin.cid))
+    const wanted = policies.find(policy ?? (factors?.replicationFactorMax ? undefined : policies.defaultName))
+    const chain = new Set<string | undefined>()
+    for (let each = wanted; each !== undefined && !chain.has(each.name); each = policies.find(each.after?.policy))
+      chain.add(each.name)
+    return chain.has(policyNameOf(pin)) ? undefined : wanted?.name
+  }
+
+  /** Applies {@link pendingPolicy}. Call it after the owner who chose the policy has left. */
+  async followPolicy(cid: CID, options: AbortOptions): Promise<void> {
+    const { state, pinning } = this.#components
+    const policy = await this.pendingPolicy(await state.get(cid, options))
+    if (policy !== undefined) await pinning.change(cid, { metadata: { [POLICY_KEY]: policy } }, options)
+  }
+}
+
+export function ownerOf({ owner, alias, name }: PinRequest): PinOwner {
+  return { user: owner === CLUSTER_OWNER ? '' : owner, alias: alias ? fullName({ owner, name: alias.name }) : '', name }
+}
+
+/** Adds requests to a release record, or creates one. Returns the same record if there is nothing to add. */
+export function withRequests(release: ReleaseRecord | undefined, removed: readonly PinRequest[]): ReleaseRecord {
+  const known = release?.requests ?? []
+  const added = removed.filter(({ id }) => !known.some((each) => each.id === id))
+  let size = 0
+  const requests = [...known, ...added].filter(
+    (request) => (size += PinRequest.toText(request).length) <= MAX_RELEASE_SIZE
+  )
+  return release !== undefined && requests.length <= known.length ? release : { ...release, at: Time.now(), requests }
+}

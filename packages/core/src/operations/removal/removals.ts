@@ -1,0 +1,182 @@
+import type { Pin, PinOwner, RemovedPin } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, emptyPin, isReleased, ownerLabel } from '@ipfs-cluster/api'
+import { pinKey } from '../../state/codec/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
+import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Policies } from '../../allocation/policies/index.ts'
+import type { PinWriter } from '../../consensus/pin-writer.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { RELEASES } from '../../consensus/records/kinds.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
+import { isSamePin } from '../../state/codec/pin.ts'
+import { asRequested, isRequested } from '../../state/control.ts'
+import { notPinned } from '../../state/index.ts'
+import { policyNameOf } from '../../state/policy-pins.ts'
+import { deadlineOf, isHeldForRequests, retentionOf, sharedPin } from '../../state/retention.ts'
+import type { UnpinCidOptions } from '../pin/interface.ts'
+import { checkUnpin } from '../pin/pin-checks.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { Replacements } from '../pin/replacements.ts'
+import type { ChildPins } from '../pin/sharded/child-pins.ts'
+import type { PinRequests } from '../requests/index.ts'
+import type { Owners } from './owners.ts'
+import { withRequests } from './owners.ts'
+
+/** Owners that an error names. */
+const MAX_NAMED = 5
+
+export interface RemovalsComponents {
+  log: Logger
+  state: Pick<PinState, 'get' | 'has'>
+  records: Records
+  writer: PinWriter
+  removalGate: Pick<RemovalGate, 'allows' | 'sync' | 'now'>
+  policies: Pick<Policies, 'find'>
+  pinning: Pick<Pinning, 'checkWritable'>
+  childPins: Pick<ChildPins, 'removeWith' | 'recordConverted'>
+  replacements: Pick<Replacements, 'keepPredecessors'>
+  requests: Pick<PinRequests, 'exclusively' | 'failAll'>
+  owners: Owners
+}
+
+/** A pin is `kept` if it belongs to pin requests now. A `deferred` removal has to be decided again. */
+export type RemovalResult = 'removed' | 'kept' | 'deferred'
+
+export interface EndOptions extends AbortOptions {
+  /** Checks the reason for the removal again, after the gate has fetched the latest changes. @default it holds */
+  isStillDue?: () => Promise<boolean>
+}
+
+/**
+ * The only code that removes a data pin or a sharded pin; lint forbids other paths. A pin stays while it has another
+ * owner. An automatic removal also has to pass the gate, and happens only if the pin has not changed since it was read.
+ */
+export class Removals {
+  readonly #components: RemovalsComponents
+  readonly #gracePeriod: number
+  readonly #log: BurstLog
+
+  /** @param gracePeriod - milliseconds between the removal of the last pin request and the expiry of its pin */
+  constructor(components: RemovalsComponents, gracePeriod: number) {
+    this.#components = components
+    this.#gracePeriod = gracePeriod
+    this.#log = new BurstLog({ log: components.log })
+  }
+
+  /** See `Cluster.unpin`. A pin that cannot be decoded is returned with the type `bad-type`. */
+  async unpin(cid: CID, { force = false, dryRun = false, ...options }: UnpinCidOptions = {}): Promise<RemovedPin> {
+    const { pinning, requests, replacements, state } = this.#components
+    pinning.checkWritable()
+    if (!force) await this.#awaitRecords(options)
+    const key = pinKey(cid)
+    return requests.exclusively(key, async () => {
+      for (;;) {
+        const [read, owners] = await Promise.all([state.get(cid, options), this.#components.owners.list(cid)])
+        const isPinned = read !== undefined || (await state.has(cid, options))
+        if (!isPinned && !(force && owners.length > 0)) throw notPinned()
+        const pin: Pin = read ?? { ...emptyPin(cid), type: 'bad-type' }
+        checkUnpin(pin)
+        const isShared = !force && (owners.length > 0 || isHeldForRequests(pin))
+        if (isShared && (read === undefined || isRequested(pin))) throw ownedByOthers(cid, owners)
+        const result = owners.length > 0 ? { ...pin, owners } : pin
+        if (dryRun) return result
+        await replacements.keepPredecessors(cid, options)
+        if (isShared) {
+          if (await this.#endClaim(pin, Infinity, options)) return result
+          continue
+        }
+        // First, because a live owner without a pin is repaired.
+        if (owners.length > 0) await requests.failAll(key, (failed) => withRequests(undefined, failed))
+        await this.#removeNow(pin, options)
+        return result
+      }
+    })
+  }
+
+  /** Ends a pin, or only the claim of the operator, at its {@link deadlineOf}. */
+  expire(pin: Pin, options: AbortOptions): Promise<RemovalResult> {
+    return this.#end(pin, { ...options, deadline: deadlineOf(pin) })
+  }
+
+  /** Ends the claim on a pin whose successor has its replicas, or a released pin before its time. */
+  retire(pin: Pin, options: EndOptions): Promise<RemovalResult> {
+    return this.#end(pin, options)
+  }
+
+  /** Lets a pin expire after the recorded removal of its last pin request. @returns false to try again */
+  async release(pin: Pin, options: AbortOptions): Promise<boolean> {
+    const { removalGate, requests, records, owners, writer } = this.#components
+    if (!(await removalGate.allows(options))) return false
+    const key = pinKey(pin.cid)
+    return requests.exclusively(key, async () => {
+      if ((await owners.exist(key)) || !(await records.has(RELEASES, key))) return true
+      return writer.swap(
+        pin,
+        sharedPin(pin, Math.floor((removalGate.now() + this.#gracePeriod) / 1000)),
+        'edit',
+        options
+      )
+    })
+  }
+
+  async #end(
+    pin: Pin,
+    { deadline, isStillDue, ...options }: EndOptions & { deadline?: number }
+  ): Promise<RemovalResult> {
+    const { removalGate, requests, owners, state, childPins, writer } = this.#components
+    if (!(await removalGate.allows({ ...options, deadline }))) return 'deferred'
+    const key = pinKey(pin.cid)
+    return requests.exclusively(key, async () => {
+      if (!isSamePin(await state.get(pin.cid, options), pin) || (await isStillDue?.()) === false) return 'deferred'
+      const [{ claim, end }, hasOwners] = [retentionOf(pin), await owners.exist(key)]
+      if (hasOwners || (claim < end && !isReleased(pin)))
+        return (await this.#endClaim(pin, hasOwners ? Infinity : end, options)) ? 'kept' : 'deferred'
+      // A late extension can bring the pin back, so its shards are left to the `unused-shards` controller.
+      if (pin.type === 'meta-pin' && pin.reference !== null) await childPins.recordConverted(pin.reference, [pin.cid])
+      return (await writer.removePin(pin, { ...options, ifUnchanged: true })) ? 'removed' : 'deferred'
+    })
+  }
+
+  /** Hands a pin over to its pin requests. @returns false if it has changed */
+  async #endClaim(pin: Pin, requestedUntil: number, options: ChangeOptions): Promise<boolean> {
+    const { log, writer, policies, owners } = this.#components
+    const requested = sharedPin(asRequested(pin, policies.find(policyNameOf(pin))?.name), requestedUntil)
+    if (!(await writer.swap(pin, requested, 'keep', options))) return false
+    await owners
+      .followPolicy(pin.cid, options)
+      .catch((err: unknown) => log.warn(`${cidToText(pin.cid)} keeps the policy of the operator: ${messageOf(err)}`))
+    return true
+  }
+
+  async #removeNow(pin: Pin, options: ChangeOptions): Promise<void> {
+    const { writer, childPins } = this.#components
+    const unpin = (): Promise<boolean> => writer.removePin(pin, options)
+    await (pin.type === 'meta-pin' ? childPins.removeWith(pin, unpin, options) : unpin())
+    this.#log.debug('removed from the pinset', `removed ${cidToText(pin.cid)} from the pinset`)
+  }
+
+  /** Fetches the pin requests that other peers have just accepted. Needs no majority. */
+  async #awaitRecords(options: AbortOptions): Promise<void> {
+    const { records, removalGate } = this.#components
+    if (!records.tracksRequests) return
+    await removalGate.sync(options)
+    if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return
+    throw new ClusterError(
+      'ERR_RECORDS_INCOMPLETE',
+      'cannot check the pin for other owners: the records of this peer are incomplete. Use another peer, or "pin rm --force"'
+    )
+  }
+}
+
+function ownedByOthers(cid: CID, owners: readonly PinOwner[]): ClusterError {
+  const labels = [...new Set(owners.map(ownerLabel))]
+  const names = labels.slice(0, MAX_NAMED).join(', ') + (labels.length > MAX_NAMED ? ' and others' : '')
+  return new ClusterError(
+    'ERR_PIN_OWNED',
+    `cannot unpin ${cidToText(cid)}: it belongs to ${names || 'users or aliases whose requests this peer lacks'}. ` +
+      'To remove it for all owners, run "ipfs-cluster-ctl pin rm --force"'
+  )
+}

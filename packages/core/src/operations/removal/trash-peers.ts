@@ -1,0 +1,113 @@
+import type { EmptiedTrash, PeerId, UntrackedPin } from '@ipfs-cluster/api'
+import { isPinKey, pinKey } from '../../state/codec/index.ts'
+import type { RpcClient } from '@ipfs-cluster/gorpc'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { PeerDirectory } from '../../members/directory.ts'
+import type { Ownership } from '../../members/ownership.ts'
+import { localHolder, remoteHolder } from '../../members/rpc/trash-calls.ts'
+import type { PeerEntry, TrashHolder } from '../../members/rpc/trash-calls.ts'
+import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
+
+export interface TrashPeersComponents {
+  log: Logger
+  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf'>
+  ownership: Pick<Ownership, 'writers'>
+  localTrash: LocalTrash
+  extensionRpc: RpcClient | undefined
+}
+
+/** An entry of one peer. */
+export type HeldEntry = PeerEntry & { peer: PeerId }
+
+/** Reads and empties the trash of all trusted peers of this implementation that are up. */
+export class TrashPeers {
+  readonly #components: TrashPeersComponents
+
+  constructor(components: TrashPeersComponents) {
+    this.#components = components
+  }
+
+  /** The entries of each peer, sorted by key. A peer that fails before its first entry counts as down. */
+  listings(keys: string[], options: AbortOptions): AsyncGenerator<HeldEntry, undefined>[] {
+    const { log } = this.#components
+    return this.#holders().map(async function* ([peer, holder]): AsyncGenerator<HeldEntry, undefined> {
+      let hasBegun = false
+      try {
+        for await (const batch of holder.list(keys, options)) {
+          hasBegun = true
+          for (const entry of batch) if (isPinKey(entry.key)) yield { ...entry, peer }
+        }
+      } catch (err) {
+        if (hasBegun || options.signal?.aborted === true) throw err
+        log.warn(`could not read the trash of ${peer}: ${messageOf(err)}`)
+      }
+    })
+  }
+
+  /** The entry of each CID by its key. It is held if any peer holds the content. */
+  async find(cids: readonly CID[], options: AbortOptions): Promise<Map<string, PeerEntry>> {
+    const found = new Map<string, PeerEntry>()
+    const collect = async (listing: AsyncIterable<PeerEntry>): Promise<void> => {
+      for await (const entry of listing) found.set(entry.key, combined(found.get(entry.key) ?? entry, entry))
+    }
+    if (cids.length > 0) await Promise.all(this.listings(cids.map(pinKey), options).map(collect))
+    return found
+  }
+
+  /** @param cids - empty for all entries */
+  empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
+    const { nameOf } = this.#components.peers
+    return Promise.all(
+      this.#holders().map(async ([peer, holder]) => {
+        const result = await holder
+          .empty(cids.map(pinKey), options)
+          .catch((err: unknown) => ({ error: messageOf(err) }))
+        return { peer, peername: nameOf(peer), pins: 0, bytes: 0, error: '', ...result }
+      })
+    )
+  }
+
+  async *untracked(options: AbortOptions = {}): AsyncGenerator<UntrackedPin> {
+    for (const [peer, holder] of this.#holders())
+      for await (const cids of holder.untracked(options)) yield* cids.map((cid) => ({ cid, peer }))
+  }
+
+  #holders(): [PeerId, TrashHolder][] {
+    const { peers, ownership, localTrash, extensionRpc: rpc } = this.#components
+    return ownership
+      .writers()
+      .map((peer) => [
+        peer,
+        peer === peers.peerId || rpc === undefined
+          ? localHolder(localTrash)
+          : remoteHolder(rpc, peer, peers.member(peer))
+      ])
+  }
+}
+
+/** Merges the entries of two peers for one CID. A peer that was down has removed the pin later, but an older version. */
+export function combined(a: PeerEntry, b: PeerEntry): PeerEntry {
+  const isFirst = a.pin.length > 0 && (a.removedAt <= b.removedAt || b.pin.length === 0)
+  const [timeLeft, bytes] = [Math.max(a.timeLeft, b.timeLeft), Math.max(a.bytes, b.bytes)]
+  return { ...(isFirst ? a : b), isHeld: a.isHeld || b.isHeld, timeLeft, bytes }
+}
+
+/** Groups the items of sorted streams by their key. */
+export async function* byKey<T extends { key: string }>(
+  streams: AsyncGenerator<T, undefined>[]
+): AsyncGenerator<[string, T[]]> {
+  try {
+    const cursors = await Promise.all(streams.map(async (stream) => ({ stream, item: (await stream.next()).value })))
+    for (;;) {
+      const [key] = cursors.flatMap(({ item }) => item?.key ?? []).sort()
+      if (key === undefined) return
+      const current = cursors.filter(({ item }) => item?.key === key)
+      yield [key, current.flatMap(({ item }) => item ?? [])]
+      for (const cursor of current) cursor.item = (await cursor.stream.next()).value
+    }
+  } finally {
+    await Promise.allSettled(streams.map((stream) => stream.return(undefined)))
+  }
+}

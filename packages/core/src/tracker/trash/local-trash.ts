@@ -1,0 +1,300 @@
+/**
+ * The trash of this peer, through which every unpin passes on its way to the IPFS node.
+ *
+ * The batch that removes a pin from the pinset also writes its entry. While that exists, an unpin does nothing. Pinning
+ * the CID again deletes the entry, and a *purge* unpins the content. Entries age by the running time of the peer, so no
+ * clock can hasten them, and a crash only delays them. They stay on disk, so their number does not affect memory.
+ */
+import type { PeerId, Pin, TrashUsage } from '@ipfs-cluster/api'
+import { parseCid, peerIdToBytes } from '@ipfs-cluster/api'
+import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import type { IpfsConnector } from '../../ipfs/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { Datastore, Write } from '@ipfs-cluster/datastore'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import { KeyedQueue, withTimeout } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
+import type { Records } from '../../consensus/records/index.ts'
+import { denialId, DENIALS, RELEASES, SIZES } from '../../consensus/records/kinds.ts'
+import { isPinnedAs } from '../../ipfs/index.ts'
+import { measureDag } from '../../ipfs/measure-dag.ts'
+import { isChildPin } from '../../state/child-pin-metadata.ts'
+import { isRequested } from '../../state/control.ts'
+import type { PinChange } from '../../state/index.ts'
+import { Ledger, ledgerPrefix } from '../../state/ledger.ts'
+import { retentionOf } from '../../state/retention.ts'
+import { isAllocated } from '../placement.ts'
+import { unpinRecord } from '../queue/retry-store.ts'
+import { decodeEntry, encodeEntry, trashedPin } from './entry.ts'
+import type { LocalEntry } from './entry.ts'
+
+const PREFIX = ledgerPrefix('trash')
+
+/** Entries that one eviction purges at most, and purges that run at once. */
+const MAX_EVICTED = 2000
+const CONCURRENCY = 16
+
+/** Milliseconds for measuring content that has no recorded size. */
+const MEASURE_TIMEOUT = 10_000
+
+/** Shards have no owner. They count separately, so that those of users cannot displace the trash of the operator. */
+const SHARD_OWNER = '_shards'
+
+export interface LocalTrashComponents {
+  peerId: PeerId
+  datastore: Datastore
+  state: Pick<PinState, 'get' | 'has' | 'getStored'>
+  records: Pick<Records, 'get' | 'getMany' | 'has' | 'hasDenials'>
+  ipfs: Pick<IpfsConnector, 'unpin' | 'pinStatus' | 'pins' | 'getBlock' | 'dagSize'>
+  /** True while an upload needs the pin of the IPFS node. */
+  isProvisional(cid: CID): boolean
+  /** Hands content that is in the pinset again to the pin tracker. */
+  track(pin: Pin): void
+}
+
+export type KeyedEntry = LocalEntry & { key: string }
+
+export class LocalTrash implements Startable {
+  /** Milliseconds. 0 adds no entries, but keeps the existing ones until they are due. */
+  readonly retention: number
+  readonly #components: LocalTrashComponents
+  readonly #peer: Uint8Array
+  readonly #clock: Ledger
+  /** Orders the calls to the IPFS node by pin key. */
+  readonly #locks = new KeyedQueue<string>()
+  /** The running time less `performance.now`. */
+  #offset = 0
+  #isUsed = false
+  #usage: TrashUsage = { pins: 0, bytes: 0 }
+
+  constructor(components: LocalTrashComponents, retention: number) {
+    this.retention = retention
+    this.#components = components
+    this.#peer = peerIdToBytes(components.peerId)
+    this.#clock = new Ledger(components.datastore, 'trash-clock')
+  }
+
+  /** Call it before the consensus starts. */
+  async start(): Promise<void> {
+    const saved = (await this.#clock.get('now')) ?? ''
+    this.#offset = (/^\d{1,13}$/.test(saved) ? Number(saved) : 0) - performance.now()
+    for await (const keys of this.#components.datastore.keys({ prefix: PREFIX, limit: 1 }))
+      this.#isUsed = keys.length > 0
+  }
+
+  /** Running time of this peer in milliseconds, across restarts. */
+  get now(): number {
+    return Math.round(performance.now() + this.#offset)
+  }
+
+  /** As of the last {@link survey}, with the unpins and purges since. */
+  get usage(): TrashUsage {
+    return this.#usage
+  }
+
+  /** See `ConsensusHooks.outbox`. */
+  outbox(changes: readonly PinChange[]): Write[] {
+    if (this.retention === 0 && !this.#isUsed) return []
+    return changes.flatMap(({ key, before, after }): Write | [] => {
+      if (before === undefined) {
+        // If the pin returns on other peers, the entry is the only record of the local replica until its release.
+        const isPinnedHere = after !== undefined && isAllocated(after, this.#peer) !== false
+        return this.#isUsed && isPinnedHere && !isDirectPin(key, after) ? { type: 'del', key: PREFIX + key } : []
+      }
+      if (after !== undefined || this.retention === 0) return []
+      this.#isUsed = true
+      const times = { removedAt: Date.now(), dueAt: this.now + Math.ceil(this.retention) }
+      const entry = { pin: before, ...times, isHeld: isAllocated(before, this.#peer) !== false, bytes: 0, owner: '' }
+      return { type: 'put', key: PREFIX + key, value: encodeEntry(entry) }
+    })
+  }
+
+  async get(key: string): Promise<LocalEntry | undefined> {
+    const value = this.#isUsed ? await this.#components.datastore.get(PREFIX + key) : undefined
+    return value && decodeEntry(value)
+  }
+
+  /** Sorted by key, in batches. */
+  async *entries(options: AbortOptions): AsyncGenerator<KeyedEntry[]> {
+    if (!this.#isUsed) return
+    for await (const batch of this.#components.datastore.entries({ prefix: PREFIX }, options))
+      yield batch
+        .map(({ key, value }) => ({ key: key.slice(PREFIX.length), ...decodeEntry(value) }))
+        .filter(({ key }) => isPinKey(key))
+  }
+
+  /** True if the IPFS node has the content of a pin. Sharded content can still have a replica from before its conversion. */
+  async holds({ cid, type, maxDepth }: Pin, options: AbortOptions): Promise<boolean> {
+    const isPinned = async (depth: number): Promise<boolean> =>
+      isPinnedAs(await this.#components.ipfs.pinStatus({ cid, maxDepth: depth }, options), depth)
+    return (await isPinned(-1)) || (type !== 'meta-pin' && maxDepth === 0 && isPinned(0))
+  }
+
+  /** Call it before the IPFS node pins a CID. Waits for a running purge, which would remove the new pin. */
+  async beforePin(
+    { cid, type, maxDepth }: Pick<Pin, 'cid' | 'type' | 'maxDepth'>,
+    options: AbortOptions
+  ): Promise<void> {
+    if (!this.#isUsed) return
+    const { ipfs, state } = this.#components
+    const key = pinKey(cid)
+    await this.#locks.run(key, async () => {
+      const entry = type === 'pin' && maxDepth === 0 ? await this.get(key) : undefined
+      if (entry === undefined || !(await state.has(cid))) return
+      // IPFS nodes refuse a direct pin beside a recursive one.
+      if (trashedPin(cid, entry.pin).maxDepth !== 0) await ipfs.unpin(cid, options)
+      await this.#delete(key, entry)
+    })
+  }
+
+  /** Unpins a CID from the IPFS node, unless it belongs in the trash. */
+  discard(cid: CID, options: AbortOptions = {}): Promise<void> {
+    const { ipfs, state } = this.#components
+    if (!this.#isUsed) return ipfs.unpin(cid, options)
+    const key = pinKey(cid)
+    return this.#locks.run(key, async () => {
+      const entry = await this.get(key)
+      if (entry !== undefined && !(await state.has(cid)) && (await this.#keep(cid, entry, options))) return
+      await ipfs.unpin(cid, options)
+      if (entry !== undefined) await this.#components.datastore.delete(PREFIX + key)
+    })
+  }
+
+  /** Frees the content of an entry. @returns the entry, unless it is absent or has not met the condition */
+  purge(
+    key: string,
+    { ifDue = false, ...options }: AbortOptions & { ifDue?: boolean }
+  ): Promise<LocalEntry | undefined> {
+    const { ipfs, state } = this.#components
+    const cid = pinKeyToCid(key)
+    return this.#locks.run(key, async () => {
+      const entry = await this.get(key)
+      if (entry === undefined || (ifDue && (await this.#filterDue([{ key, ...entry }])).length === 0)) return undefined
+      const pin = await state.get(cid)
+      if (pin !== undefined) {
+        // After a crash, nothing else would show that the node has the content.
+        await this.#components.datastore.batch([unpinRecord(key)])
+        this.#components.track(pin)
+      } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await ipfs.unpin(cid, options)
+      await this.#delete(key, entry)
+      return entry
+    })
+  }
+
+  /** Purges entries now. @param keys - empty for all */
+  async empty(keys: readonly string[], options: AbortOptions): Promise<TrashUsage> {
+    let freed: TrashUsage = { pins: 0, bytes: 0 }
+    for await (const batch of keys.length > 0 ? [keys.map((key) => ({ key }))] : this.entries(options))
+      for await (const entry of pMapIterable(batch, ({ key }) => this.purge(key, options), {
+        concurrency: CONCURRENCY
+      }))
+        freed = counted(freed, entry, 1)
+    return freed
+  }
+
+  /** See `ClusterTrash.evict`. */
+  async evict(bytes: number, options: AbortOptions = {}): Promise<boolean> {
+    const freed = await this.#evictOfOneOwner(bytes, options)
+    // The node collects all garbage after each call, which costs more than another scan.
+    if (freed.bytes > 0 && freed.bytes < bytes && freed.pins < MAX_EVICTED)
+      await this.evict(bytes - freed.bytes, options)
+    return freed.pins > 0
+  }
+
+  async #evictOfOneOwner(bytes: number, options: AbortOptions): Promise<TrashUsage> {
+    const totals = new Map<string, number>()
+    for await (const batch of this.entries(options))
+      for (const entry of batch) if (entry.isHeld) totals.set(entry.owner, (totals.get(entry.owner) ?? 0) + entry.bytes)
+    const [owner] = [...totals].sort(([, a], [, b]) => b - a)[0] ?? []
+    let oldest: KeyedEntry[] = []
+    for await (const batch of this.entries(options)) {
+      const owned = batch.filter((entry) => entry.isHeld && entry.owner === owner)
+      oldest = [...oldest, ...owned].sort((a, b) => a.dueAt - b.dueAt).slice(0, MAX_EVICTED)
+    }
+    let left = bytes
+    // Content that could not be measured may be large enough alone.
+    const last = oldest.findIndex((entry) => (left -= entry.bytes || Infinity) <= 0)
+    const keys = oldest.slice(0, last < 0 ? undefined : last + 1).map(({ key }) => key)
+    return keys.length > 0 ? this.empty(keys, options) : { pins: 0, bytes: 0 }
+  }
+
+  /** Yields the keys that are due, updates {@link usage}, and saves the running time. */
+  async *survey(options: AbortOptions): AsyncGenerator<string> {
+    if (!this.#isUsed) return
+    let usage: TrashUsage = { pins: 0, bytes: 0 }
+    for await (const batch of this.entries(options)) {
+      usage = batch.reduce((sum, entry) => counted(sum, entry, 1), usage)
+      yield* await this.#filterDue(batch)
+    }
+    this.#usage = usage
+    // On a full disk, the entries only stay longer after a restart.
+    await this.#clock.put('now', String(this.now)).catch(() => {})
+  }
+
+  /** The pins of the IPFS node that nothing on this peer accounts for, in batches. */
+  async *untracked(options: AbortOptions): AsyncGenerator<CID[]> {
+    const { ipfs, state } = this.#components
+    for await (const pins of ipfs.pins(['recursive', 'direct'], options)) {
+      const cids = new Map(pins.map(({ cid }) => parseCid(cid)).map((cid) => [pinKey(cid), cid]))
+      for (const { key } of await state.getStored([...cids.keys()])) cids.delete(key)
+      for (const [key, cid] of cids) if (this.#components.isProvisional(cid) || (await this.get(key))) cids.delete(key)
+      if (cids.size > 0) yield [...cids.values()]
+    }
+  }
+
+  /** Completes a new entry with the facts that its batch could not wait for. @returns false if it is of no use */
+  async #keep(cid: CID, entry: LocalEntry, options: AbortOptions): Promise<boolean> {
+    const { datastore, records } = this.#components
+    const [key, pin] = [pinKey(cid), trashedPin(cid, entry.pin)]
+    if ((await this.#filterDue([{ key, ...entry }])).length > 0) return false
+    if (entry.dueAt === Infinity || entry.bytes > 0) return true
+    const isHeld = await this.holds(pin, options)
+    if (!isHeld && pin.type === 'pin') return false
+    const release = isRequested(pin) ? await records.get(RELEASES, key) : undefined
+    const owner = isChildPin(pin) ? SHARD_OWNER : (release?.requests?.[0]?.owner ?? '')
+    const complete = { ...entry, isHeld, owner, bytes: isHeld ? await this.#sizeOf(pin, options).catch(() => 0) : 0 }
+    await datastore.put(PREFIX + key, encodeEntry(complete))
+    this.#usage = counted(this.#usage, complete, 1)
+    return true
+  }
+
+  async #sizeOf({ cid, type, maxDepth, shardSize }: Pin, options: AbortOptions): Promise<number> {
+    const { ipfs, records } = this.#components
+    if (type === 'shard-pin') return shardSize
+    const local = { signal: withTimeout(MEASURE_TIMEOUT, options.signal), isLocal: true }
+    if (maxDepth === 0) return (await ipfs.getBlock(cid, local)).length
+    return (await records.get(SIZES, pinKey(cid)))?.bytes ?? measureDag(ipfs, cid, local)
+  }
+
+  /** A takedown makes an entry due at once, also on a peer that learns of it late. */
+  async #filterDue(entries: readonly KeyedEntry[]): Promise<string[]> {
+    const { records } = this.#components
+    const releases = records.hasDenials
+      ? await records.getMany(
+          RELEASES,
+          entries.map(({ key }) => key)
+        )
+      : []
+    const due: string[] = []
+    for (const [i, { key, dueAt }] of entries.entries()) {
+      const denied = releases[i]?.takedown
+      if (dueAt <= this.now || (denied !== undefined && (await records.has(DENIALS, denialId(denied))))) due.push(key)
+    }
+    return due
+  }
+
+  async #delete(key: string, entry: LocalEntry): Promise<void> {
+    await this.#components.datastore.delete(PREFIX + key)
+    this.#usage = counted(this.#usage, entry, -1)
+  }
+}
+
+function isDirectPin(key: string, value: Uint8Array | undefined): boolean {
+  return value !== undefined && retentionOf(trashedPin(pinKeyToCid(key), value)).isDirect
+}
+
+function counted(usage: TrashUsage, entry: LocalEntry | undefined, sign: 1 | -1): TrashUsage {
+  if (entry?.isHeld !== true) return usage
+  return { pins: Math.max(0, usage.pins + sign), bytes: Math.max(0, usage.bytes + sign * entry.bytes) }
+}

@@ -1,0 +1,41 @@
+import { EmptiedTrash } from '@ipfs-cluster/api'
+import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { readCid } from '../../arguments/parse.ts'
+import { CtlCommand } from '../../command.ts'
+import { EXIT } from '../../exit-status.ts'
+import type { Columns, Printer } from '../../output/printer.ts'
+import { sizeOf } from '../../output/text/humanize.ts'
+
+const COLUMNS: Columns = { PEER: 'text', UNPINNED: 'fixed', SIZE: 'fixed', ERROR: 'note' }
+
+const printer: Printer<EmptiedTrash> = {
+  json: EmptiedTrash.toJSON,
+  view: ({ peer, peername, pins, bytes, error }) => [
+    { columns: COLUMNS, rows: [[peername || peer, pins, sizeOf(bytes), error]] }
+  ]
+}
+
+export class TrashEmptyCommand extends CtlCommand {
+  static override summary = 'Delete removed pins permanently'
+  static override description = `
+Unpins the trash of all owners, or one CID, from the IPFS nodes. The next
+garbage collection deletes the blocks. To start it now, run "ipfs gc". If a
+peer fails, the command exits with status 2.
+`
+  static override flags = { force: bool({ summary: 'confirm that the pins can no longer be restored' }) }
+  static override args = { cid: arg({ description: 'only this pin' }) }
+
+  async run(): Promise<number> {
+    const { args, flags } = this.input(TrashEmptyCommand)
+    const target = args.cid === undefined ? 'all' : readCid(args.cid, 'parsing cid')
+    if (!flags.force)
+      throw new ExitError(
+        'error : emptying the trash cannot be undone. Review it with "trash ls". To confirm, add --force'
+      )
+    return this.ask(async (client, output) => {
+      const results = await client.trash.empty(target)
+      output.printAll(printer, results)
+      return results.some(({ error }) => error !== '') ? EXIT.refused : 0
+    })
+  }
+}

@@ -1,0 +1,60 @@
+import { cidToText, escapeControls } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
+import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
+import { readCid } from '../../arguments/parse.ts'
+import { selectTrash, sinceFlag } from '../../arguments/trash.ts'
+import { CtlCommand } from '../../command.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { EXIT } from '../../exit-status.ts'
+import { pinPrinter } from '../../output/pin.ts'
+import { countOf } from '../../output/text/humanize.ts'
+import { namesFor } from '../../peer-names.ts'
+
+const CONCURRENCY = 16
+
+export class TrashRestoreCommand extends CtlCommand {
+  static override summary = 'Restore removed pins'
+  static override description = `
+Pins content from the trash again, with its options, shards and owners. A pin
+whose expiry has passed is restored without an expiry.
+
+To undo the removals of the last hour, use "--all --since 1h". If a pin cannot
+be restored, the command prints the reason, continues with the remaining pins,
+and exits with status 2.
+`
+  static override usage = '<CID>... | --all'
+  static override strict = false
+  static override flags = { all: bool({ summary: 'restore all pins that "trash ls" lists' }), since: sinceFlag }
+  static override args = { cid: arg({ description: 'CID of a removed pin' }) }
+
+  async run(): Promise<number> {
+    const { argv, flags, given } = this.input(TrashRestoreCommand)
+    const { stderr } = this.context
+    if (given.has('since') && !flags.all) throw new ExitError('error : --since needs --all')
+    if (flags.all !== (argv.length === 0)) throw new ExitError('error : specify either CIDs or --all')
+    const named = [...new Set(argv)].map((text) => ({ cid: readCid(text, 'parsing cid') }))
+    return this.ask(async (client, output) => {
+      await requireExtended(client, 'restore pins')
+      const printer = pinPrinter(await namesFor(client, output))
+      const restore = ({ cid }: { cid: CID }): Promise<Pin | void> =>
+        client.trash.restore(cid).catch((error: unknown) => {
+          if (!(error instanceof ApiError)) throw error
+          stderr.write(`error : ${cidToText(cid)}: ${escapeControls(error.message)}\n`)
+        })
+      let [total, restored] = [0, 0]
+      const entries = flags.all ? selectTrash(client, flags, given) : named
+      for await (const pin of pMapIterable(entries, restore, { concurrency: CONCURRENCY })) {
+        total++
+        if (pin === undefined) continue
+        restored++
+        output.print(printer, pin)
+      }
+      output.end()
+      stderr.write(`Restored ${restored} of ${countOf(total)}.\n`)
+      return restored === total ? 0 : EXIT.refused
+    })
+  }
+}

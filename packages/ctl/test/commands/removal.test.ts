@@ -1,0 +1,192 @@
+import { randomUUID } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { parseCid, Time, TrashEntry } from '@ipfs-cluster/api'
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { ServedPeer } from '../../../http/test/access/served-peer.ts'
+import type { Session } from '../../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { cannedPeer } from '../canned-peer.ts'
+import { run } from '../run.ts'
+
+const served = new ServedPeer({}, { trashRetention: 3_600_000 })
+const VERSION = { document: { version: '1.1.6+ts.0.1.0' } }
+
+const ctl = (line: string, credentials = '--basic-auth root:secret'): ReturnType<typeof run> =>
+  run(`--host ${served.restAddress} --force-http ${credentials} ${line}`.split(' '))
+const isPinned = (cid: string): Promise<boolean> => served.cluster.state.has(parseCid(cid))
+const outcome = (status: number, stderr: string): Record<string, unknown> => ({
+  status,
+  stderr: expect.stringContaining(stderr)
+})
+const untilTrashed = (cid: string): Promise<void> =>
+  until('the pin is in the trash', async () => (await ctl('trash ls')).stdout.includes(cid))
+
+async function add(session: Session = served.root, query = ''): Promise<string> {
+  const { cid } = (await session.add(randomUUID(), query)).lines.at(-1)
+  await until(
+    'the node has the pin',
+    async () => (await served.cluster.local.status(parseCid(cid))).status === 'pinned'
+  )
+  return cid
+}
+
+describe('pin rm', () => {
+  it('removes nothing with an unknown flag or --dry-run', async () => {
+    const [a, b] = [await add(), await add()]
+    expect(await ctl(`pin rm ${a} --dryrun`)).toMatchObject(outcome(1, 'not defined: -dryrun'))
+    expect(await ctl(`pin rm ${a} --dry-run --wait`)).toMatchObject(outcome(0, `${a} would be removed`))
+    expect(await ctl(`pin rm ${a} ${b} --dry-run --enc table`)).toMatchObject(outcome(0, 'Would remove 2 pins'))
+    const directory = await add(served.root, 'wrap-with-directory=true')
+    await ctl(`pin add /ipfs/${directory}/file`)
+    for (let i = 0; i < 2; i++) expect((await ctl(`pin rm ${a} /ipfs/${directory}/file --dry-run`)).status).toBe(0)
+    expect((await served.root.rest(`DELETE /pins/${a}?dry-run=true`)).status).toBe(400)
+    for (const members of [{ dryRun: true }, { dry_run: 'true' }, { op: 'add', dry_run: true }]) {
+      const { lines } = await served.root.rest('POST /pins/batch', { op: 'rm', cid: a, ...members })
+      expect(lines).toMatchObject([{ error: { code: 400 } }])
+    }
+    expect([await isPinned(a), await isPinned(b)]).toEqual([true, true])
+  })
+
+  it('sends a dry run to no route of the Go release, even if another peer reported the version', async () => {
+    await using peer = await cannedPeer((request) =>
+      request === 'GET /version' ? VERSION : { status: 404, document: { code: 404, message: 'not found' } }
+    )
+    expect((await run(['--host', peer.host, 'pin', 'rm', '--dry-run', 'bafkqaalb'])).status).toBe(2)
+    expect(peer.requests).toEqual(['GET /version', 'DELETE /dry-run/pins/ipfs/bafkqaalb'])
+  })
+
+  it('keeps the pin of a user on every API, unless it is forced', async () => {
+    const user = await served.user()
+    const cid = await add(user)
+    await ctl(`pin rm --dry-run ${cid}`, `--token ${user.token}`)
+    await ctl(`pin add ${cid}`)
+    expect(await ctl(`pin rm --dry-run ${cid}`)).toMatchObject(outcome(0, `would stay pinned for ${user.name}`))
+    expect(await ctl(`pin rm --wait ${cid}`)).toMatchObject(outcome(0, `stays pinned for ${user.name}`))
+    const text = expect.stringContaining(user.name)
+    expect(await served.root.rest(`DELETE /pins/${cid}`)).toMatchObject({ status: 409, text })
+    expect(await served.root.pinsvc(`DELETE /pins/${cid}`)).toMatchObject({ status: 409, text })
+    expect(await served.root.proxy(`pin/rm?arg=${cid}`)).toMatchObject({ status: 409, text })
+    expect((await user.rest(`DELETE /pins/${cid}?force=true`)).status).toBe(403)
+    expect(await isPinned(cid)).toBe(true)
+    expect(await ctl(`pin rm --force ${cid} ${await add()}`)).toMatchObject(outcome(0, `also for ${user.name}`))
+    expect(await isPinned(cid)).toBe(false)
+  })
+})
+
+it("shows and searches the owners and names of users' pins, but not for other users", async () => {
+  const [alice, bob] = [await served.user(), await served.user()]
+  const cid = await add(alice, 'name=Holiday')
+  await add(alice, 'name=other')
+  await bob.rest(`POST /pins/${cid}?name=copy`)
+  for (const search of ['Holiday', 'copy', 'holi --match ipartial --newest']) {
+    const { stdout } = await ctl(`pin ls --enc table --name ${search}`)
+    expect(stdout.match(/^Qm\w+/gm)).toEqual([cid])
+    for (const text of [alice.name, bob.name, 'Holiday', 'copy']) expect(stdout).toContain(text)
+  }
+  expect((await bob.rest('GET /allocations?owners=true')).text).not.toContain(alice.name)
+  expect((await bob.rest('GET /allocations?name=Holiday')).status).toBe(204)
+})
+
+describe('a shorter expiry', () => {
+  let directory: string
+  beforeAll(async () => {
+    directory = await temporaryDirectory()
+  })
+  afterAll(() => removeDirectory(directory))
+
+  it.each([
+    'add --expire-in 1h FILE',
+    'pin add --expire-in 1h CID',
+    'pin add --expire-in 1h PATH',
+    'pin add --expire-in 1h --keep CID',
+    'pin add --expire-in 1h CID OTHER',
+    'pin add --expire-in 1h PATH OTHER',
+    'pin add --expire-in 1h --keep CID OTHER',
+    'pin update OTHER CID'
+  ])('causes a warning in %s, and a longer one does not', async (template) => {
+    const file = join(directory, 'file')
+    await writeFile(file, template)
+    const cid = (await ctl(`add -Q ${file}`)).stdout.trim()
+    const path = `/ipfs/${(await ctl(`add -Q -w ${file}`)).stdout.trim()}/file`
+    const values: Record<string, string> = {
+      FILE: file,
+      CID: cid,
+      PATH: path,
+      OTHER: await add(served.root, 'expire-in=30m')
+    }
+    const line = template.replaceAll(/[A-Z]+/g, (name) => values[name]!)
+    expect(await ctl(line)).toMatchObject(outcome(0, `warning: ${cid} was already pinned without an expiry`))
+    expect(await ctl(line)).toMatchObject({ status: 0, stderr: '' })
+  })
+
+  it('causes a warning only for the owner whose claim it shortens', async () => {
+    const user = await served.user()
+    const [{ cid }] = (await user.add('shared')).lines
+    expect(await ctl(`pin add --expire-in 2h ${cid}`)).toMatchObject({ status: 0, stderr: '' })
+    expect(await ctl(`pin add --expire-in 1h ${cid}`)).toMatchObject(outcome(0, 'already pinned until'))
+    expect((await (await served.user()).add('shared', 'expire-in=1m')).text).not.toContain('warning')
+    expect((await user.add('shared', 'expire-in=1h')).text).toContain('already pinned without an expiry')
+  })
+})
+
+describe('trash', () => {
+  it('is unpinned for clients, survives garbage collection, and is emptied only with --force', async () => {
+    const [kept, purged] = [await add(served.root, 'name=report'), await add()]
+    await ctl(`pin rm ${kept} ${purged}`)
+    await Promise.all([kept, purged].map(untilTrashed))
+    expect((await ctl(`status ${kept}`)).stdout).toContain('UNPINNED')
+    expect((await served.root.proxy('pin/ls')).text).not.toContain(kept)
+    expect(await ctl('ipfs gc')).toMatchObject(outcome(0, 'peer0: the trash still holds'))
+    expect(await ctl('trash empty')).toMatchObject(outcome(1, 'add --force'))
+    expect((await served.root.rest('DELETE /trash')).status).toBe(400)
+    expect((await ctl(`trash empty --force ${purged}`)).stdout).toMatch(/peer0 +1 /)
+    expect(await ctl(`trash restore ${purged} ${kept}`)).toMatchObject({
+      ...outcome(2, `error : ${purged}: `),
+      stdout: expect.stringContaining('report')
+    })
+    expect([await isPinned(kept), await isPinned(purged)]).toEqual([true, false])
+  })
+
+  it('lets users list and restore only their own pins', async () => {
+    const [alice, bob] = [await served.user(), await served.user()]
+    const cid = await add(alice, 'name=thesis')
+    await alice.rest(`DELETE /pins/${cid}`)
+    await untilTrashed(cid)
+    expect((await ctl('trash ls')).stdout).toMatch(new RegExp(`${alice.name} +thesis`))
+    expect((await served.root.proxy('pin/ls')).text).not.toContain(cid)
+    expect((await bob.rest('GET /trash')).status).toBe(204)
+    expect((await bob.rest(`POST /trash/${cid}/restore`)).status).toBe(404)
+    expect(await ctl('trash restore --all', `--token ${alice.token}`)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
+    expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid, name: 'thesis' }])
+  })
+
+  it('restores only recent removals with --since', async () => {
+    const entry = (cid: string, age: number): unknown =>
+      TrashEntry.toJSON({ ...TrashEntry.zero(), cid: parseCid(cid), removed: new Time(Time.now().seconds - age) })
+    const stream = [entry('bafkqaalb', 7200), entry('bafkqaalc', 60)]
+    await using peer = await cannedPeer((request) => (request === 'GET /trash' ? { stream } : VERSION))
+    await run(`--host ${peer.host} --enc json trash restore --all --since 1h`.split(' '))
+    expect(peer.requests.filter((each) => each.startsWith('POST'))).toEqual(['POST /trash/bafkqaalc/restore'])
+  })
+
+  it.each([
+    'restore',
+    'restore --all bafkqaalb',
+    'restore --since 1h bafkqaalb',
+    'restore --all --since 0',
+    'empty --force '
+  ])('refuses "%s"', async (line) => expect((await ctl(`trash ${line}`)).status).toBe(1))
+})
+
+it('lists the pins of the node that are neither in the pinset nor in the trash', async () => {
+  const [pinned, trashed] = [await add(), await add()]
+  await ctl(`pin rm ${trashed}`)
+  await fetch(`http://127.0.0.1:${served.node.apiMultiaddr.split('/')[4]}/api/v0/pin/add?arg=bafkqaald`, {
+    method: 'POST'
+  })
+  const { stdout } = await ctl('ipfs untracked')
+  expect(stdout).toMatch(/bafkqaald +peer0/)
+  for (const cid of [pinned, trashed]) expect(stdout).not.toContain(cid)
+})

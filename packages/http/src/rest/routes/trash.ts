@@ -1,0 +1,91 @@
+import { ClusterError, EmptiedTrash, Pin, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { document, lines } from '../../reply/reply.ts'
+import type { Reply } from '../../reply/reply.ts'
+import { flag } from '../../routing/route.ts'
+import type { Route } from '../../routing/route.ts'
+import { cidParameter } from '../parameters.ts'
+import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
+import { mapStream } from '../streams.ts'
+
+const EMPTIED = [{ status: 200, doc: 'The result on each peer', type: EmptiedTrash, form: 'list' }] as const
+
+/** Routes for content that the IPFS nodes keep outside the pinset. */
+export const trashRoutes: readonly Route<Cluster>[] = [
+  clusterRoute({
+    name: 'trash',
+    method: 'GET',
+    path: '/trash',
+    access: 'pins:read',
+    isExtension: true,
+    summary: 'Lists the removed pins that can be restored. The role `user` gets only its own',
+    responses: [
+      { status: 200, doc: 'A stream of entries', type: TrashEntry, form: 'lines' },
+      { status: 204, doc: 'The peers that are up have no trash' }
+    ],
+    errors: { 500: FAILED },
+    handle: ({ trash }, _values, { signal }) => lines(mapStream(trash.list({ signal }), TrashEntry.toLine))
+  }),
+  clusterRoute({
+    name: 'trashRestore',
+    method: 'POST',
+    path: '/trash/{cid}/restore',
+    access: 'pins:write',
+    isExtension: true,
+    summary: 'Restores a removed pin with its options, shards and owners, but without an expiry that has passed',
+    params: { cid: cidParameter },
+    responses: [{ status: 200, doc: 'The pin', type: Pin }],
+    errors: { 400: BAD_ARGUMENT, 404: 'The CID is not in the trash', 410: DENIED, 500: FAILED },
+    handle: async ({ trash }, { cid }, { signal }) => document(Pin.toText(await trash.restore(cid, { signal })))
+  }),
+  clusterRoute({
+    name: 'trashEmpty',
+    method: 'DELETE',
+    path: '/trash',
+    access: 'cluster:write',
+    isExtension: true,
+    summary: 'Unpins all trash from the IPFS nodes. This cannot be undone',
+    query: { all: flag('all', 'Must be `true`, so that a request with an empty CID deletes nothing') },
+    responses: EMPTIED,
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ trash }, { all }, { signal }) => {
+      if (!all) throw new ClusterError('ERR_BAD_REQUEST', 'the path has no CID. To empty all trash, set all=true')
+      return emptied(await trash.empty(undefined, { signal }))
+    }
+  }),
+  clusterRoute({
+    name: 'trashRemove',
+    method: 'DELETE',
+    path: '/trash/{cid}',
+    access: 'cluster:write',
+    isExtension: true,
+    summary: 'Unpins one entry of the trash from the IPFS nodes. This cannot be undone',
+    params: { cid: cidParameter },
+    responses: EMPTIED,
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ trash }, { cid }, { signal }) => emptied(await trash.empty(cid, { signal }))
+  }),
+  clusterRoute({
+    name: 'untracked',
+    method: 'GET',
+    path: '/ipfs/untracked',
+    access: 'cluster:read',
+    isExtension: true,
+    summary: 'Lists the pins of the IPFS nodes that are neither in the pinset nor in the trash',
+    responses: [
+      {
+        status: 200,
+        doc: 'A stream of pins. Omits Go peers and peers that are down',
+        type: UntrackedPin,
+        form: 'lines'
+      },
+      { status: 204, doc: 'There are no such pins' }
+    ],
+    errors: { 500: FAILED },
+    handle: ({ trash }, _values, { signal }) => lines(mapStream(trash.untracked({ signal }), UntrackedPin.toLine))
+  })
+]
+
+function emptied(results: readonly EmptiedTrash[]): Reply {
+  return document(stringify(results.map(EmptiedTrash.toJSON)))
+}
