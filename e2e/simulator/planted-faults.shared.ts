@@ -22,22 +22,45 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'policies'
   },
   {
-    name: 'the removal of a request releases the concurrent pin of an operator',
-    file: 'core/src/controllers/retention/removals.ts',
-    from: 'hidden === undefined ||',
-    to: 'true ||',
-    invariant: 'acknowledged',
+    name: 'a request hides the concurrent claim of an operator',
+    file: 'core/src/state/retention.ts',
+    from: 'Math.max(a.claim, b.claim)',
+    to: 'Math.min(a.claim, b.claim)',
+    invariant: 'owners',
     consensus: 'crdt',
     workload: 'pin-requests'
   },
   {
-    name: 'a late request does not restore a pin that has expired',
-    file: 'core/src/controllers/retention/pin-requests.ts',
-    from: 'pin === undefined ? isReleased :',
-    to: 'pin === undefined ? false :',
-    invariant: 'acknowledged',
-    consensus: 'crdt',
-    workload: 'pin-requests'
+    name: 'an unpin ignores the other owners',
+    file: 'core/src/operations/removal/removals.ts',
+    from: 'const isShared = !force &&',
+    to: 'const isShared = false &&',
+    invariant: 'owners',
+    workload: 'combined'
+  },
+  {
+    name: 'automatic removals skip the gate',
+    file: 'core/src/members/removal-gate.ts',
+    from: 'const requirement = {',
+    to: 'return true; const requirement = {',
+    invariant: 'owners',
+    workload: 'combined'
+  },
+  {
+    name: 'a sample passes without the blocks',
+    file: 'core/src/content/verify/sampler.ts',
+    from: "if (block === undefined) return 'passed'",
+    to: "return 'passed'",
+    invariant: 'durability',
+    workload: 'regressions/move-after-block-loss'
+  },
+  {
+    name: 'the trash is due at once',
+    file: 'core/src/tracker/trash/local-trash.ts',
+    from: 'this.now + Math.ceil(this.retention)',
+    to: 'this.now',
+    invariant: 'owners',
+    workload: 'combined'
   },
   {
     name: 'merge ignores a tombstone that arrives before its element',

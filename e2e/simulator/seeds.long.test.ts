@@ -29,7 +29,7 @@ it.each(NETWORKS)(
   BATCH_TIMEOUT
 )
 
-it.each(['pin-requests', 'policies', 'handovers'])(
+it.each(['pin-requests', 'policies', 'handovers', 'combined'])(
   `new seeds of the %s scenario pass (first seed ${SEEDS[0]})`,
   async (name) => {
     await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {

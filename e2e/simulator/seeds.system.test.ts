@@ -9,6 +9,12 @@ testFixedSeeds({ model: 10, libp2p: 4, requests: 4 })
 it('compacts the history during faults', () => expectCompaction({ seed: 12, seeds: 5 }), BATCH_TIMEOUT)
 
 it(
+  'keeps the content of owners with all features together',
+  async () => void (await expectToPass(await loadPlan(`${SCENARIOS}/combined.yaml`, { seed: 16, seeds: 5 }))),
+  BATCH_TIMEOUT
+)
+
+it(
   'follows placement policies, with both consensuses',
   async () => {
     const plan = await loadPlan(`${SCENARIOS}/policies.yaml`, { seed: 8, seeds: 3 })

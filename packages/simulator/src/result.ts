@@ -3,6 +3,7 @@ export const INVARIANTS = {
   acknowledged: 'Acknowledged changes hold, unless another change overrides them or all disks that have them are lost.',
   durability:
     'No peer releases a replica that the minimum needs, and content survives as many lost disks as its redundancy allows.',
+  owners: 'Shared content stays readable while it has an owner or is in the trash, and is freed afterward.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
@@ -24,9 +25,10 @@ export const EXEMPTIONS = {
   'failed-request': 'The request failed, so it may or may not have taken effect.',
   'lost-change': 'All trusted disks that had the change were lost.',
   'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
+  'concurrent-claim': 'The end of a claim of the operator is concurrent with another claim or a pin request.',
   'concurrent-conversion': 'A conversion of the pin is concurrent.',
   'concurrent-repair': 'Repair changed a pin during the final rebalancing, which is then repeated once.',
-  'lost-writer': 'The old pin is sharded, and a CRDT peer that may have pinned it again was destroyed.',
+  'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',
   'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
   'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
   'no-redundancy':
@@ -73,6 +75,7 @@ export const MEASUREMENTS = {
   failedReads: ['Failed reads', '%'],
   transitions: ['Transitions to another policy', ''],
   replacedPins: ['Replaced pins that were removed', ''],
+  restores: ['Pins that were restored from the trash', ''],
   foldedChanges: ['Pinset changes in the largest history base', ''],
   prunedChanges: ['Old pinset changes that peers deleted', ''],
   baseJoins: ['Joins of a history base of the pinset', ''],

@@ -5,6 +5,7 @@ duration: 3m
 pins: 0
 rmin: 1
 userChanges: 60
+userChangeKinds: [request, remove-request]
 faults: 8
 faultKinds: [partition, one-way-cut, delay, stop, kill, power-loss, silent-power-loss, disk-full]
 repairAfter: 10s

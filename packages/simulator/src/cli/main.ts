@@ -8,7 +8,7 @@ import { labelOf, loadPlan } from '../batch/plan.ts'
 import type { Plan } from '../batch/plan.ts'
 import { describeFailure } from '../report/failure.ts'
 import { OutputError, prepareDirectory, writeReport, writeTimeline } from '../report/files.ts'
-import { MEASUREMENT_KEYS, tableOfChecks, tableOfMeans, tally, totalOf } from '../report/summary.ts'
+import { exemptedShare, MEASUREMENT_KEYS, tableOfChecks, tableOfMeans, tally, totalOf } from '../report/summary.ts'
 import { RECYCLE_MEMORY } from '../run/runner.ts'
 import { defaultMemoryLimit, estimateMemory, formatMemory } from '../scenario/memory.ts'
 import { ScenarioError } from '../scenario/validate.ts'
@@ -102,6 +102,7 @@ function summaryOf(plan: Plan, outcomes: readonly Outcome[], report: string): st
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage()
   return [
     ['Runs:', tally(plan, outcomes)],
+    ['Exempted checks:', exemptedShare(outcomes)],
     ['Batch hash:', batchHash(outcomes)],
     ['Virtual time:', formatSeconds(outcomes.reduce((total, each) => total + 1000 * each.virtualSeconds, 0))],
     ['CPU time:', formatSeconds((userCPUTime + systemCPUTime) / 1000)],

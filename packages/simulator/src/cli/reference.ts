@@ -32,13 +32,18 @@ const STEPS: Record<Step['do'], string> = {
   'silent-power-loss': 'Like `power-loss`, but the old connections are never reset.',
   'disk-loss':
     'Like `power-loss`, but also erases the data of the peer and its IPFS node. The peer keeps its identity.',
+  'disk-rollback':
+    'Takes a snapshot of the datastore and the IPFS node, and reboots from it at the end. With Raft, acts as `disk-loss`.',
+  'late-network': 'Reboots the machine without a network. Until the network is up, its clock is wrong by a duration.',
+  'block-loss': 'Stops the IPFS node, which returns with its pins but without their blocks.',
   'disk-full': 'Fills the disk of the peer directory.',
   'ipfs-full': 'Fills the disk of the IPFS node.',
   'ipfs-down': 'Stops the IPFS node.',
   drain: 'Drains the peer, and uncordons it at the end.',
   'ipfs-empty': 'Erases all content of the IPFS node.',
   'ipfs-gc': 'Collects garbage on the IPFS node.',
-  destroy: 'Removes the machine and its data permanently. With Raft, also removes the member.',
+  destroy:
+    'Removes the machine and its data permanently. Runs `peers rm`: at once with Raft, and when all faults end with CRDT.',
   join: 'Adds a machine, which gets the next peer number.',
   rebalance: 'Starts to correct policy violations and to balance storage across peers.'
 }

@@ -66,6 +66,14 @@ export class Faults {
         return machine.losePower(fault.do === 'silent-power-loss')
       case 'disk-loss':
         return this.#loseDisk(machine)
+      case 'disk-rollback':
+        // A Raft member must never return to an old log, so the operator erases it instead.
+        return this.#world.scenario.consensus === 'raft' ? this.#loseDisk(machine) : this.#snapshot(machine)
+      case 'late-network':
+        return this.#bootOffline(machine, fault.by)
+      case 'block-loss':
+        this.#eraseNode(machine, () => machine.node.repository.loseBlocks())
+        return machine.impose('ipfs-down')
       case 'disk-full':
       case 'ipfs-full':
       case 'ipfs-down':
@@ -137,18 +145,43 @@ export class Faults {
     return restorePower
   }
 
-  #eraseNode(machine: Machine): void {
+  #snapshot(machine: Machine): () => void {
+    const { repository, events } = machine.node
+    const [database, restoreNode] = [machine.database.copy(), repository.snapshot()]
+    return () => {
+      if (machine.isDestroyed) return
+      const restorePower = machine.losePower(false)
+      machine.database = database
+      this.#world.eventsOf(machine).emit('directory:erased', machine)
+      this.#eraseNode(machine, restoreNode)
+      for (const pin of repository.pins.values()) if (!pin.isDamaged) events.emit('pinned', pin)
+      restorePower()
+    }
+  }
+
+  #bootOffline(machine: Machine, skew: number): () => void {
+    const restorePower = machine.losePower(false)
+    const connect = this.#cut((from, to) => (from === machine.host) !== (to === machine.host))
+    const correctClock = increase(machine.clock, 'skew', skew)
+    restorePower()
+    return () => {
+      connect()
+      correctClock()
+    }
+  }
+
+  #eraseNode(machine: Machine, erase = () => machine.node.repository.erase()): void {
     this.#world.eventsOf(machine).emit('node:erasing', machine)
-    machine.node.repository.erase()
+    erase()
     this.#world.eventsOf(machine).emit('node:erased', machine)
   }
 
-  #destroy(machine: Machine): void {
+  #destroy(machine: Machine): (() => void) | void {
     machine.isDestroyed = true
     this.#loseDisk(machine)
-    // Otherwise, the member would count for the quorum forever.
-    if (this.#world.scenario.consensus === 'raft')
-      void this.#retry('peers rm', ({ members }) => members.remove(machine.id))
+    const remove = (): void => void this.#retry('peers rm', ({ members }) => members.remove(machine.id))
+    // Until then, the member counts for majorities. With CRDT, that delays only automatic removals.
+    return this.#world.scenario.consensus === 'raft' ? remove() : remove
   }
 
   /** Repeats a command of the operator on one peer after another until it succeeds. */

@@ -163,12 +163,11 @@ export class ChangeLog {
         each.kind === 'replacement' ||
         (each.kind === 'unpin' && each.origin !== kept?.origin && !kept?.seen.includes(each))
       // The pin survives a concurrent removal, in the version of the peer that has kept it.
-      if (
-        kept &&
-        !checks.applies('acknowledged', { 'canceled-replacement': this.#effective(changes).some(isDefeated) })
-      )
-        continue
-      const problem = checkPin(this.#effective(changes), pinset.get(cid)?.name, checks)
+      const name = pinset.get(cid)?.name
+      let binding = this.#effective(changes)
+      if (kept && !checks.applies('acknowledged', { 'canceled-replacement': binding.some(isDefeated) }))
+        binding = binding.filter((each) => !isRemoval(each) && (each.name === name || kept.seen.includes(each)))
+      const problem = checkPin(binding, name, checks)
       if (problem !== undefined) yield `${cid} ${problem}`
     }
   }

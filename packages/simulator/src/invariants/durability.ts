@@ -167,7 +167,7 @@ export class Durability {
           `${machine.name} released the last replica of pin${content.pin} by unpinning ${pin.cid}`
         )
     }
-    this.#minimums.checkRelease(machine, pin.cid)
+    if (pin.isDamaged !== true) this.#minimums.checkRelease(machine, pin.cid)
   }
 
   /** True if the release of a CID can be the late effect of a removal, although the content was pinned again. */
@@ -188,7 +188,7 @@ export class Durability {
   /** The sharded content whose list of shards is on none of these disks. */
   #withoutShardList(disks: readonly Repository[]): Content[] {
     return [...this.#clusterDags]
-      .filter(([cid]) => this.#minimums.isPinned(cid) && !disks.some(({ pins }) => pins.has(cid)))
+      .filter(([cid]) => this.#minimums.isPinned(cid) && !disks.some((disk) => disk.holds(cid)))
       .flatMap(([, root]) => this.#byBlock.get(root) ?? [])
   }
 

@@ -40,7 +40,6 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||
           [change.successor, successor].some((each) => log.byCid.get(each)?.some(({ kind }) => kind === 'unpin')),
-        'lost-writer': lacksWriter(world, pinset.get(cid)),
         'concurrent-unpin': rivals.some(({ kind, isLost }) => kind === 'unpin' && isLost),
         'missing-replicas': next !== undefined && !hasReplicas(world, next)
       })
@@ -56,8 +55,7 @@ export async function checkPendingReplacements(world: World, pinset: Pinset): Pr
     for (const { from, to, reason } of await machine.call((cluster) => cluster.replacements())) {
       const next = pinset.get(cidToText(to))
       const isWaiting = pinset.has(cidToText(from)) && next !== undefined && !hasReplicas(world, next)
-      const isDeferred = lacksWriter(world, pinset.get(cidToText(from)))
-      if (world.finalChecks.applies('replacement', { 'missing-replicas': isWaiting, 'lost-writer': isDeferred }))
+      if (world.finalChecks.applies('replacement', { 'missing-replicas': isWaiting }))
         return `${machine.name} still lists the replacement of ${cidToText(from)} by ${cidToText(to)}: ${reason}`
     }
   }
@@ -72,10 +70,6 @@ function lastSuccessor(log: ChangeLog, { successor = '', endedAt = Infinity, ori
   return isChain && isAcknowledged(next) && !pinset.has(successor) ? lastSuccessor(log, next, pinset) : successor
 }
 
-function lacksWriter({ scenario, machines }: World, old: Pin | undefined): boolean {
-  return old?.type === 'meta-pin' && scenario.consensus === 'crdt' && machines.some(({ isDestroyed }) => isDestroyed)
-}
-
 function hasSeen({ overrides }: Change, earlier: Change): boolean {
   return overrides.has(earlier) || overrides.values().some((each) => each.overrides.has(earlier))
 }
@@ -86,5 +80,5 @@ function hasReplicas(world: World, pin: Pin): boolean {
 }
 
 function replicasOn({ members }: World, { cid }: Pin, peers: readonly string[]): number {
-  return members.filter(({ id, node }) => peers.includes(id) && node.repository.pins.has(cidToText(cid))).length
+  return members.filter(({ id, node }) => peers.includes(id) && node.repository.holds(cidToText(cid))).length
 }

@@ -23,7 +23,8 @@ export class Health {
     this.#world = world
     this.#durability = durability
     const updateAll = (machine: Machine, isServed: boolean): void => {
-      for (const cid of machine.node.repository.pins.keys()) this.#update(machine, cid, isServed)
+      for (const { cid, isDamaged } of machine.node.repository.pins.values())
+        this.#update(machine, cid, isServed && !isDamaged)
     }
     world.events.on('added', (machine) => {
       machine.node.events.on('pinned', ({ cid }) => this.#update(machine, cid, machine.node.isUp))

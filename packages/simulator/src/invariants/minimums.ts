@@ -55,7 +55,7 @@ export class Minimums {
       'concurrent-conversion': minimum === 0,
       'recent-disk-loss': scheduler.now - lostAt < CONFIRMATION_WINDOW
     })
-    const { length } = members.filter(({ node }) => node.repository.pins.has(cid))
+    const { length } = members.filter(({ node }) => node.repository.holds(cid))
     if (isChecked && length === minimum - 1)
       timeline.fail('durability', `${machine.name} unpinned ${cid}, which leaves ${length} of ${minimum} replicas`)
   }

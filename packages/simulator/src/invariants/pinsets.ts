@@ -76,7 +76,7 @@ export function checkReplication(
   }
   for (const [cid, pin] of pinset) {
     const [key, min] = [blockKey(pin.cid), pin.replicationFactorMin]
-    const holders = members.filter(({ node }) => node.repository.pins.has(cid))
+    const holders = members.filter(({ node }) => node.repository.holds(cid))
     const hasSource = holders.length > 0 || externalBlocks.has(key) || index.isRebuildable(key, repositories)
     if (pin.type === 'meta-pin' || !finalChecks.applies('replication', { 'lost-content': !hasSource })) continue
     const usable = members.filter((each) => holders.includes(each) || each.node.freeSpace >= world.scenario.pinSize)

@@ -62,8 +62,9 @@ export class Placement {
       for (const policy of scenario.policies) await policies.set(policy)
       await policies.setDefault(scenario.defaultPolicy ?? '')
     })
-    setInterval(() => void this.#poll(), POLL_INTERVAL)
-    while (this.#views.size < members.length) await scheduler.sleep(POLL_INTERVAL)
+    for (; this.#views.size < members.length; await this.#poll()) await scheduler.sleep(POLL_INTERVAL)
+    const isEdited = scenario.policyChanges > 0 || scenario.steps.some((step) => step.do === 'set-policy')
+    setInterval(() => void this.#poll(), isEdited ? POLL_INTERVAL : COMMIT_WINDOW / 2)
   }
 
   isEligible(pin: Pin, { id }: Machine): boolean {
@@ -185,7 +186,7 @@ export class Placement {
   }
 
   #holdersOf(cid: string): string[] {
-    return this.#world.members.flatMap(({ id, node }) => (node.repository.pins.has(cid) ? id : []))
+    return this.#world.members.flatMap(({ id, node }) => (node.repository.holds(cid) ? id : []))
   }
 
   #eligiblePeers(policy: Policy): string[] {

@@ -15,6 +15,8 @@ export interface NodePin {
   readonly type: PinType
   /** The `blockKey` of each of its blocks. */
   readonly blocks: ReadonlySet<string>
+  /** Set while the node lacks some of the blocks. */
+  readonly isDamaged?: boolean
 }
 
 /** The blocks and pins of an IPFS node. All changes are durable immediately. */
@@ -29,15 +31,28 @@ export class Repository {
   size = 0
   /** Number of pins that include each block. */
   readonly #references = new Map<string, number>()
+  /** Blocks that have disappeared from the disk. */
+  readonly #lost = new Set<string>()
 
+  /** True if the node has the block, and a pin includes it. */
   isPinned(block: string): boolean {
-    return this.#references.has(block)
+    return this.#references.has(block) && !this.#lost.has(block)
   }
 
-  store(block: SizedBlock): void {
+  /** True if the node has the pin with all of its blocks. */
+  holds(cid: string): boolean {
+    return this.pins.has(cid) && this.pins.get(cid)?.isDamaged !== true
+  }
+
+  /** @returns the damaged pins that the block has completed */
+  store(block: SizedBlock): NodePin[] {
     const key = blockKey(block.cid)
     if (!this.blocks.has(key)) this.size += block.size
     this.blocks.set(key, block)
+    if (!this.#lost.delete(key)) return []
+    const repaired = [...this.pins.values()].filter((pin) => pin.isDamaged && pin.blocks.isDisjointFrom(this.#lost))
+    for (const pin of repaired) this.pins.set(pin.cid, { ...pin, isDamaged: false })
+    return repaired
   }
 
   pin(pin: NodePin): void {
@@ -68,8 +83,27 @@ export class Repository {
     })
   }
 
+  /** Deletes all blocks, but keeps listing the pins. */
+  loseBlocks(): void {
+    for (const key of this.#references.keys()) this.#lost.add(key)
+    for (const pin of this.pins.values()) this.pins.set(pin.cid, { ...pin, isDamaged: true })
+    this.blocks.clear()
+    this.size = 0
+  }
+
+  /** @returns a function that returns to the current content */
+  snapshot(): () => void {
+    const [blocks, pins, lost] = [[...this.blocks.values()], [...this.pins.values()], [...this.#lost]]
+    return () => {
+      this.erase()
+      for (const block of blocks) this.store(block)
+      for (const pin of pins) this.pin(pin)
+      for (const key of lost) this.#lost.add(key)
+    }
+  }
+
   erase(): void {
-    for (const each of [this.blocks, this.pins, this.#references]) each.clear()
+    for (const each of [this.blocks, this.pins, this.#references, this.#lost]) each.clear()
     this.size = 0
   }
 }

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { cidToText, ClusterError, parseCid } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { dagBlocks } from '@ipfs-cluster/core/adder'
+import { KuboError } from '@ipfs-cluster/core/ipfs'
 import type { Block, IpfsConnector, IpfsPin, IpfsPinOptions, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
 import { blockKey } from '@ipfs-cluster/dag'
 import { EventBus, toError } from '@ipfs-cluster/runtime'
@@ -222,7 +223,7 @@ export class VirtualNode implements IpfsConnector {
 
   #readLocal(cid: CID): Uint8Array {
     const block = this.repository.blocks.get(blockKey(cid))
-    if (block === undefined) throw new ClusterError('ERR_IPFS', 'block was not found locally (offline)')
+    if (block === undefined) throw new KuboError('block/get', 500, 'block was not found locally (offline)')
     return block.data
   }
 
@@ -264,8 +265,9 @@ export class VirtualNode implements IpfsConnector {
     if (this.isDiskFull || block.size > this.freeSpace) {
       throw new ClusterError('ERR_IPFS', 'write: no space left on device')
     }
-    this.repository.store(block)
+    const repaired = this.repository.store(block)
     this.events.emit('stored', block)
+    for (const pin of repaired) this.events.emit('pinned', pin)
   }
 
   async #withLease(task: (lease: Set<string>) => Promise<void>): Promise<void> {

@@ -40,6 +40,13 @@ export function tableOfChecks(outcomes: readonly Outcome[]): string[][] {
   return [['Checks', 'Count'], ...rows]
 }
 
+/** Returns a text such as `2.5% of 400`. */
+export function exemptedShare(outcomes: readonly Outcome[]): string {
+  const { made, exempted } = sumOfChecks(outcomes.map(({ checks }) => checks))
+  const total = totalOf(made) + totalOf(exempted)
+  return `${formatNumber((100 * totalOf(exempted)) / Math.max(1, total))}% of ${formatNumber(total)}`
+}
+
 export function formatNumber(value: number): string {
   return NUMBER.format(value)
 }

@@ -12,7 +12,7 @@ import type { Content, Durability } from '../invariants/durability.ts'
 import type { Request, Step } from '../scenario/steps.ts'
 
 /** Milliseconds after which a client cancels a request. */
-const REQUEST_TIMEOUT = 120_000
+export const REQUEST_TIMEOUT = 120_000
 
 /** Uploads are real bytes, so they are as small as erasure coding allows: 256 KiB per data shard. */
 const BLOCK_SIZE = 128 * 1024

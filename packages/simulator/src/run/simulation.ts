@@ -55,11 +55,16 @@ export class Simulation {
   readonly #compaction: CompactionCounts | undefined
   /** Measurements that are taken at the end of a phase. */
   readonly #measured: Measurements = {}
+  /** The peers that have logged missing records since the operator last skipped them. */
+  readonly #lackingRecords = new Set<Machine>()
   #hasLostDisk = false
 
   constructor(world: World) {
     this.#world = world
     world.events.on('directory:erased', () => (this.#hasLostDisk = true))
+    world.events.on('log', ({ machine, component, text }) => {
+      if (component === 'records' && text.includes('state accept-loss')) this.#lackingRecords.add(machine)
+    })
     this.#changes = new ChangeLog(world)
     this.#durability = new Durability(world, this.#changes)
     this.#health = new Health(world, this.#durability)
@@ -68,7 +73,7 @@ export class Simulation {
     this.#steps = stepsOf(world.scenario)
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
-    if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world)
+    if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world, this.#durability)
     if (world.scenario.history !== undefined) this.#compaction = new CompactionCounts(world)
   }
 
@@ -134,6 +139,7 @@ export class Simulation {
       stored: stored / 1e6,
       imbalance: stored === 0 ? undefined : fullest / (stored / sum(disks.map(({ total }) => total))),
       ...this.#compaction?.counts,
+      ...this.#users?.counts,
       ...this.#measured
     }
   }
@@ -226,6 +232,7 @@ export class Simulation {
   }
 
   async #acceptLoss(machine: Machine): Promise<void> {
+    this.#lackingRecords.delete(machine)
     this.#followers.onAcceptLoss(machine)
     await machine.call(async ({ consensus }) => consensus.giveUpUnavailable?.())
   }
@@ -234,7 +241,8 @@ export class Simulation {
   async #incompleteMembers(): Promise<Machine[]> {
     const found: Machine[] = []
     for (const machine of this.#world.running) {
-      if (await machine.call(async ({ consensus }) => (consensus.progress?.missing ?? 0) > 0)) found.push(machine)
+      const lacksPins = await machine.call(async ({ consensus }) => (consensus.progress?.missing ?? 0) > 0)
+      if (lacksPins || this.#lackingRecords.has(machine)) found.push(machine)
     }
     return found
   }
@@ -262,7 +270,7 @@ export class Simulation {
         this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined
       ) ??
       of('acknowledged', this.#changes.check(pinset, world.finalChecks).next().value) ??
-      of('acknowledged', await this.#users?.check(pinset)) ??
+      of('owners', await this.#users?.check(pinset)) ??
       of(
         'replication',
         checkReplication(

@@ -1,162 +1,342 @@
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
-import { cidToText, defaultAddParams, defaultPinOptions, Time } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, Time } from '@ipfs-cluster/api'
+import type { AddParams, Alias, NewAliasVersion, PinRequest } from '@ipfs-cluster/api'
 import type { Cluster, OwnedRequests } from '@ipfs-cluster/core/peer'
-import { isRequested, neverExpires } from '@ipfs-cluster/core/state'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
+import type { Durability } from '../invariants/durability.ts'
+import { OwnedContent } from '../invariants/owned-content.ts'
 import type { Pinset } from '../invariants/pinsets.ts'
+import { isRemoval, OPERATOR } from '../invariants/promises.ts'
+import type { Write } from '../invariants/promises.ts'
 import type { Random } from '../platform/random.ts'
+import type { Scenario } from '../scenario/scenario.ts'
+import { REQUEST_TIMEOUT } from './client.ts'
 
 const USERS = ['alice', 'bob', 'carol']
-const NO_LABELS = { name: '', metadata: {}, origins: [], expireAt: Time.ZERO }
 
-/** CIDs that the users share, besides one sharded item. They are few, so that changes conflict. */
-const SHARED_CIDS = 5
+/** An alias of the cluster and one of a user. Each keeps one version. */
+const ALIASES = ['www', 'alice:www']
 
-/** Name of the sharded item, with which the names of its child pins start. */
-const SHARDED = 'requested-item'
+/** CIDs that the owners share, besides the uploads. They are few, so that changes conflict. */
+const SHARED_CIDS = 4
 
-/** An `attempted` change is pending or has failed, so it may or may not take effect. */
-type Outcome = 'attempted' | 'acknowledged'
+/** Users cannot choose sharding, so the operator adds this content. */
+const UPLOADS = [
+  { size: 3000, shard: true, shardSize: 2500, chunker: 'size-1000' },
+  { size: 512 * 1024, redundancy: { data: 2, parity: 1 }, chunker: 'size-131072' }
+]
 
-interface Item {
-  readonly cid: CID
-  readonly isSharded: boolean
-  /** The acknowledged requests. */
-  readonly requests: { readonly user: string; readonly id: string; removal?: Outcome }[]
-  operatorPin?: Outcome
+/** Milliseconds between two listings of the owners on each peer. */
+const POLL_INTERVAL = 2000
+
+/** Milliseconds from a request to the earliest expiry that it sets or changes. */
+const MIN_LIFETIME = 3000
+const UPLOAD_LIFETIME = 10_000
+
+/** Errors that promise that the request had no effect. */
+const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_PIN_OWNED', 'ERR_ALIAS_CONFLICT', 'ERR_RECORDS_INCOMPLETE'])
+
+/** The random choices for one change. */
+interface Choice {
+  readonly origin: Machine
+  readonly content: OwnedContent
+  readonly name: string
+  /** Virtual milliseconds, and the same expiry on a correct wall clock. */
+  readonly until: number
+  readonly expireAt: Time
 }
 
-/** Adds and removes the pin requests of users at random, and checks that the final pinset follows from them. */
+type Effect = Pick<Write, 'owner' | 'kind' | 'until'> & { content: OwnedContent }
+
+interface Action {
+  readonly effects: readonly Effect[]
+  perform(cluster: Cluster, options: AbortOptions): Promise<unknown>
+}
+
+/** Makes the operator, users and aliases claim and release the same CIDs at random. */
 export class UserWorkload {
+  readonly counts = { restores: 0 }
   readonly #world: World
+  readonly #durability: Durability
   readonly #random: Random
-  readonly #items: Item[] = []
+  readonly #contents: OwnedContent[] = []
+  /** The ID is known once the request is acknowledged. */
+  readonly #requests: { owner: string; content: OwnedContent; user: string; id?: string }[] = []
+  readonly #versions: { owner: string; content: OwnedContent; alias: string }[] = []
   #pending = 0
 
-  constructor(world: World) {
+  constructor(world: World, durability: Durability) {
     this.#world = world
+    this.#durability = durability
     this.#random = world.scheduler.random('users')
   }
 
   /** Creates the users and the content, and schedules the changes. */
   async start(): Promise<void> {
-    const { scenario, externalBlocks, timeline, members } = this.#world
+    const { scenario, externalBlocks, members } = this.#world
+    const origin = this.#random.pick(members)
+    const allowedPolicies = scenario.policies.map(({ name }) => name)
+    for (const user of USERS) await origin.call(({ access }) => access.addUser(user, { allowedPolicies }))
     for (let i = 0; i < SHARED_CIDS; i++) {
       const block = rawBlock(new TextEncoder().encode(`shared ${i}`))
       externalBlocks.set(blockKey(block.cid), { ...block, size: scenario.pinSize })
-      this.#items.push({ cid: block.cid, isSharded: false, requests: [] })
+      await this.#track(block.cid)
     }
-    await members[0]?.call(async (cluster) => {
-      for (const user of USERS) await cluster.access.addUser(user, {})
-      const item = { cid: await addSharded(cluster), isSharded: true, requests: [] }
-      this.#items.push(item)
-      await addRequest(cluster, item, this.#random.pick(USERS))
-      // At its expiry, the pin of the operator becomes that of the user.
-      await cluster.changePin(item.cid, { expireAt: new Time(Time.now().seconds + 2) })
-      while (!isRequested(await cluster.pinGet(item.cid))) await new Promise((resolve) => setTimeout(resolve, 500))
-    })
-    for (const [i, { cid }] of this.#items.entries()) timeline.names.set(cidToText(cid), `shared${i}`)
+    for (const [i, { size, ...params }] of UPLOADS.slice(0, members.length < 3 ? 1 : 2).entries()) {
+      const [name, { until, expireAt }] = [`upload${i}`, this.#expiry(UPLOAD_LIFETIME)]
+      const content = await this.#track(await origin.call((each) => upload(each, size, { ...params, name, expireAt })))
+      content.end(content.begin({ owner: OPERATOR, kind: 'create', name, origin, until }), 'acknowledged')
+    }
+    setInterval(() => this.#world.running.forEach((machine) => void this.#observe(machine)), POLL_INTERVAL)
     for (let i = 0; i < scenario.userChanges; i++)
-      setTimeout(() => void this.#change(), this.#random.below(scenario.duration))
+      setTimeout(() => void this.#change(`change${i}`), this.#random.below(scenario.duration))
   }
 
-  /** Returns the first difference between a converged pinset and the acknowledged changes. */
+  /** Returns the first difference between a converged cluster and the promises to the owners. */
   async check(pinset: Pinset): Promise<string | undefined> {
-    if (this.#pending > 0) return 'a request of a user has not returned'
-    for (const { removal } of this.#items.flatMap(({ requests }) => requests))
-      this.#world.finalChecks.applies('acknowledged', { 'failed-request': removal === 'attempted' })
-    for (const machine of this.#world.members) {
-      for (const item of this.#items) {
-        const stored = await machine.call(({ access }) =>
-          Array.fromAsync(access.requests({ cid: item.cid }), ({ id }) => id)
-        )
-        const problem = checkItem(item, stored, pinset)
-        if (problem !== undefined) return `${cidToText(item.cid)} ${problem} on ${machine.name}`
+    if (this.#pending > 0) return 'a request of an owner has not returned'
+    for (const [i, machine] of this.#world.members.entries()) {
+      const all = await machine.call(listRequests)
+      for (const content of this.#contents) {
+        const [cid, requests] = [cidToText(content.root), all.filter((each) => each.cid.equals(content.root))]
+        const problem =
+          content.checkRequests(requests) ?? (i === 0 && (await content.check(machine, pinset.get(cid), requests)))
+        if (problem) return `${cid} ${problem} (listed by ${machine.name})`
       }
+      const aliases = await machine.call((cluster) => cluster.aliases.list())
+      const unpruned = aliases.find((alias) => !isPruned(alias))
+      if (unpruned !== undefined) return `${machine.name} still has a previous version of the alias ${unpruned.name}`
     }
     return undefined
   }
 
-  async #change(): Promise<void> {
-    const machine = this.#world.runningFrom(this.#random.below(this.#world.scenario.peers))
-    if (machine === undefined) return
-    const item = this.#random.pick(this.#items)
-    const [action, perform] = this.#choose(item)
-    const text = `${action} ${cidToText(item.cid)}`
-    this.#world.timeline.record(machine.name, 'step', text)
-    this.#pending++
-    const result = await machine.call(perform).then(() => 'ok', messageOf)
-    this.#pending--
-    this.#world.timeline.record(machine.name, 'response', `${text}: ${result}`)
+  async #track(root: CID): Promise<OwnedContent> {
+    const content = new OwnedContent(this.#world, this.#durability, root, await this.#durability.index.blocksOf(root))
+    this.#world.timeline.names.set(cidToText(root), `shared${this.#contents.push(content) - 1}`)
+    return content
   }
 
-  #choose(item: Item): [action: string, perform: (cluster: Cluster) => Promise<unknown>] {
+  async #observe(machine: Machine): Promise<void> {
+    const listed = await machine
+      .call((cluster) =>
+        Promise.all([listRequests(cluster), ...this.#contents.map(({ root }) => cluster.state.get(root))])
+      )
+      .catch(() => undefined)
+    if (listed === undefined) return
+    const [requests, ...pins] = listed
+    for (const [i, content] of this.#contents.entries()) content.observe(machine, pins[i], requests)
+  }
+
+  /** Pins store whole seconds. */
+  #expiry(minimum = MIN_LIFETIME): Pick<Choice, 'until' | 'expireAt'> {
+    const { scenario, scheduler } = this.#world
+    const seconds = Math.ceil((Date.now() + minimum + this.#random.below(scenario.duration / 2)) / 1000)
+    return { until: Math.floor(scheduler.now) + 1000 * seconds - Date.now(), expireAt: new Time(seconds) }
+  }
+
+  async #change(name: string): Promise<void> {
+    const { scenario, timeline } = this.#world
     const random = this.#random
-    if (!item.isSharded && random.chance(0.04)) {
-      item.operatorPin ??= 'attempted'
-      return [
-        'the operator pins',
-        (cluster) => cluster.pin(item.cid, defaultPinOptions()).then(() => (item.operatorPin = 'acknowledged'))
-      ]
+    const origin = this.#world.runningFrom(random.below(scenario.peers))
+    if (origin === undefined) return
+    await this.#observe(origin)
+    const kind = random.pick(scenario.userChangeKinds)
+    // Only the cluster has the uploads.
+    const content = random.pick(this.#contents.filter(({ isStored, blocks }) => isStored || blocks.length === 1))
+    const expiry = random.chance(0.6) ? this.#expiry() : { until: Infinity, expireAt: Time.ZERO }
+    const action = await this.#plan(kind, { origin, content, name, ...expiry })
+    if (action === undefined) return
+    const effects = action.effects.map(
+      (each) =>
+        `${each.owner} owns ${cidToText(each.content.root)} until ${((each.until - timeline.origin) / 1000).toFixed(1)}`
+    )
+    const text = `${kind} ${name} (${effects.join(', ')})`
+    timeline.record(origin.name, 'step', text)
+    const writes = action.effects.map((each) => [each.content, each.content.begin({ ...each, name, origin })] as const)
+    this.#pending++
+    try {
+      await origin.call((each) =>
+        withDeadline(REQUEST_TIMEOUT, undefined, (signal) => action.perform(each, { signal }))
+      )
+      for (const [each, write] of writes) each.end(write, 'acknowledged')
+      timeline.record(origin.name, 'response', `${text}: ok`)
+    } catch (error) {
+      const isRejected = error instanceof ClusterError && REJECTIONS.has(error.code)
+      for (const [each, write] of writes) each.end(write, isRejected ? 'rejected' : 'failed')
+      timeline.record(origin.name, 'response', `${text} failed: ${messageOf(error)}`)
     }
-    const removable = item.requests.filter(({ removal }) => removal !== 'acknowledged')
-    if (removable.length === 0 || random.chance(0.25)) {
-      const user = random.pick(USERS)
-      return [`${user} requests`, (cluster) => addRequest(cluster, item, user)]
+    this.#pending--
+  }
+
+  /** @returns undefined if there is nothing to change */
+  async #plan(kind: Scenario['userChangeKinds'][number], choice: Choice): Promise<Action | undefined> {
+    const { content, name, until, expireAt } = choice
+    switch (kind) {
+      case 'claim': {
+        const options = { ...defaultPinOptions(), name, expireAt, metadata: this.#metadata(content) }
+        return {
+          // Pinning sharded content again is only an edit, because a concurrent unpin deletes its shards.
+          effects: [{ content, owner: OPERATOR, kind: content.blocks.length > 1 ? 'edit' : 'create', until }],
+          perform: (cluster, abort) => cluster.pin(content.root, options, abort)
+        }
+      }
+      case 'unpin':
+        return {
+          effects: [this.#removal({ content, owner: OPERATOR })],
+          perform: (cluster, abort) => cluster.unpin(content.root, abort)
+        }
+      case 'request':
+        return this.#request(choice, this.#random.pick(USERS))
+      case 'remove-request':
+      case 'replace-request':
+        return this.#endRequest(choice, kind === 'replace-request')
+      case 'set-expiry':
+        return this.#setExpiry(choice)
+      case 'deploy':
+        return this.#deploy(choice)
+      case 'restore':
+        return this.#restore(choice)
     }
-    const request = random.pick(removable)
-    request.removal = 'attempted'
-    return [
-      `${request.user} removes ${request.id} of`,
-      (cluster) =>
-        requestsOf(cluster, request.user)
-          .remove(request.id)
-          .then(() => (request.removal = 'acknowledged'))
+  }
+
+  #request({ content, name, until, expireAt }: Choice, user: string, replaces?: string): Action {
+    const labels = { name, expireAt, metadata: this.#metadata(content), origins: [] }
+    const entry = { owner: name, content, user }
+    this.#requests.push(entry)
+    return {
+      effects: [{ content, owner: name, kind: 'create', until }],
+      async perform(cluster, abort) {
+        const { request } = await requestsOf(cluster, user).add(content.root, labels, { ...abort, replaces })
+        Object.assign(entry, { id: request.id })
+      }
+    }
+  }
+
+  #endRequest(choice: Choice, isReplaced: boolean): Action | undefined {
+    const isOpen = (last?: Write): boolean =>
+      last !== undefined && (isRemoval(last) ? !last.isAcknowledged : last.until > this.#world.scheduler.now)
+    const old = this.#pick(
+      this.#requests.filter(({ content, owner }) => isOpen(content.writes.findLast((each) => each.owner === owner)))
+    )
+    if (old?.id === undefined) return undefined
+    const { user, id } = old
+    const content = this.#random.pick(this.#contents.slice(0, SHARED_CIDS))
+    const action: Action = isReplaced
+      ? this.#request({ ...choice, content, until: Infinity, expireAt: Time.ZERO }, user, id)
+      : { effects: [], perform: (cluster, abort) => requestsOf(cluster, user).remove(id, abort) }
+    return { ...action, effects: [...action.effects, this.#removal(old, isReplaced ? 'prune' : 'remove')] }
+  }
+
+  /** Extends or shortens the claim of the operator, or the only request of a user for a CID. */
+  #setExpiry({ origin, name, until, expireAt }: Choice): Action | undefined {
+    const requests = Map.groupBy(this.#requests, ({ content, user }) => `${cidToText(content.root)} ${user}`)
+    const owners = [
+      ...this.#contents.map((content) => ({ content, owner: OPERATOR, user: undefined })),
+      ...requests.values().flatMap((group) => (group.length === 1 ? group : []))
     ]
+    const soon = this.#world.scheduler.now + MIN_LIFETIME
+    const chosen = this.#pick(
+      owners.filter(({ content, owner }) =>
+        content.live(soon).some((each) => each.owner === owner && each.seenAt.has(origin))
+      )
+    )
+    if (chosen === undefined) return undefined
+    const { content, owner, user } = chosen
+    // Setting the same expiry again changes nothing, so it does not compete with a concurrent shortening.
+    if (content.writes.some((each) => each.owner === owner && each.until === until)) return undefined
+    return {
+      effects: [{ content, owner, kind: 'edit', until }],
+      perform: (cluster, abort) => viewOf(cluster, user).changePin(content.root, { name, expireAt }, abort)
+    }
+  }
+
+  #deploy({ origin, content, name }: Choice): Action {
+    const alias = this.#random.pick(ALIASES)
+    const earlier = this.#versions.filter((each) => each.alias === alias)
+    const version = { owner: name, content, alias }
+    this.#versions.push(version)
+    // Either of two concurrent versions can prune the other.
+    const hasRival = earlier.some((each) =>
+      each.content.writes.some(
+        ({ name: other, kind, seenAt }) => other === each.owner && kind === 'create' && !seenAt.has(origin)
+      )
+    )
+    const pruned = (hasRival ? [...earlier, version] : earlier).filter(
+      (each) =>
+        !each.content.writes.some(({ owner, kind, endedAt }) => owner === each.owner && kind === 'prune' && endedAt)
+    )
+    const settings = { target: cidToText(content.root), name, keep: 1 } as NewAliasVersion
+    return {
+      effects: [
+        { content, owner: name, kind: 'create', until: Infinity },
+        ...pruned.map((each) => this.#removal(each, 'prune'))
+      ],
+      perform: ({ aliases }, abort) => aliases.set(alias, settings, abort)
+    }
+  }
+
+  async #restore({ origin }: Choice): Promise<Action | undefined> {
+    const cids = await origin.call(listOwnerlessTrash).catch(() => [])
+    const content = this.#pick(this.#contents.filter(({ root }) => cids.some((cid) => cid.equals(root))))
+    if (content === undefined) return undefined
+    return {
+      effects: [{ content, owner: 'trash', kind: 'restore', until: Infinity }],
+      perform: ({ trash }, abort) => trash.restore(content.root, abort).then(() => this.counts.restores++)
+    }
+  }
+
+  #removal({ content, owner }: Pick<Effect, 'content' | 'owner'>, kind: Write['kind'] = 'remove'): Effect {
+    return { content, owner, kind, until: this.#world.scheduler.now }
+  }
+
+  /** Uploads keep their form, so that their shards stay under test. */
+  #metadata({ blocks }: OwnedContent): Record<string, string> {
+    const policy = blocks.length === 1 && this.#random.chance(0.5) && this.#pick(this.#world.scenario.policies)
+    return policy ? { policy: policy.name } : {}
+  }
+
+  #pick<T>(values: readonly T[]): T | undefined {
+    return values[this.#random.below(values.length)]
   }
 }
 
-/** @param stored - IDs of the requests that a peer has for the item */
-function checkItem(
-  { cid, isSharded, requests, operatorPin }: Item,
-  stored: readonly string[],
-  pinset: Pinset
-): string | undefined {
-  for (const { id, removal } of requests) {
-    if (removal === undefined && !stored.includes(id)) return `has lost the request ${id}`
-    if (removal === 'acknowledged' && stored.includes(id)) return `still has the removed request ${id}`
-  }
-  const pin = pinset.get(cidToText(cid))
-  const isWanted = operatorPin === 'acknowledged' || requests.some(({ id }) => stored.includes(id))
-  if (isWanted && (pin === undefined || !neverExpires(pin))) return 'is wanted, but is unpinned or about to expire'
-  if (stored.length > 0) return undefined
-  if (pin !== undefined && (isRequested(pin) || operatorPin === undefined)) return 'has no request, but is still pinned'
-  return isSharded && pinset.values().some(({ name }) => name.startsWith(SHARDED))
-    ? 'has left shards behind'
-    : undefined
+/** Besides its current version, an alias keeps one that was deployed later, but got a lower number. */
+function isPruned({ versions }: Alias): boolean {
+  const { current = [], previous = [] } = Object.groupBy(versions, ({ state }) => state)
+  return previous.every(({ created }, i) => i === 0 && created.seconds >= (current[0]?.created.seconds ?? 0))
 }
 
-async function addRequest(cluster: Cluster, { cid, requests }: Item, user: string): Promise<void> {
-  const { request } = await requestsOf(cluster, user).add(cid, NO_LABELS)
-  requests.push({ user, id: request.id })
+function listRequests({ access }: Cluster): Promise<PinRequest[]> {
+  return Array.fromAsync(access.requests({}))
+}
+
+/** Content that still has a request returns by itself, and ends with that request. */
+async function listOwnerlessTrash(cluster: Cluster): Promise<CID[]> {
+  const [entries, requests] = [await Array.fromAsync(cluster.trash.list()), await listRequests(cluster)]
+  return entries.flatMap(({ cid }) => (requests.some((each) => each.cid.equals(cid)) ? [] : cid))
+}
+
+function viewOf(cluster: Cluster, user: string | undefined): Cluster {
+  return user === undefined ? cluster : cluster.as({ api: 'library', user, role: 'user' })
 }
 
 function requestsOf(cluster: Cluster, user: string): OwnedRequests {
-  const { requests } = cluster.as({ api: 'library', user, role: 'user' })
+  const { requests } = viewOf(cluster, user)
   if (requests === undefined) throw new Error('the role "user" has no pin requests')
   return requests
 }
 
-/** Users cannot choose sharding, so the operator adds the content. */
-async function addSharded(cluster: Cluster): Promise<CID> {
-  const sharding = { shard: true, shardSize: 2500, chunker: 'size-1000' }
-  const params = { ...defaultAddParams(), ...sharding, name: SHARDED }
-  const file = { kind: 'file', path: 'file', content: Readable.from([randomBytes(3000)]) }
-  const outputs = await Array.fromAsync(cluster.add(Readable.from([file]), params))
+async function upload(cluster: Cluster, size: number, params: Partial<AddParams>): Promise<CID> {
+  const file = { kind: 'file', path: 'file', content: Readable.from([Buffer.alloc(size, randomBytes(1021))]) }
+  const outputs = await Array.fromAsync(
+    cluster.add(Readable.from([file]), { ...defaultAddParams(), rawLeaves: true, ...params })
+  )
   const root = outputs.findLast(({ name }) => name === file.path)?.cid
   if (!root) throw new Error('the upload returned no CID')
   return root

@@ -21,6 +21,9 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   kill: 2,
   'power-loss': 3,
   'silent-power-loss': 2,
+  'late-network': 4,
+  'disk-rollback': 3,
+  'block-loss': 3,
   destroy: 2
 }
 
@@ -31,6 +34,7 @@ const METRICS_EXPIRY = 31_000
 const MAX_BURST = 8
 
 const EXITS = new Set<Step['do']>(['stop', 'kill', 'power-loss', 'disk-loss', 'destroy'])
+const LOSSES = new Set<Step['do']>(['disk-loss', 'disk-rollback', 'destroy'])
 
 const CODES = [
   { data: 2, parity: 1 },
@@ -168,6 +172,9 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
   // A Raft cluster cannot recover by itself if it loses the data of half of its members.
   let allowedLosses = Math.floor((scenario.peers - 1) / 2)
   const exits = kinds.filter((kind) => EXITS.has(kind))
+  const skew = (): number => random.pick([-1, 1]) * milliseconds(1000, 48 * HOUR)
+  // Deadlines hold only while most clocks are correct, so one peer gets all wrong clocks if pins can expire.
+  const skewed = scenario.userChanges > 0 ? random.below(peers) : undefined
   const faultAfter = (previous: Fault | undefined): Fault => {
     // Faults do the most damage while a request or a move is in progress.
     const interrupts = (previous?.do === 'rebalance' || previous?.do === 'random-moves') && exits.length > 0
@@ -187,7 +194,7 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
       for: random.chance(0.5) ? milliseconds(100, 30_000) : milliseconds(30_000, Math.max(150_000, duration))
     }
     const kind = random.pick(interrupts ? exits : kinds)
-    if ((kind === 'destroy' || kind === 'disk-loss') && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
+    if (LOSSES.has(kind) && allowedLosses-- <= 0) return { do: 'power-loss', ...fault }
     switch (kind) {
       case 'partition':
         return {
@@ -202,7 +209,11 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
       case 'ipfs-slow':
         return { do: kind, ...fault, by: milliseconds(100, 30_000) }
       case 'clock-skew':
-        return { do: kind, ...fault, by: random.pick([-1, 1]) * milliseconds(1000, 48 * HOUR) }
+        return { do: kind, ...fault, peer: skewed ?? peer, by: skew() }
+      case 'late-network':
+        return { do: kind, ...fault, by: peer === skewed ? skew() : 0 }
+      case 'block-loss':
+        return { do: kind, ...fault, for: milliseconds(100, 10_000) }
       case 'ipfs-empty':
       case 'ipfs-gc':
       case 'destroy':

@@ -1,9 +1,19 @@
 import { z } from 'zod'
-import { FAULT_KINDS, REQUEST_KINDS, STEP } from './steps.ts'
+import { FAULT_KINDS, REQUEST_KINDS, STALE_FAULT_KINDS, STEP } from './steps.ts'
 import { duration, erasureCode, history, policy, replicationFactor, size } from './values.ts'
 
 const count = z.int().min(0).max(10_000_000)
 const jsonObject = z.record(z.string(), z.unknown())
+const userChange = z.enum([
+  'claim',
+  'unpin',
+  'request',
+  'remove-request',
+  'replace-request',
+  'set-expiry',
+  'deploy',
+  'restore'
+])
 
 /** The settings of one run. Parsed durations are in milliseconds, and sizes are in bytes. */
 export const SCENARIO = z.strictObject({
@@ -45,7 +55,8 @@ export const SCENARIO = z.strictObject({
   changeKinds: z.array(z.enum(REQUEST_KINDS)).min(1).default(REQUEST_KINDS).describe('Kinds of random requests.'),
   userChanges: count
     .default(0)
-    .describe('Number of random changes to the pin requests of three users. Their check assumes that no disk is lost.'),
+    .describe('Number of random changes to the owners of six shared CIDs: the operator, three users and two aliases.'),
+  userChangeKinds: z.array(userChange).min(1).default(userChange.options).describe('Kinds of those changes.'),
   policyChanges: count.default(0).describe('Number of random steps that use or edit the policies.'),
   readInterval: duration('1ms').optional().describe('Pause between reads of all uploads. Default: no reads.'),
 
@@ -63,7 +74,11 @@ export const SCENARIO = z.strictObject({
     .default(0)
     .describe('Share of outages in which a new peer replaces the failed one.'),
   faults: count.default(0).describe('Number of random faults.'),
-  faultKinds: z.array(z.enum(FAULT_KINDS)).min(1).default(FAULT_KINDS).describe('Kinds of random faults.'),
+  faultKinds: z
+    .array(z.enum([...FAULT_KINDS, ...STALE_FAULT_KINDS]))
+    .min(1)
+    .default(FAULT_KINDS)
+    .describe('Kinds of random faults.'),
   baseFaults: z
     .number()
     .min(0)
@@ -73,6 +88,7 @@ export const SCENARIO = z.strictObject({
   steps: z.array(STEP).default([]).describe('Requests and faults at fixed times.'),
 
   repairAfter: duration().prefault('10m').describe('Grace period before the pins of a failed peer are reallocated.'),
+  trashRetention: duration().prefault('0s').describe('Time for which peers keep the content of removed pins.'),
   allocator: z.string().min(1).optional().describe('Path of an allocator plugin.'),
   config: z.record(z.string(), jsonObject).default({}).describe('Changes to the service.json of every peer.'),
   recovery: duration()

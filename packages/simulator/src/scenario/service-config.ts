@@ -12,13 +12,15 @@ export const merge = deepmergeCustom({ mergeArrays: false })
  *
  * @throws ConfigError if the `config` of the scenario is invalid
  */
-export function serviceConfigOf({ consensus, rmin, rmax, repairAfter, allocator, config }: Scenario): ServiceConfig {
+export function serviceConfigOf(scenario: Scenario): ServiceConfig {
+  const { consensus, rmin, rmax, repairAfter, trashRetention, allocator, config } = scenario
   const defaults = JSON.parse(formatServiceConfig(defaultServiceConfig({ consensus, datastore: 'leveldb' }))) as object
   const settings = {
     cluster: {
       secret: '07'.repeat(32),
       replication_factor_min: rmin,
       replication_factor_max: rmax,
+      trash_retention: formatGoDuration(trashRetention),
       disable_repinning: false,
       repair: { after: formatGoDuration(repairAfter), rebuild_shards_after: formatGoDuration(repairAfter) }
     },

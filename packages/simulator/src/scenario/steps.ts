@@ -36,6 +36,12 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance', 'random-moves']), ...step })
 ])
 
+/** Faults that leave a peer with outdated or false information. They are random only if `faultKinds` names them. */
+const STALE_FAULT = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.literal('late-network'), ...fault, by: duration('-365d').prefault('0s') }),
+  z.strictObject({ do: z.literal(['disk-rollback', 'block-loss']), ...fault })
+])
+
 /** Random steps of the following kinds come only from `policyChanges`. */
 const POLICY_REQUEST = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('select-policy'), ...change, policy: z.string() }),
@@ -50,15 +56,17 @@ export const STEP = z.discriminatedUnion('do', [
   ...REQUEST.options,
   ...POLICY_REQUEST.options,
   ...FAULT.options,
+  ...STALE_FAULT.options,
   ...POLICY_FAULT.options
 ])
 
 export type Request = z.output<typeof REQUEST | typeof POLICY_REQUEST>
-export type Fault = z.output<typeof FAULT | typeof POLICY_FAULT>
+export type Fault = z.output<typeof FAULT | typeof STALE_FAULT | typeof POLICY_FAULT>
 export type Step = Request | Fault
 
 export const REQUEST_KINDS = REQUEST.options.flatMap(({ shape }) => [...shape.do.values])
 export const FAULT_KINDS = FAULT.options.flatMap(({ shape }) => [...shape.do.values])
+export const STALE_FAULT_KINDS = STALE_FAULT.options.flatMap(({ shape }) => [...shape.do.values])
 
 export function isRequest(each: Step): each is Request {
   return 'pin' in each

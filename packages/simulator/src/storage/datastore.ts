@@ -81,6 +81,14 @@ export class Database {
     return lost[0]?.time ?? Infinity
   }
 
+  /** Returns a copy in which all applied batches are durable. */
+  copy(): Database {
+    const copy = new Database(this.#disk)
+    copy.tree.setPairs(this.tree.toArray())
+    copy.#mark = { cached: this.#mark.cached, durable: this.#mark.cached }
+    return copy
+  }
+
   #writeBack(): void {
     const expiry = this.#disk.now() - WRITEBACK_DELAY
     while ((this.#unsynced[0]?.time ?? Infinity) < expiry) this.#unsynced.shift()

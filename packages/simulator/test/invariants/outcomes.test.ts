@@ -167,6 +167,18 @@ describe('replacement', () => {
     expect(allowed).toEqual(expected)
   })
 
+  it('rejects an outdated version of a pin whose replacement was canceled', async () => {
+    const { log, pinset, request, store } = await setup()
+    const outdated = new Map(pinset)
+    request('update')
+    request('pin', NEW)
+    request('replacement')
+    store(NEW)
+    request('unpin', NEW)
+    expect([...log.check(pinset)]).toEqual([])
+    expect(log.check(outdated).next().value).toContain('is still pin0.v0')
+  })
+
   it('rejects a listed replacement whose new pin has its replicas', async () => {
     const { world, pinset, request, store } = await setup()
     const cluster = { replacements: () => [{ from: cidOf(OLD), to: cidOf(NEW), reason: '' }] } as Cluster

@@ -47,3 +47,16 @@ it('can apply a change although the caller gets an error', async () => {
   await expect(node.unpin(REMOTE.cid)).rejects.toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
   expect(node.repository.pins.size).toBe(0)
 })
+
+it('lists a pin whose blocks are lost, but holds it only after their repair', async () => {
+  const node = createNode()
+  const root = { ...cborBlock([REMOTE.cid]), pin: true }
+  await node.putBlocks([REMOTE, root])
+  node.repository.loseBlocks()
+  expect(await node.pinStatus(emptyPin(root.cid))).toBe('recursive')
+  await expect(node.getBlock(root.cid, { isLocal: true })).rejects.toThrow('not found')
+  await node.putBlocks([{ ...root, pin: false }])
+  expect(node.repository.holds(String(root.cid))).toBe(false)
+  await node.putBlocks([REMOTE])
+  expect(node.repository.holds(String(root.cid))).toBe(true)
+})

@@ -1,0 +1,75 @@
+import type { Machine } from '../cluster/machine.ts'
+
+export const OPERATOR = 'operator'
+
+/** A client's change to one owner of a CID. Times are in virtual milliseconds. */
+export interface Write {
+  /** {@link OPERATOR}, or the name of the write that created the pin request or alias version. */
+  readonly owner: string
+  /** A `prune` permits the removal of an alias version or a replaced request. A `restore` brings back any of the earlier owners. */
+  readonly kind: 'create' | 'edit' | 'remove' | 'prune' | 'restore'
+  /** Unique. The client gives this name to the pin or request, which shows where the write has arrived. */
+  readonly name: string
+  readonly origin: Machine
+  readonly startedAt: number
+  /** The expiry, or the time of a removal. */
+  readonly until: number
+  /** The writes of the same owner that the origin certainly had. */
+  readonly overrides: readonly Write[]
+  /** The time at which each machine was first seen to have the write. */
+  readonly seenAt: Map<Machine, number>
+  /** The writes of the same owner that a partition has kept from the origin. */
+  unseen?: readonly Write[]
+  /** Absent while the write can still take effect. */
+  endedAt?: number
+  isAcknowledged?: boolean
+  /** Set if no remaining disk is known to have the write. */
+  isLost?: boolean
+}
+
+/** True if a client can rely on the write. */
+export function isBinding({ isAcknowledged, isLost }: Write): boolean {
+  return isAcknowledged === true && isLost !== true
+}
+
+/** The time until which a write keeps its content, whatever the order of concurrent writes and the effect of failed ones. */
+export function keptUntil(write: Write, all: readonly Write[]): number {
+  if (isRemoval(write) || !isBinding(write)) return -Infinity
+  const creation = write.kind === 'create' ? write : write.overrides.findLast(({ kind }) => kind === 'create')
+  const precedes = (other: Write, later?: Write): boolean => (other.endedAt ?? Infinity) < (later?.startedAt ?? 0)
+  const survives = (other: Write): boolean => {
+    if (write.kind === 'restore') return other.until < write.startedAt && precedes(other, write)
+    if (other.owner !== write.owner) return true
+    // A removal defeats concurrent edits.
+    if (isRemoval(other)) return precedes(other, creation)
+    if (write.overrides.includes(other)) return true
+    // Of concurrent versions of a pin, the later expiry wins.
+    return write.owner === OPERATOR && (precedes(other, write) || other.unseen?.includes(write) === true)
+  }
+  return Math.min(write.until, ...all.filter((other) => !survives(other)).map(({ until }) => until))
+}
+
+/** The writes that may keep their content forever. */
+export function lastingWrites(all: readonly Write[]): Write[] {
+  // A new request rewrites the pin, which preserves the claim of the operator against a concurrent unpin or expiry.
+  const isContested = (end: Write): boolean =>
+    end.owner === OPERATOR &&
+    all.some((each) => each.owner !== OPERATOR && !isRemoval(each) && !hadSeen(each, end) && !hadSeen(end, each))
+  const ends = (other: Write, write: Write): boolean =>
+    other.kind !== 'prune' && isBinding(other) && other.overrides.includes(write) && !isContested(other)
+  return all.filter((write) => write.until === Infinity && !all.some((other) => ends(other, write)))
+}
+
+/** The writes whose owners a restore may have brought back. */
+export function restoredWrites(all: readonly Write[]): Write[] {
+  const restores = all.filter(({ kind }) => kind === 'restore')
+  return all.filter(({ startedAt }) => restores.some(({ endedAt = Infinity }) => startedAt < endedAt))
+}
+
+function hadSeen({ origin, startedAt }: Write, { seenAt }: Write): boolean {
+  return (seenAt.get(origin) ?? Infinity) <= startedAt
+}
+
+export function isRemoval({ kind }: Write): boolean {
+  return kind === 'remove' || kind === 'prune'
+}
