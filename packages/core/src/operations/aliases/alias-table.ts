@@ -32,7 +32,8 @@ export class AliasTable {
     this.#events = events
     records.events.on('change', ({ key, before, after }) => {
       const request = REQUESTS.decode(key, after)
-      const subject = request ?? REQUESTS.decode(key, before)
+      // The trash can restore a pruned version as a plain request, and both changes can be merged at once.
+      const subject = isVersion(request) ? request : REQUESTS.decode(key, before)
       if (!isVersion(subject)) return
       this.#early?.add(requestKey(subject))
       const name = this.#store(subject, request)
