@@ -38,6 +38,7 @@ export const EXEMPTIONS = {
   'orphaned-upload': 'A destroyed peer may have uploaded the blocks, which peers keep for 30 days.',
   'upload-cleanup': 'The scenario does not await the cleanup of failed uploads.',
   'unsatisfiable-policy': 'The remaining peers cannot satisfy the policy.',
+  'future-timestamp': 'A peer whose clock was ahead has created the pin, so it is not old enough for a transition.',
   partition: 'Each side of a partition has the whole budget of transitions.',
   'changing-state': 'The pinset or the Raft log was being written during the check.'
 } as const

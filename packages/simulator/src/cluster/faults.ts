@@ -129,7 +129,16 @@ export class Faults {
       }
       await repair.uncordon(machine.id)
     }
-    return () => void drained.then(() => this.#retry('uncordon', uncordon))
+    const end = async (): Promise<void> => {
+      const contacted = await this.#retry('uncordon', uncordon)
+      // That peer may not have reached the others before it lost its disk.
+      const unsubscribe = this.#world.events.on('directory:erased', (erased) => {
+        if (erased !== contacted) return
+        unsubscribe()
+        void end()
+      })
+    }
+    return () => void drained.then(end)
   }
 
   #cut(cut: Cut): () => void {
@@ -184,11 +193,11 @@ export class Faults {
     return this.#world.scenario.consensus === 'raft' ? remove() : remove
   }
 
-  /** Repeats a command of the operator on one peer after another until it succeeds. */
-  async #retry(name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<void> {
+  /** Repeats a command of the operator on one peer after another until it succeeds. @returns that peer */
+  async #retry(name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<Machine> {
     for (let attempt = 0; ; attempt++) {
       const machine = this.#world.runningFrom(attempt % this.#world.all.length)
-      if (machine !== undefined && (await this.#command(machine, name, task))) return
+      if (machine !== undefined && (await this.#command(machine, name, task))) return machine
       await this.#world.scheduler.sleep(RETRY_DELAY)
     }
   }

@@ -222,8 +222,11 @@ export class Placement {
     if (controlOf(pin).leaving !== undefined) return 'still has leaving peers'
     if (pin.type === 'shard-pin') return undefined
     const successor = successorOf(policy, this.#policies)
-    if (successor !== undefined && (policy.after?.age ?? 0) < this.#world.scenario.recovery)
-      return this.#isSatisfiable(successor) ? 'has not transitioned' : undefined
+    if (successor !== undefined && (policy.after?.age ?? 0) < this.#world.scenario.recovery) {
+      const reasons = { 'future-timestamp': pin.timestamp.toMilliseconds() > Date.now() }
+      const isDue = this.#isSatisfiable(successor) && this.#world.finalChecks.applies('placement', reasons)
+      return isDue ? 'has not transitioned' : undefined
+    }
     const needsCode = policy.redundancy !== undefined
     if (needsCode && !fitsCode(policy, this.#eligiblePeers(policy).map(this.#tagsOf))) return undefined
     return this.#isStoredUpload(pin) && isCodedPin(pin) !== needsCode ? 'was not converted' : undefined
