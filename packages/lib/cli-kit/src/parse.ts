@@ -71,6 +71,9 @@ export function normalizeGo(
       positional.push(...argv.slice(i + 1))
       break
     }
+    // Word processors and chat programs replace "--" by such a dash.
+    if (/^[–—][a-z]/.test(word) && state.byName.has(flagName(`-${word.slice(1)}`)))
+      throw new ExitError(`error : ${word} starts with a typographic dash. Write --${word.slice(1)}`)
     if (!isFlag(word)) {
       if (!interspersed) {
         positional.push(...argv.slice(i))
