@@ -67,6 +67,12 @@ export function isHeldForRequests(pin: Pin): boolean {
   return end === Infinity && claim < end
 }
 
+/** True for a pin that cannot stand in for a recursive pin of the operator: a direct one, or one that only requests own. */
+export function isLesser(pin: Pin): boolean {
+  const { claim, isDirect } = retentionOf(pin)
+  return isDirect || claim === -Infinity
+}
+
 /**
  * Derives the shared pin from its owners: the latest end applies, and pin requests are recursive.
  *

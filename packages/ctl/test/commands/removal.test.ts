@@ -36,6 +36,7 @@ describe('pin rm', () => {
   it('removes nothing with an unknown flag or --dry-run', async () => {
     const [a, b] = [await add(), await add()]
     expect(await ctl(`pin rm ${a} --dryrun`)).toMatchObject(outcome(1, 'not defined: -dryrun'))
+    expect(await ctl(`pin rm ${a} —dry-run`)).toMatchObject(outcome(1, 'Write --dry-run'))
     expect(await ctl(`pin rm ${a} --dry-run --wait`)).toMatchObject(outcome(0, `${a} would be removed`))
     expect(await ctl(`pin rm ${a} ${b} --dry-run --enc table`)).toMatchObject(outcome(0, 'Would remove 2 pins'))
     const directory = await add(served.root, 'wrap-with-directory=true')
@@ -189,4 +190,48 @@ it('lists the pins of the node that are neither in the pinset nor in the trash',
   const { stdout } = await ctl('ipfs untracked')
   expect(stdout).toMatch(/bafkqaald +peer0/)
   for (const cid of [pinned, trashed]) expect(stdout).not.toContain(cid)
+})
+
+describe('a CID that is pinned again while it is in the trash', () => {
+  const OPTIONS = 'name=contract&meta-team=legal&chunker=size-8'
+  const nameOf = async (cid: string): Promise<string | undefined> =>
+    (await served.cluster.state.get(parseCid(cid)))?.name
+
+  async function trashed(): Promise<string> {
+    const cid = await add(served.root, OPTIONS)
+    await ctl(`pin rm ${cid}`)
+    await untilTrashed(cid)
+    return cid
+  }
+
+  async function isReadable(cid: string): Promise<boolean> {
+    await served.root.rest('POST /ipfs/gc')
+    return (await served.root.proxy(`cat?arg=${cid}&offline=true`)).text.length === randomUUID().length
+  }
+
+  it.each(['keeps', 'removes'])('gets the claim of the operator back if a user %s a request for it', async (verb) => {
+    const [cid, user] = [await trashed(), await served.user()]
+    await user.rest(`POST /pins/${cid}`)
+    if (verb === 'removes') await ctl(`pin rm --force ${cid}`)
+    await untilTrashed(cid)
+    expect((await ctl(`trash restore ${cid}`)).status).toBe(0)
+    expect(await nameOf(cid)).toBe('contract')
+    expect((await ctl(`pin rm --dry-run ${cid}`)).status).toBe(0)
+  })
+
+  it('keeps its blocks beside a direct pin, until the trash is emptied', async () => {
+    const [restored, emptied] = [await trashed(), await trashed()]
+    for (const cid of [restored, emptied]) expect((await ctl(`pin add --mode direct --wait ${cid}`)).status).toBe(0)
+    await ctl(`trash empty --force ${emptied}`)
+    expect([await isReadable(restored), await isReadable(emptied)]).toEqual([true, false])
+    expect((await ctl('ipfs untracked')).stdout).not.toContain('bafy')
+    expect((await ctl(`trash restore ${restored}`)).status).toBe(0)
+    expect(await served.cluster.state.get(parseCid(restored))).toMatchObject({ name: 'contract', mode: 'recursive' })
+  })
+
+  it('is not reported as restored if the operator has pinned it with other options', async () => {
+    const cid = await trashed()
+    await ctl(`pin add --no-status ${cid}`)
+    expect(await ctl(`trash restore ${cid}`)).toMatchObject(outcome(2, 'it is pinned, and has no earlier pin'))
+  })
 })

@@ -5,14 +5,18 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PeerDirectory } from '../../members/directory.ts'
+import type { KnownMembers } from '../../members/known-members.ts'
 import type { Ownership } from '../../members/ownership.ts'
 import { localHolder, remoteHolder } from '../../members/rpc/trash-calls.ts'
 import type { PeerEntry, TrashHolder } from '../../members/rpc/trash-calls.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 
+const DOWN = 'the peer is down, and keeps its trash. Repeat the command when it is up'
+
 export interface TrashPeersComponents {
   log: Logger
-  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf'>
+  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf' | 'isTrusted'>
+  known: Pick<KnownMembers, 'roles'>
   ownership: Pick<Ownership, 'writers'>
   localTrash: LocalTrash
   extensionRpc: RpcClient | undefined
@@ -56,15 +60,16 @@ export class TrashPeers {
     return found
   }
 
-  /** @param cids - empty for all entries */
-  empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
-    const { nameOf } = this.#components.peers
+  /** Peers that are down get an error, because they keep their entries. @param cids - empty for all entries */
+  async empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
+    const { peers, known } = this.#components
+    const holders = new Map(this.#holders())
+    const writers = [...known.roles()].filter(([peer, role]) => role === 'writer' && peers.isTrusted(peer))
     return Promise.all(
-      this.#holders().map(async ([peer, holder]) => {
-        const result = await holder
-          .empty(cids.map(pinKey), options)
-          .catch((err: unknown) => ({ error: messageOf(err) }))
-        return { peer, peername: nameOf(peer), pins: 0, bytes: 0, error: '', ...result }
+      [...new Set([...holders.keys(), ...writers.map(([peer]) => peer)])].map(async (peer) => {
+        const emptied = holders.get(peer)?.empty(cids.map(pinKey), options)
+        const result = await emptied?.catch((err: unknown) => ({ error: messageOf(err) }))
+        return { peer, peername: peers.nameOf(peer), pins: 0, bytes: 0, error: '', ...(result ?? { error: DOWN }) }
       })
     )
   }

@@ -11,7 +11,7 @@ import type { Records } from '../../consensus/records/index.ts'
 import { CLUSTER_OWNER, RELEASES, REMOVED_ALIASES, requestKey, REQUESTS } from '../../consensus/records/kinds.ts'
 import { CLUSTER_DAG_TIMEOUT, linksOf } from '../../content/meta-pins.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
-import { readManifest } from '../../content/shards/manifest.ts'
+import { isReadableFrom, readManifest } from '../../content/shards/manifest.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { PeerEntry } from '../../members/rpc/trash-calls.ts'
@@ -19,7 +19,7 @@ import { isChildPin } from '../../state/child-pin-metadata.ts'
 import { asRequested, isRequested } from '../../state/control.ts'
 import { isExpired } from '../../state/index.ts'
 import { policyNameOf } from '../../state/policy-pins.ts'
-import { asOperatorPin, sharedPin } from '../../state/retention.ts'
+import { asOperatorPin, isHeldForRequests, isLesser, sharedPin } from '../../state/retention.ts'
 import { trashedPin } from '../../tracker/trash/entry.ts'
 import type { AliasTable } from '../aliases/index.ts'
 import { MAX_PARALLEL_CHANGES } from '../pin/defaults.ts'
@@ -39,7 +39,7 @@ export interface TrashComponents extends MetaPinSources {
   removalGate: Pick<RemovalGate, 'sync'>
   denials: Pick<Denials, 'check'>
   pinning: Pick<Pinning, 'checkWritable' | 'pin' | 'change' | 'get' | 'pinRequested'>
-  childPins: Pick<ChildPins, 'restore'>
+  childPins: Pick<ChildPins, 'restore' | 'recordConverted'>
   requests: Pick<PinRequests, 'exclusively' | 'restore'>
   table: Pick<AliasTable, 'history'>
   removals: Pick<Removals, 'retire'>
@@ -82,7 +82,10 @@ export class Trash {
       if (user !== undefined && release?.requests?.some(({ owner }) => owner === user) !== true) continue
       const cid = pinKeyToCid(key)
       const current = await state.get(cid, options)
-      const entry = current === undefined && entries.length > 0 ? (entries as PeerEntry[]).reduce(combined) : undefined
+      const held = entries.length > 0 ? (entries as PeerEntry[]).reduce(combined) : undefined
+      const isShown =
+        current === undefined || (user === undefined && held && exceeds(trashedPin(cid, held.pin), current))
+      const entry = isShown === true ? held : undefined
       const pin = entry === undefined ? current : trashedPin(cid, entry.pin)
       if (pin === undefined || isChildPin(pin)) continue
       const owners = (await this.#formerRequests(pin, release, user)).map(ownerOf)
@@ -106,7 +109,7 @@ export class Trash {
       const [current, release] = await Promise.all([state.get(cid, options), records.get(RELEASES, key)])
       // Before the search, whose errors would reveal the content of others.
       if (user !== undefined && release?.requests?.some(({ owner }) => owner === user) !== true) throw notInTrash(cid)
-      const trashed = current === undefined ? await this.#find(cid, options) : undefined
+      const trashed = await (current === undefined ? this.#find(cid, options) : this.#findClaim(current, user, options))
       const pin = trashed?.pin ?? current ?? emptyPin(cid)
       const former = await this.#formerRequests(pin, release, user)
       if (user !== undefined && former.length === 0) throw notInTrash(cid)
@@ -122,9 +125,10 @@ export class Trash {
         const owned = isClaimed
           ? withoutPastExpiry({ ...asOperatorPin(pin), name })
           : asRequested(pin, policyNameOf(pin))
-        await this.#put(revived.length > 0 ? sharedPin(owned, Infinity) : owned, trashed.childPins)
+        await this.#put(revived.length > 0 ? sharedPin(owned, Infinity) : owned, trashed.childPins, current)
       } else if (revived.length > 0) await pinning.pinRequested(cid, options)
       else if (isReleased(pin)) await pinning.change(cid, { name, expireAt: Time.ZERO }, options)
+      else throw alreadyPinned(cid)
       if (release !== undefined) {
         const others = release.requests?.filter(({ owner }) => user !== undefined && owner !== user) ?? []
         await records.change([
@@ -210,17 +214,18 @@ export class Trash {
       return { pin, childPins: [], bytes: entry.bytes || undefined }
     }
     const parts = await this.#findParts(pin, options)
-    const lacking = (cids: readonly CID[]): number =>
-      cids.filter((each) => parts.get(pinKey(each))?.isHeld !== true).length
     const manifest = parts.size === 0 ? undefined : await readManifest(ipfs, pin, options)
     const childPins = [...parts.values()].flatMap((part) => part?.pin ?? [])
-    const isReadable =
-      manifest?.groups.every(
-        (group) => lacking(group.slice(0, -1)) <= manifest.code.parity && lacking(group.slice(-1)) === 0
-      ) ??
-      (parts.size > 0 && lacking(childPins.map((child) => child.cid)) === 0)
+    const isReadable = isReadableFrom((each) => parts.get(pinKey(each))?.isHeld === true, childPins, manifest)
     if (isReadable && childPins.length === parts.size) return { pin, childPins, bytes: undefined }
     throw notInTrash(cid, 'too many of its shards were purged, or are on peers that are down')
+  }
+
+  /** The removed pin of the operator, if the CID has only a lesser pin by now. */
+  async #findClaim(current: Pin, user: string | undefined, options: AbortOptions): Promise<Trashed | undefined> {
+    if (user !== undefined || !isLesser(current)) return undefined
+    const [entry] = (await this.#components.trashPeers.find([current.cid], options)).values()
+    return entry && exceeds(trashedPin(current.cid, entry.pin), current) ? this.#find(current.cid, options) : undefined
   }
 
   /** The child pins of a CID that is pinned or in the trash, with the cluster DAG first. */
@@ -256,18 +261,37 @@ export class Trash {
     )
   }
 
-  async #put(trashed: Pin, childPins: readonly Pin[]): Promise<void> {
-    const { writer, pinning } = this.#components
+  /** @param lesser - the pin that the restored one replaces */
+  async #put(trashed: Pin, parts: readonly Pin[], lesser?: Pin): Promise<void> {
+    const { writer, pinning, childPins } = this.#components
     const pin = { ...trashed, timestamp: Time.now() }
-    if (pin.type === 'meta-pin') await this.#components.childPins.restore(pin, childPins)
+    const edit = (existing: Pin | undefined): Pin => {
+      if (existing === undefined || lesser === undefined) return existing ?? pin
+      if (!isLesser(existing)) throw alreadyPinned(pin.cid)
+      return isHeldForRequests(existing) ? sharedPin(pin, Infinity) : pin
+    }
+    if (lesser?.reference?.equals(pin.reference) === false) await childPins.recordConverted(lesser.reference, [pin.cid])
+    if (pin.type === 'meta-pin') await childPins.restore(pin, parts, edit)
     // A damaged entry has lost its placement.
     else if (pin.replicationFactorMin === 0) await pinning.pin(pin.cid, pin)
-    else await writer.update(pin.cid, 'keep', (existing) => existing ?? pin)
+    else await writer.update(pin.cid, 'keep', edit)
   }
 }
 
 /** By pin key. Undefined for a CID that is neither in the pinset nor in the trash. */
 type Parts = Map<string, { pin: Pin; isHeld: boolean } | undefined>
+
+/** True if a removed pin has a claim of the operator that the current pin of its CID does not replace. */
+function exceeds(trashed: Pin, current: Pin): boolean {
+  return isLesser(current) && !isLesser(trashed)
+}
+
+function alreadyPinned(cid: CID): ClusterError {
+  return new ClusterError(
+    'ERR_NOT_IN_TRASH',
+    `cannot restore ${cidToText(cid)}: it is pinned, and has no earlier pin in the trash. Change its options with "ipfs-cluster-ctl pin set"`
+  )
+}
 
 function withoutPastExpiry<T extends Pick<Pin, 'expireAt'>>(subject: T): T {
   return isExpired(subject, Time.now()) ? { ...subject, expireAt: Time.ZERO } : subject

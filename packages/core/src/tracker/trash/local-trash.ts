@@ -1,19 +1,24 @@
 /**
  * The trash of this peer, through which every unpin passes on its way to the IPFS node.
  *
- * The batch that removes a pin from the pinset also writes its entry. While that exists, an unpin does nothing. Pinning
- * the CID again deletes the entry, and a *purge* unpins the content. Entries age by the running time of the peer, so no
- * clock can hasten them, and a crash only delays them. They stay on disk, so their number does not affect memory.
+ * The batch that removes a pin from the pinset also writes its entry. While that exists, an unpin does nothing, until a
+ * *purge* unpins the content. Entries age by the running time of the peer, so no clock can hasten them, and a crash only
+ * delays them. They stay on disk, so their number does not affect memory.
+ *
+ * Pinning the CID again deletes the entry, unless the new pin is lesser (see `isLesser`). Lesser pins have an entry of
+ * their own, so that no user can displace the options and the replicas of the operator by pinning the CID.
  */
 import type { PeerId, Pin, TrashUsage } from '@ipfs-cluster/api'
-import { parseCid, peerIdToBytes } from '@ipfs-cluster/api'
-import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { emptyPin, parseCid, peerIdToBytes } from '@ipfs-cluster/api'
+import { encodePin, isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { KeyedQueue, withTimeout } from '@ipfs-cluster/runtime'
-import type { CID } from 'multiformats/cid'
+import * as dagCbor from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { pMapIterable } from 'p-map'
 import type { Records } from '../../consensus/records/index.ts'
 import { denialId, DENIALS, RELEASES, SIZES } from '../../consensus/records/kinds.ts'
@@ -23,13 +28,19 @@ import { isChildPin } from '../../state/child-pin-metadata.ts'
 import { isRequested } from '../../state/control.ts'
 import type { PinChange } from '../../state/index.ts'
 import { Ledger, ledgerPrefix } from '../../state/ledger.ts'
-import { retentionOf } from '../../state/retention.ts'
+import { isLesser, retentionOf } from '../../state/retention.ts'
 import { isAllocated } from '../placement.ts'
 import { unpinRecord } from '../queue/retry-store.ts'
 import { decodeEntry, encodeEntry, trashedPin } from './entry.ts'
 import type { LocalEntry } from './entry.ts'
 
 const PREFIX = ledgerPrefix('trash')
+
+/** Ends the datastore key of the entry of a lesser pin, which therefore follows the other entry of its CID. */
+const LESSER = '/lesser'
+
+/** Bytes of new trash after which the peer reports its free space, so that uploads are not refused meanwhile. */
+const REPORT_BYTES = 2 ** 20
 
 /** Entries that one eviction purges at most, and purges that run at once. */
 const MAX_EVICTED = 2000
@@ -46,11 +57,13 @@ export interface LocalTrashComponents {
   datastore: Datastore
   state: Pick<PinState, 'get' | 'has' | 'getStored'>
   records: Pick<Records, 'get' | 'getMany' | 'has' | 'hasDenials'>
-  ipfs: Pick<IpfsConnector, 'unpin' | 'pinStatus' | 'pins' | 'getBlock' | 'dagSize'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'pins' | 'getBlock' | 'dagSize'>
   /** True while an upload needs the pin of the IPFS node. */
   isProvisional(cid: CID): boolean
   /** Hands content that is in the pinset again to the pin tracker. */
   track(pin: Pin): void
+  /** Called after the trash has grown. */
+  onGrowth?(): void
 }
 
 export type KeyedEntry = LocalEntry & { key: string }
@@ -67,6 +80,7 @@ export class LocalTrash implements Startable {
   #offset = 0
   #isUsed = false
   #usage: TrashUsage = { pins: 0, bytes: 0 }
+  #unreportedBytes = 0
 
   constructor(components: LocalTrashComponents, retention: number) {
     this.retention = retention
@@ -96,39 +110,60 @@ export class LocalTrash implements Startable {
   /** See `ConsensusHooks.outbox`. */
   outbox(changes: readonly PinChange[]): Write[] {
     if (this.retention === 0 && !this.#isUsed) return []
-    return changes.flatMap(({ key, before, after }): Write | [] => {
-      if (before === undefined) {
+    return changes.flatMap(({ key, before, after }): Write[] => {
+      if (after !== undefined) {
         // If the pin returns on other peers, the entry is the only record of the local replica until its release.
-        const isPinnedHere = after !== undefined && isAllocated(after, this.#peer) !== false
-        return this.#isUsed && isPinnedHere && !isDirectPin(key, after) ? { type: 'del', key: PREFIX + key } : []
+        if (!this.#isUsed || isAllocated(after, this.#peer) === false) return []
+        const pin = trashedPin(pinKeyToCid(key), after)
+        if (retentionOf(pin).isDirect) return []
+        return slotsOf(key)
+          .slice(isLesser(pin) ? 1 : 0)
+          .map((slot) => ({ type: 'del', key: slot }))
       }
-      if (after !== undefined || this.retention === 0) return []
+      if (before === undefined || this.retention === 0) return []
       this.#isUsed = true
       const times = { removedAt: Date.now(), dueAt: this.now + Math.ceil(this.retention) }
       const entry = { pin: before, ...times, isHeld: isAllocated(before, this.#peer) !== false, bytes: 0, owner: '' }
-      return { type: 'put', key: PREFIX + key, value: encodeEntry(entry) }
+      return [{ type: 'put', key: slotOf(key, entry), value: encodeEntry(entry) }]
     })
   }
 
   async get(key: string): Promise<LocalEntry | undefined> {
-    const value = this.#isUsed ? await this.#components.datastore.get(PREFIX + key) : undefined
-    return value && decodeEntry(value)
+    const values = this.#isUsed ? await this.#components.datastore.getMany(slotsOf(key)) : []
+    const [first, second] = values.filter((value) => value !== undefined).map(decodeEntry)
+    return first && second ? this.#merged(first, second) : first
   }
 
   /** Sorted by key, in batches. */
   async *entries(options: AbortOptions): AsyncGenerator<KeyedEntry[]> {
     if (!this.#isUsed) return
-    for await (const batch of this.#components.datastore.entries({ prefix: PREFIX }, options))
-      yield batch
-        .map(({ key, value }) => ({ key: key.slice(PREFIX.length), ...decodeEntry(value) }))
-        .filter(({ key }) => isPinKey(key))
+    let last: KeyedEntry | undefined
+    for await (const batch of this.#components.datastore.entries({ prefix: PREFIX }, options)) {
+      const complete: KeyedEntry[] = []
+      for (const { key: slot, value } of batch) {
+        const entry = { key: slot.slice(PREFIX.length).replace(LESSER, ''), ...decodeEntry(value) }
+        if (!isPinKey(entry.key)) continue
+        if (last !== undefined && last.key !== entry.key) complete.push(last)
+        last = last?.key === entry.key ? this.#merged(last, entry) : entry
+      }
+      yield complete
+    }
+    if (last !== undefined) yield [last]
+  }
+
+  /** The entry of the operator hides that of a lesser pin until it is due. */
+  #merged<T extends LocalEntry>(first: T, lesser: T): T {
+    return first.dueAt > this.now ? first : lesser
   }
 
   /** True if the IPFS node has the content of a pin. Sharded content can still have a replica from before its conversion. */
   async holds({ cid, type, maxDepth }: Pin, options: AbortOptions): Promise<boolean> {
-    const isPinned = async (depth: number): Promise<boolean> =>
-      isPinnedAs(await this.#components.ipfs.pinStatus({ cid, maxDepth: depth }, options), depth)
-    return (await isPinned(-1)) || (type !== 'meta-pin' && maxDepth === 0 && isPinned(0))
+    const isPinned = async (root: CID, depth: number): Promise<boolean> =>
+      isPinnedAs(await this.#components.ipfs.pinStatus({ cid: root, maxDepth: depth }, options), depth)
+    if (await isPinned(cid, -1)) return true
+    if (type !== 'meta-pin' && maxDepth === 0) return isPinned(cid, 0)
+    const holder = holderOf(cid).cid
+    return (await this.get(pinKey(holder))) !== undefined && isPinned(holder, -1)
   }
 
   /** Call it before the IPFS node pins a CID. Waits for a running purge, which would remove the new pin. */
@@ -137,28 +172,43 @@ export class LocalTrash implements Startable {
     options: AbortOptions
   ): Promise<void> {
     if (!this.#isUsed) return
-    const { ipfs, state } = this.#components
+    const { datastore, ipfs, state } = this.#components
     const key = pinKey(cid)
     await this.#locks.run(key, async () => {
       const entry = type === 'pin' && maxDepth === 0 ? await this.get(key) : undefined
       if (entry === undefined || !(await state.has(cid))) return
-      // IPFS nodes refuse a direct pin beside a recursive one.
-      if (trashedPin(cid, entry.pin).maxDepth !== 0) await ipfs.unpin(cid, options)
-      await this.#delete(key, entry)
+      const trashed = trashedPin(cid, entry.pin)
+      if (trashed.maxDepth === 0) return this.#delete(key, entry)
+      // IPFS nodes refuse a direct pin beside a recursive one, so another root has to keep the blocks.
+      if (!(await this.holds(trashed, options)) || !(await this.#keep(cid, entry, options)))
+        return ipfs.unpin(cid, options)
+      const holder = holderOf(cid)
+      const own = { ...entry, pin: encodePin(holder), isHeld: false, bytes: 0 }
+      await datastore.put(PREFIX + pinKey(holder.cid), encodeEntry(own), { sync: true })
+      await ipfs.pin(holder, options)
+      await ipfs.unpin(cid, options)
     })
   }
 
   /** Unpins a CID from the IPFS node, unless it belongs in the trash. */
   discard(cid: CID, options: AbortOptions = {}): Promise<void> {
-    const { ipfs, state } = this.#components
+    const { ipfs } = this.#components
     if (!this.#isUsed) return ipfs.unpin(cid, options)
     const key = pinKey(cid)
     return this.#locks.run(key, async () => {
       const entry = await this.get(key)
-      if (entry !== undefined && !(await state.has(cid)) && (await this.#keep(cid, entry, options))) return
+      const isTrash = entry !== undefined && (await this.#isUnreplaced(cid, entry))
+      if (isTrash && (await this.#keep(cid, entry, options))) return
       await ipfs.unpin(cid, options)
-      if (entry !== undefined) await this.#components.datastore.delete(PREFIX + key)
+      if (entry !== undefined) await this.#delete(key)
     })
+  }
+
+  /** True unless the pinset has a pin that takes the place of an entry. */
+  async #isUnreplaced(cid: CID, entry: LocalEntry): Promise<boolean> {
+    const { state } = this.#components
+    const current = await state.get(cid)
+    return current === undefined ? !(await state.has(cid)) : isLesser(current) && !isLesser(trashedPin(cid, entry.pin))
   }
 
   /** Frees the content of an entry. @returns the entry, unless it is absent or has not met the condition */
@@ -177,6 +227,8 @@ export class LocalTrash implements Startable {
         await this.#components.datastore.batch([unpinRecord(key)])
         this.#components.track(pin)
       } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await ipfs.unpin(cid, options)
+      const holder = holderOf(cid).cid
+      if (!ifDue && (await this.get(pinKey(holder))) !== undefined) await this.purge(pinKey(holder), options)
       await this.#delete(key, entry)
       return entry
     })
@@ -254,8 +306,12 @@ export class LocalTrash implements Startable {
     const release = isRequested(pin) ? await records.get(RELEASES, key) : undefined
     const owner = isChildPin(pin) ? SHARD_OWNER : (release?.requests?.[0]?.owner ?? '')
     const complete = { ...entry, isHeld, owner, bytes: isHeld ? await this.#sizeOf(pin, options).catch(() => 0) : 0 }
-    await datastore.put(PREFIX + key, encodeEntry(complete))
+    await datastore.put(slotOf(key, entry), encodeEntry(complete))
     this.#usage = counted(this.#usage, complete, 1)
+    this.#unreportedBytes += complete.bytes
+    if (this.#unreportedBytes < REPORT_BYTES) return true
+    this.#unreportedBytes = 0
+    this.#components.onGrowth?.()
     return true
   }
 
@@ -284,14 +340,26 @@ export class LocalTrash implements Startable {
     return due
   }
 
-  async #delete(key: string, entry: LocalEntry): Promise<void> {
-    await this.#components.datastore.delete(PREFIX + key)
+  /** @param entry - if it was counted */
+  async #delete(key: string, entry?: LocalEntry): Promise<void> {
+    await this.#components.datastore.batch(slotsOf(key).map((slot) => ({ type: 'del', key: slot })))
     this.#usage = counted(this.#usage, entry, -1)
   }
 }
 
-function isDirectPin(key: string, value: Uint8Array | undefined): boolean {
-  return value !== undefined && retentionOf(trashedPin(pinKeyToCid(key), value)).isDirect
+/** The datastore keys of the entries of a pin key. */
+function slotsOf(key: string): string[] {
+  return [PREFIX + key, PREFIX + key + LESSER]
+}
+
+function slotOf(key: string, { pin }: LocalEntry): string {
+  return PREFIX + key + (isLesser(trashedPin(pinKeyToCid(key), pin)) ? LESSER : '')
+}
+
+/** A recursive pin of an inline block that links to a CID. As a child pin, it is hidden in listings. */
+function holderOf(cid: CID): Pin {
+  const root = CID.createV1(dagCbor.code, identity.digest(dagCbor.encode([cid])))
+  return { ...emptyPin(root), type: 'shard-pin' }
 }
 
 function counted(usage: TrashUsage, entry: LocalEntry | undefined, sign: 1 | -1): TrashUsage {

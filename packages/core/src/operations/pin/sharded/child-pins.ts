@@ -184,8 +184,17 @@ export class ChildPins {
     await this.#swap(clusterDag, (pin) => withConvertedPins(pin, [...convertedPinsOf(pin), ...rootPins]), {})
   }
 
-  /** Pins a sharded pin from the trash, in the order of an add. @param childPins - with the cluster DAG first */
-  async restore(rootPin: Pin, childPins: readonly Pin[]): Promise<void> {
+  /**
+   * Pins a sharded pin from the trash or a backup, in the order of an add.
+   *
+   * @param childPins - with the cluster DAG first
+   * @param edit - see `PinWriter.update`. By default, an existing pin stays
+   */
+  async restore(
+    rootPin: Pin,
+    childPins: readonly Pin[],
+    edit: (existing: Pin | undefined) => Pin = (existing) => existing ?? rootPin
+  ): Promise<void> {
     const { writer } = this.#components
     const { index = [], other = [] } = Object.groupBy(childPins.map(withoutLease), (pin) =>
       isIndexPin(pin) ? 'index' : 'other'
@@ -199,8 +208,9 @@ export class ChildPins {
       )
     )
     try {
-      for (const pins of [leased, other, [rootPin]])
+      for (const pins of [leased, other])
         await pMap(pins, (pin) => writer.update(pin.cid, 'keep', () => pin), { concurrency: MAX_PARALLEL_CHANGES })
+      await writer.update(rootPin.cid, 'keep', edit)
     } finally {
       await this.complete(
         [rootPin],
