@@ -105,7 +105,7 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   await send(peer, owner.auth, `POST /pins/${CID}?name=mine`)
   const { size } = statSync(recordsLog(peer))
   await send(peer, ROOT, revoked.revoke)
-  const [records, pinset] = [await send(peer, ROOT, 'GET /records'), await send(peer, ROOT, 'GET /state/export')]
+  const [backup, pinset] = [await send(peer, ROOT, 'GET /backup'), await send(peer, ROOT, 'GET /allocations')]
 
   await peer.kill()
   truncateSync(recordsLog(peer), size)
@@ -127,14 +127,13 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
   writeFileSync(recordsLog(peer), readFileSync(recordsLog(peer)).fill(0xff, 10, 20))
   await peer.start()
   expect([await login(peer, fresh), await login(peer, { auth: '' })]).toEqual([503, 401])
-  expect(await send(peer, ROOT, 'GET /records')).toMatchObject({ status: 503 })
-  expect((await send(peer, ROOT, 'GET /state/export')).text).toBe(pinset.text)
+  expect(await send(peer, ROOT, 'GET /backup')).toMatchObject({ status: 503 })
+  expect((await send(peer, ROOT, 'GET /allocations')).text).toBe(pinset.text)
 
   await peer.kill()
   const restored = await cluster.make()
-  expect(await restored.service(['state', 'import', '--force'], pinset.text)).toMatchObject({ code: 0 })
   await restored.start()
-  await send(restored, ROOT, 'POST /records', records.text)
+  await send(restored, ROOT, 'POST /backup/restore', backup.text)
   expect(JSON.parse((await send(restored, owner.auth, 'GET /allocations')).text)).toMatchObject({
     cid: CID,
     name: 'mine'

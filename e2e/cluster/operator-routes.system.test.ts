@@ -102,7 +102,7 @@ describe('the REST API of a three-peer cluster', () => {
     expect(allocation).toHaveLength(3)
   })
 
-  it('exports the same pinset on each peer and describes itself', async () => {
+  it('backs up the same pinset on each peer and describes itself', async () => {
     const [first, second] = await Promise.all([exported(client(0)), exported(client(1))])
     expect(second).toEqual(first)
     expect(first).toHaveLength(await countOf(client(0)))
@@ -203,10 +203,13 @@ async function countOf(client: ClusterClient): Promise<number> {
   return count
 }
 
-/** The lines of an export, in an order that is the same on all peers. */
-async function exported(client: ClusterClient): Promise<string[]> {
-  const text = Buffer.concat(await Array.fromAsync(client.stateExport())).toString()
-  return text.trim().split('\n').sort()
+/** The entries of a backup, without the sizes, which replicate separately. */
+async function exported(client: ClusterClient): Promise<unknown[]> {
+  const lines = Buffer.concat(await Array.fromAsync(client.backup()))
+    .toString()
+    .trim()
+    .split('\n')
+  return lines.slice(1, -1).map((line) => (JSON.parse(line) as { pin: unknown }).pin)
 }
 
 function explained({ peerMap, allocation }: Awaited<ReturnType<ClusterClient['explain']>>): {

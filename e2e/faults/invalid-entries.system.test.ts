@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(async () => cluster[Symbol.asyncDispose]())
 
 it('invalid pinset entries do not hide valid pins and can be removed', async () => {
-  for (const path of ['/allocations', '/pins', '/state/export']) {
+  for (const path of ['/allocations', '/pins']) {
     expect(await cidsOf(host, path)).toEqual([...pins].sort())
   }
   expect(await cidsOf(host, '/pins?limit=10')).toEqual([...pins, ...UNREADABLE.map(String)].sort())

@@ -60,6 +60,8 @@ export const ERRORS = {
     status: 400,
     next: 'Nothing was changed. Correct the invalid line, or use a complete export.'
   },
+  /** The input of a restore is not a complete backup. */
+  ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup create`.' },
   /** A multiaddress is malformed or uses an unsupported protocol. */
   ERR_BAD_MULTIADDR: { status: 400, next: 'Use a multiaddress such as `/ip4/10.1.2.3/tcp/4001/p2p/12D3KooW...`.' },
   /** A peer ID is malformed. */
@@ -126,6 +128,11 @@ export const ERRORS = {
     next:
       'If other peers are running, start this peer to fetch the pinset from them. Otherwise, run the commands in ' +
       'the error message to migrate the pinset.'
+  },
+  /** A data directory is missing, outdated or from another peer, and no other peer can replace it. */
+  ERR_STORE_LOST: {
+    status: 500,
+    next: 'Mount the right volume, or run the command in the error message to accept the loss.'
   },
   /** The datastore was written by a newer version of this program. */
   ERR_DATASTORE_VERSION: {
@@ -205,6 +212,11 @@ export const ERRORS = {
   ERR_RECORDS_INCOMPLETE: {
     status: 503,
     next: 'Use another peer. An administrator can find the cause with `ipfs-cluster-ctl health checks`.'
+  },
+  /** The peer may lack pins or records that other peers have, so it refuses to create or restore a backup. */
+  ERR_NOT_SYNCED: {
+    status: 503,
+    next: 'Start the peers that are down, or use another peer. Remove a lost peer with `ipfs-cluster-ctl peers rm PEER`.'
   },
   /** The peer cannot get a valid response from an OpenID Connect provider. */
   ERR_OIDC_PROVIDER: { status: 503, next: 'Check that the peer can reach the issuer URL in `access.oidc`.' },

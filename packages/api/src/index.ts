@@ -11,6 +11,7 @@
 export * from './access/oidc.ts'
 export * from './access/permissions.ts'
 export * from './access/records.ts'
+export * from './backup.ts'
 export * from './access/users.ts'
 export * from './policies/check-policy.ts'
 export * from './policies/compliance.ts'

@@ -2,7 +2,6 @@ import {
   cidToText,
   CreatedToken,
   encodeQuery,
-  ImportedRecords,
   OidcLogin,
   OidcProvider,
   OidcStart,
@@ -150,19 +149,6 @@ export class AccessClient {
       PinRequest,
       options
     )
-  }
-
-  /** Streams a backup of the users, token hashes, pin requests and sizes, as lines of JSON. */
-  exportRecords(options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    return this.#requester.bytes('/records', options)
-  }
-
-  /** Restores a backup from {@link exportRecords}. Existing records keep their values. */
-  async importRecords(bytes: AsyncIterable<Uint8Array>, options: AbortOptions = {}): Promise<ImportedRecords> {
-    return this.#requester.document('POST', '/records', ImportedRecords, {
-      ...options,
-      body: { type: 'application/x-ndjson', bytes }
-    })
   }
 }
 

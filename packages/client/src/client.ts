@@ -42,6 +42,7 @@ import {
   ShardRepairInfo,
   SizedPin,
   statusFilterNames,
+  RestoreResult,
   SyncProgressInfo,
   TimelineEntry,
   Token,
@@ -51,6 +52,7 @@ import {
   WorkerStatus
 } from '@ipfs-cluster/api'
 import type {
+  RestoreOptions,
   AddParams,
   Bandwidth,
   JsonValue,
@@ -608,11 +610,30 @@ export class ClusterClient {
   }
 
   /**
-   * Exports the pinset in the format of `ipfs-cluster-service state export`. If some pins cannot be decoded, the stream
-   * yields all other pins and then throws an ApiError that lists the skipped pins.
+   * Streams a backup of the pinset, the users, the aliases and the policies. See `BackupHeader` for the format.
+   *
+   * @throws ApiError with status 503 if the peer may lack changes of other peers
    */
-  stateExport(options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    return this.#requester.bytes('/state/export', options)
+  backup(options: AbortOptions = {}): AsyncIterable<Uint8Array> {
+    return this.#requester.bytes('/backup', options)
+  }
+
+  /** Adds the entries of a {@link backup} that the cluster lacks. Verify the checksum in its `BackupFooter` first. */
+  restore(
+    bytes: AsyncIterable<Uint8Array>,
+    { cids = [], users = [], expired, webhooks, dryRun, ...options }: RestoreOptions & AbortOptions = {}
+  ): AsyncIterable<RestoreResult> {
+    const values = {
+      cids: cids.length > 0 && cids.map(cidToText).join(),
+      users: users.length > 0 && users.join(),
+      expired,
+      webhooks,
+      'dry-run': dryRun
+    }
+    const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== false)
+    const query = encodeQuery(new Map(given.map(([name, value]) => [name, String(value)])))
+    const body = { type: 'application/x-ndjson', bytes }
+    return this.#requester.stream('POST', `/backup/restore?${query}`, RestoreResult, { ...options, body })
   }
 
   /** Returns the progress of the peer in synchronizing the pinset with other peers. */

@@ -383,12 +383,12 @@ describe('events', () => {
   })
 })
 
-describe('the export', () => {
+describe('a backup', () => {
   it('is passed on unchanged, and rejects if it is truncated', async () => {
     await using server = await serve((_, response) => void response.end('{"cid":1}\n{"cid":2}\n'))
-    expect(Buffer.concat(await all(open(server.host).stateExport())).toString()).toBe('{"cid":1}\n{"cid":2}\n')
+    expect(Buffer.concat(await all(open(server.host).backup())).toString()).toBe('{"cid":1}\n{"cid":2}\n')
     await using broken = await serve((_, response) => void response.write('{"cid":1}\n', () => response.destroy()))
-    await expect(all(open(broken.host).stateExport())).rejects.toBeInstanceOf(TransportError)
+    await expect(all(open(broken.host).backup())).rejects.toBeInstanceOf(TransportError)
   })
 })
 

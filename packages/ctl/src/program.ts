@@ -315,13 +315,8 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     {
       name: 'state',
       isAddition: true,
-      summary: 'Back up the pinset of a running peer, or manage its history',
+      summary: 'Manage the history of the pinset and the records',
       commands: [
-        {
-          name: 'export',
-          isAddition: true,
-          load: async () => (await import('./commands/state/export.ts')).StateExportCommand
-        },
         {
           name: 'history',
           isAddition: true,
@@ -354,19 +349,19 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       ]
     },
     {
-      name: 'records',
+      name: 'backup',
       isAddition: true,
-      summary: 'Back up and restore users, tokens, pin requests and policies',
+      summary: 'Back up and restore the pinset, users, aliases and policies',
       commands: [
         {
-          name: 'export',
+          name: 'create',
           isAddition: true,
-          load: async () => (await import('./commands/records/export.ts')).RecordsExportCommand
+          load: async () => (await import('./commands/backup/create.ts')).BackupCreateCommand
         },
         {
-          name: 'import',
+          name: 'restore',
           isAddition: true,
-          load: async () => (await import('./commands/records/import.ts')).RecordsImportCommand
+          load: async () => (await import('./commands/backup/restore.ts')).BackupRestoreCommand
         }
       ]
     },

@@ -11,12 +11,13 @@ import type { Peer } from '@ipfs-cluster/core/peer'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
 import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi } from '@ipfs-cluster/http'
-import { messageOf, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import { messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
 import { lockRaftDirectory } from './datastore/raft-lock.ts'
+import { hasOtherWriters, STAMP_INTERVAL, StoreGuard } from './datastore/store-guard.ts'
 import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
@@ -93,6 +94,10 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
   const { config, identity, directory, logger, io } = init
   const log = logger.forComponent('service')
   await during('creating state manager', () => consensusOf(config))
+  const guard = await during('creating datastore', () => StoreGuard.open(init))
+  const losses = await during('checking the stores', async () =>
+    guard.check(await hasOtherWriters(init, init.bootstrap))
+  )
   const datastore = await during('creating datastore', () => prepareDatastore(init, log, init.stop))
   const tracing = await during('setting up Tracing', () => startTracing(init))
   const plugins = await during('loading plugins', () =>
@@ -115,7 +120,8 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
         directory: directory.path,
         env: io.env,
         bootstrap: init.bootstrap ?? [],
-        awaitPinset: datastore.missing?.message
+        awaitPinset: datastore.missing?.message,
+        losses
       }),
       logger,
       peerLog: logger,
@@ -139,7 +145,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
     node = ipfsNodeProcess(config.ipfsNode, { directory, env: io.env, limits: config.limits }, { logger })
     services.push(node)
   }
-  services.push(peerService(peer, datastore, init))
+  services.push(guarded(peerService(peer, datastore, init), guard, { log, removed, config }))
   if (node !== undefined) services.push(new NodeLink({ node, cluster: peer.cluster, log }))
   const readWorkers = workerReader(workers, node)
   if (metrics !== undefined) {
@@ -219,6 +225,34 @@ function peerService(peer: Peer, datastore: PreparedDatastore, init: DaemonInit)
     )
   }
   return { start, stop: () => peer.stop() }
+}
+
+/** Renews the stamps of the stores while the peer runs. By the end of its start, it has recorded any loss itself. */
+function guarded(
+  peer: Startable,
+  guard: StoreGuard,
+  { log, removed, config }: Pick<DaemonInit, 'config'> & { log: Logger; removed: Promise<void> }
+): Startable {
+  const onError = (err: unknown): void => log.warn(`could not stamp the data directories: ${messageOf(err)}`)
+  const interval = STAMP_INTERVAL
+  const task = new RepeatingTask({ name: 'store-stamps', interval, delay: interval, run: () => guard.renew(), onError })
+  let isStarted = false
+  let hasLeft = config.cluster.leaveOnShutdown
+  void removed.then(() => (hasLeft = true))
+  return {
+    start: (options) => peer.start?.(options),
+    // Scripts expect the APIs to listen once the peer has logged READY, so nothing may delay their start.
+    async afterStart() {
+      isStarted = true
+      await guard.renew().catch(onError)
+      task.start()
+    },
+    async stop() {
+      await task.stop()
+      await peer.stop?.()
+      if (isStarted) await (hasLeft ? guard.forgetPinset() : guard.renew()).catch(onError)
+    }
+  }
 }
 
 /** An HTTP API, whose errors at the start have the messages that scripts match. */

@@ -196,6 +196,22 @@ describe('a datastore on a volume, with a configuration that is created at each 
     expect(log.messages.filter((message) => message.startsWith('copying'))).toHaveLength(1)
   })
 
+  it.each(['leveldb', 'badger3'] as const)('is found although the configuration names %s', async (named) => {
+    const { theirs, pinset } = await place('pebble-24')
+    await rename(theirs, join(directory.path, 'volume'))
+    await symlink('volume', theirs)
+    for (let start = 0; start < 2; start++) {
+      await writeService(named)
+      expect(await pinsetIn((await prepare(named)).location)).toEqual(linesOf(pinset))
+    }
+    expect(log.messages.filter((message) => message.startsWith('copying'))).toHaveLength(1)
+  })
+
+  it('is not guessed if two datastores have data', async () => {
+    await Promise.all([place('pebble-24'), place('badger3-gc')])
+    await expect(prepare('leveldb')).rejects.toThrow(/both .*pebble and .*badger3 have data/)
+  })
+
   it('is created on a newly formatted volume', async () => {
     await mkdir(join(directory.path, 'volume/lost+found'), { recursive: true })
     await symlink('volume', join(directory.path, 'pebble'))
@@ -210,15 +226,6 @@ describe('the datastore of a new peer', () => {
     if (config.datastore.leveldb !== undefined) config.datastore.leveldb.folder = 'elsewhere'
     const { location } = await prepareDatastore({ config, directory }, log.forComponent())
     expect(location).toBe(join(directory.path, 'elsewhere'))
-  })
-
-  it('is empty if the configuration names none of the existing ones, with a warning', async () => {
-    const { theirs } = await place('pebble-24')
-    await prepare('leveldb')
-    expect(log.messages[0]).toMatch(
-      `${theirs} is not used: the configuration selects a different datastore, which is empty`
-    )
-    expect(log.messages[0]).toContain('set "datastore": {"pebble": {}}')
   })
 
   it('is LevelDB in place of another engine, and service.json is updated', async () => {

@@ -97,7 +97,7 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /tokens', 'create-token', { user: 'carol' }],
     ['DELETE /tokens/1', 'revoke-token'],
     ['DELETE /users/carol/tokens', 'revoke-user-tokens'],
-    ['POST /records', 'import-records']
+    ['POST /backup/restore', 'restore-backup']
   ],
   pinsvcapi: [
     ['POST /pins', 'pin', { cid: NEW }],

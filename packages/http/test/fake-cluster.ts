@@ -95,6 +95,7 @@ export class FakeCluster implements Cluster {
   declare webhooks: Cluster['webhooks']
   declare policies: Cluster['policies']
   declare aliases: Cluster['aliases']
+  declare backup: Cluster['backup']
   declare trash: Cluster['trash']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
   readonly sizes: Cluster['sizes'] = {

@@ -1,5 +1,5 @@
 import { AliasTag } from '../content/alias.ts'
-import { absentable, integer, list, record, text, unsigned } from '../json/codec.ts'
+import { absentable, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, multiaddr, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -62,22 +62,4 @@ export interface SizeRecord extends Infer<typeof SizeRecord> {}
 export const SizeRecord = struct('SizeRecord', {
   /** Total size of the distinct blocks, in bytes. */
   bytes: field('bytes', unsigned)
-})
-
-/** A line of a records backup. */
-export interface ExportedRecord extends Infer<typeof ExportedRecord> {}
-export const ExportedRecord = struct('ExportedRecord', {
-  /** Kind and identifier of the record, such as `user:alice`. */
-  key: field('key', text),
-  /** The record as JSON text. */
-  value: field('value', text)
-})
-
-/** Result of restoring a records backup. */
-export interface ImportedRecords extends Infer<typeof ImportedRecords> {}
-export const ImportedRecords = struct('ImportedRecords', {
-  /** Number of records that were added. */
-  added: field('added', integer),
-  /** Number of records that already existed, and kept their current value. */
-  kept: field('kept', integer)
 })

@@ -24,6 +24,8 @@ const SOURCE_KEY = `${CONTROL_PREFIX}pin-update`
 export interface ControlState {
   /** True if the pin exists only because of pin requests. Followers can read this, so it names no user. */
   readonly isRequested?: boolean | undefined
+  /** True if `state import` has added a requested pin. Only a later removal of a request can release it. */
+  readonly isImported?: boolean | undefined
   /** Unix seconds at which the claim of the operator expires. Replaces `expireAt` while the pin has other owners too. */
   readonly claimedUntil?: number | undefined
   /** The untrusted peers that a client has chosen as the only ones. The pinset does not store `user_allocations`. */
@@ -69,11 +71,13 @@ interface Codec<T> {
 }
 
 const text: Codec<string> = { read: (value) => value || undefined, write: (value) => value }
+const flag: Codec<boolean> = { read: (value) => value === 'true' || undefined, write: (is) => (is ? 'true' : '') }
 const count: Codec<number> = { read: (value) => (/^\d{1,12}$/.test(value) ? Number(value) : undefined), write: String }
 const peers: Codec<readonly PeerId[]> = { read: (value) => value.split(' '), write: (list) => list.join(' ') }
 
 const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<NonNullable<ControlState[F]>> } = {
-  isRequested: { key: 'requested', read: (value) => value === 'true' || undefined, write: (is) => (is ? 'true' : '') },
+  isRequested: { key: 'requested', ...flag },
+  isImported: { key: 'imported', ...flag },
   claimedUntil: { key: 'claimed-until', ...count },
   chosen: { key: 'chosen', ...peers },
   leaving: { key: 'leaving', ...peers },

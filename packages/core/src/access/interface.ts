@@ -1,7 +1,5 @@
 import type {
   CreatedToken,
-  ExportedRecord,
-  ImportedRecords,
   PinRequest,
   Role,
   Scope,
@@ -86,7 +84,4 @@ export interface ClusterAccess {
 
   /** Lists pin requests. The role `user` gets only its own. With `cid` and no `user`, failed requests can be omitted. */
   requests(options?: AbortOptions & { user?: string | undefined; cid?: CID | undefined }): AsyncIterable<PinRequest>
-  exportRecords(options?: AbortOptions): AsyncIterable<ExportedRecord>
-  /** Adds the records of a backup. Existing records keep their values. Requires credentials that do not expire. */
-  importRecords(backup: AsyncIterable<ExportedRecord>): Promise<ImportedRecords>
 }

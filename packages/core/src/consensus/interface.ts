@@ -72,6 +72,9 @@ export interface Consensus extends Startable {
   /** True while the changes of other peers cannot be stored, for example on a full disk. Absent with Raft. */
   readonly cannotMerge?: boolean
 
+  /** True while damage that was found at the start has cost changes. Absent where the log of a majority has them all. */
+  hasLoss?(): Promise<boolean>
+
   /**
    * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. A
    * lower bound: a peer that has merged the changes of others since need not have announced that.

@@ -30,7 +30,7 @@ export interface ControllersDependencies extends Omit<OperationsDependencies, 'a
   consensus: Consensus
   freshness: Freshness
   tracker: Pick<PinTracker, 'recoverAll'>
-  known: Pick<KnownMembers, 'isForgotten' | 'tags'>
+  known: Pick<KnownMembers, 'has' | 'roles' | 'isForgotten' | 'tags'>
   blockWriter: ProvisionalPins
   capacity: Pick<Capacity, 'reclaimsTrash'>
 }
@@ -86,8 +86,8 @@ export function createControllers(
 
   runtime.add(expiryController({ log, state, removals }))
   runtime.add(replacementController({ log, state, events, replacements, confirmations, removals }))
-  runtime.add(pinRequestController({ ...operations, state, records, events, removalGate }))
-  runtime.add(releaseController({ ...operations, state, records, events, removalGate }))
+  runtime.add(pinRequestController({ ...operations, state, records, writer, events, removalGate }))
+  runtime.add(releaseController({ ...operations, state, records, writer, events, removalGate }))
   runtime.add(unusedShardsController({ state, childPins, confirmations, removalGate }, releaseAfter))
   runtime.add(orphanedShardsController({ peerId, state, ownership, known, childPins, removalGate }))
   runtime.add(recentShardsController(pinning.recentShards))

@@ -6,6 +6,7 @@ import type { Consensus } from '../consensus/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { ContentParts } from '../content/create.ts'
 import type { ControllersParts } from '../controllers/create.ts'
+import type { MembersParts } from '../members/create.ts'
 import type { Disk } from '../members/disk-usage.ts'
 import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
 import type { ClusterNetwork } from '../members/member.ts'
@@ -29,8 +30,10 @@ export interface HealthDependencies {
 /** Registers the checks that a peer makes of itself. Those of the whole cluster are listed in `cluster-checks.ts`. */
 export function createHealth(
   { peerId, disk, network, consensus, records, tracker, swarm }: HealthDependencies,
-  { access, content, controllers }: { access: AccessParts; content: ContentParts; controllers: ControllersParts }
+  parts: { access: AccessParts; content: ContentParts; members: MembersParts; controllers: ControllersParts }
 ): HealthRegistry {
+  const { access, content, controllers } = parts
+  const { removalGate } = parts.members
   const health = new HealthRegistry()
   health.register(checks.ipfs)
   health.register({ ...checks.consensus, isFailing: () => consensus.stalled?.includes(peerId) === true })
@@ -50,6 +53,7 @@ export function createHealth(
   health.register(checks.gateway)
   health.register(checks.sites)
   health.register({ ...checks.sync, isFailing: () => lacksChanges(consensus) })
+  health.register({ ...checks.joined, isFailing: async () => (await removalGate.whyNeverSynced()) !== undefined })
   health.register(checks.history)
   health.register(checks.removals)
   health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })

@@ -189,6 +189,15 @@ export const sync: CheckTexts = {
   advice: missingChangesAdvice
 }
 
+export const joined: CheckTexts = {
+  name: 'joined',
+  severity: 'critical',
+  ok: 'no peer is waiting for its first sync',
+  text: (names) =>
+    `${names} started with a new or outdated datastore and has reached no other member, so it can lack pins`,
+  advice: () => 'start the other peers, or check the network. Remove a lost peer with "ipfs-cluster-ctl peers rm PEER"'
+}
+
 export const history: PeerCheck = {
   name: 'history',
   severity: (peers) => (hasCriticalHistoryFault(peers) ? 'critical' : 'warning'),

@@ -123,6 +123,12 @@ export class KnownMembers implements Startable {
       .sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
+  /** True if a peer is remembered as a member. */
+  has(peer: PeerId): boolean {
+    const member = this.#known.get(peer)
+    return member !== undefined && !this.#isForgotten(member)
+  }
+
   /** The remembered members, with their roles. */
   roles(): Map<PeerId, MemberRole | undefined> {
     return new Map(
@@ -194,8 +200,7 @@ export class KnownMembers implements Startable {
   /** True if a peer is online or expected to return. Right after the start, that cannot be ruled out for any peer. */
   isMember(peer: PeerId): boolean {
     if (this.#now() < this.#startedAt + this.#settleTime || this.#isOnline(peer)) return true
-    const member = this.#known.get(peer)
-    return this.#components.peerset?.().includes(peer) ?? (member !== undefined && !this.#isForgotten(member))
+    return this.#components.peerset?.().includes(peer) ?? this.has(peer)
   }
 
   #isOnline(peer: PeerId): boolean {

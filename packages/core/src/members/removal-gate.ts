@@ -17,7 +17,7 @@ import { GroupCommit, messageOf, RepeatingTask, withDeadline } from '@ipfs-clust
 import type { AdmissionCheck } from '../access/admission/index.ts'
 import type { Freshness } from '../consensus/freshness.ts'
 import type { Records } from '../consensus/records/index.ts'
-import { Ledger } from '../state/ledger.ts'
+import { JOINED, Ledger } from '../state/ledger.ts'
 import type { LedgerStore } from '../state/ledger.ts'
 import type { PeerDirectory } from './directory.ts'
 import type { KnownMembers, MemberRole } from './known-members.ts'
@@ -83,6 +83,8 @@ export class RemovalGate implements Startable {
   #refused: Requirement & { at: number } = { at: -Infinity }
   /** True once this datastore has been in sync with the peers of the configuration. */
   #hasJoined = false
+  /** True once a round since the start has reached another member, or has found none. */
+  #hasSynced = false
 
   constructor(components: RemovalGateComponents, init: RemovalGateInit) {
     this.#components = components
@@ -135,8 +137,21 @@ export class RemovalGate implements Startable {
 
   /** Resolves to the reason why this peer may lack everything that the cluster has; to undefined after its first sync. */
   async whyNeverSynced(options?: AbortOptions): Promise<string | undefined> {
-    if (!this.#hasJoined) await this.sync(options)
+    if (this.#init.isFollower || (await this.#checkJoin(this.#last.votes)) === undefined) return undefined
+    await this.sync(options)
     return this.#checkJoin(this.#last.votes)
+  }
+
+  /** Syncs, and resolves to the reason why the pinset may lack changes, unless they are from a recent partition. */
+  async whyOutdated(options?: AbortOptions): Promise<string | undefined> {
+    await this.sync(options)
+    const reason = (await this.#checkJoin(this.#last.votes)) ?? (await this.#whyStale(false))
+    return reason ?? (this.#hasSynced ? undefined : 'this peer has reached no other member since its start')
+  }
+
+  /** Why the last round had no majority; undefined if it had one. */
+  get whyNoMajority(): string | undefined {
+    return findObstacle({ ...this.#last, fault: undefined }, {})
   }
 
   /** True if removals can wait for that peer. */
@@ -173,7 +188,11 @@ export class RemovalGate implements Startable {
     const isSettled = (await this.#members())
       .entries()
       .every(
-        ([peer, role]) => this.#hasJoined && live.has(peer) && role === (subscribers.includes(peer) ? 'writer' : 'go')
+        ([peer, role]) =>
+          this.#hasJoined &&
+          this.#hasSynced &&
+          live.has(peer) &&
+          role === (subscribers.includes(peer) ? 'writer' : 'go')
       )
     if (isSettled && this.obstacle === undefined && this.#components.clocks().size === 0) return
     await this.sync(options)
@@ -207,6 +226,7 @@ export class RemovalGate implements Startable {
       const { time, hasMerged = false } = replies.get(peer) ?? {}
       votes.push({ name: peers.nameOf(peer), isGoPeer: role === 'go', time, hasMerged })
     }
+    this.#hasSynced ||= members.size === 0 || replies.values().some((reply) => reply !== undefined)
     const usesRecords = records.tracksRequests || replies.values().some((reply) => (reply?.records.length ?? 0) > 0)
     return { votes, usesRecords, fault: (await this.#checkJoin(votes)) ?? (await this.#whyStale(usesRecords)) }
   }
@@ -272,7 +292,7 @@ export class RemovalGate implements Startable {
   /** An empty datastore remembers no members, which must not make this peer its own majority. */
   async #checkJoin(votes: readonly Vote[]): Promise<string | undefined> {
     const { consensus, known, network, peers, schedulingStates } = this.#components
-    this.#hasJoined ||= (await this.#ledger.get('joined')) !== undefined
+    this.#hasJoined ||= (await this.#ledger.get(JOINED)) !== undefined
     if (this.#hasJoined) return undefined
     if (votes.filter(({ time }) => time !== undefined).length < 2) {
       const configured = consensus.quorum === undefined ? await this.#components.configuredPeers() : []
@@ -285,7 +305,7 @@ export class RemovalGate implements Startable {
     }
     this.#hasJoined = true
     // A full disk must not prevent the removals that free it.
-    await this.#ledger.put('joined', 'true').catch((err: unknown) => this.#components.log.debug(messageOf(err)))
+    await this.#ledger.put(JOINED, 'true').catch((err: unknown) => this.#components.log.debug(messageOf(err)))
     return undefined
   }
 

@@ -1,3 +1,4 @@
+import type { PeerId } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
 import type { AccessParts } from '../access/create.ts'
@@ -9,12 +10,14 @@ import type { IpfsConnector } from '../ipfs/index.ts'
 import type { MembersParts } from '../members/create.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
+import type { KnownMembers } from '../members/known-members.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
 import { untilPinned } from './add/converting.ts'
 import { Aliases, AliasTable } from './aliases/index.ts'
+import { Backups } from './backup/backups.ts'
 import { Confirmations } from './pin/confirmations.ts'
 import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
 import { Pinning } from './pin/pinning.ts'
@@ -31,10 +34,11 @@ export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'ad
   logger: ComponentLogger
   events: EventBus<ClusterEvents>
   ipfs: IpfsConnector
-  consensus: Pick<Consensus, 'state' | 'versions'>
+  consensus: Pick<Consensus, 'state' | 'versions' | 'caughtUp' | 'hasLoss'>
   writer: PinWriter
   records: Records
   schedulingStates: SchedulingStates
+  known: Pick<KnownMembers, 'has' | 'roles'>
   localTrash: LocalTrash
   /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
   extensionRpc: RpcClient | undefined
@@ -64,6 +68,7 @@ export interface OperationsParts {
   readonly removals: Removals
   readonly trashPeers: TrashPeers
   readonly trash: Trash
+  readonly backups: Backups
 }
 
 export function createOperations(
@@ -148,6 +153,8 @@ export function createOperations(
   const removals = new Removals({ ...stores, policies, replacements, owners }, init.unpinAfter ?? DEFAULT_GRACE_PERIOD)
   const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
   const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, removals })
+  const isMember = (peer: PeerId): boolean => dependencies.known.has(peer) || peers.livePeers().includes(peer)
+  const backups = new Backups({ ...stores, peerId, consensus, ipfs, denials, owners, table, isMember })
   return {
     confirmations,
     childPins,
@@ -161,6 +168,7 @@ export function createOperations(
     owners,
     removals,
     trashPeers,
-    trash
+    trash,
+    backups
   }
 }

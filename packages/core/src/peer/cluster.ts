@@ -50,6 +50,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     members: membersView(useCases, gate),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
+    backup: backupView(useCases, gate),
     trash: trashView(useCases, gate),
     owners: (cids) =>
       Promise.all(
@@ -216,6 +217,19 @@ function sizesView({ sizes, pinning }: UseCases, { stream }: Gate): Cluster['siz
         pinning.checkWritable()
         return sizes.measure(cid, options)
       })
+  }
+}
+
+function backupView({ backups }: UseCases, { caller, authorize, stream }: Gate): Cluster['backup'] {
+  return {
+    async *create(options) {
+      authorize('admin:read', 'create-backup')
+      yield* backups.create(options)
+    },
+    restore: (lines, options) =>
+      stream({ kind: 'restore-backup' }, options, () =>
+        backups.restore(lines, { ...options, notAfter: caller.expiresAt ?? Infinity })
+      )
   }
 }
 

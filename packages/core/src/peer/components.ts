@@ -40,7 +40,7 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'down' | 'isForgotten' | 'tags' | 'roles' | 'setRole' | 'countAbsence'>
+  known: Pick<KnownMembers, 'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'setRole' | 'countAbsence'>
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash

@@ -8,7 +8,7 @@ import type { ComponentLogger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import type { CrdtComponents, CrdtConsensus, CrdtInit } from '../consensus/crdt/index.ts'
 import { crdt, crdtTopic } from '../consensus/crdt/index.ts'
 import type { Consensus, ConsensusHooks } from '../consensus/interface.ts'
-import type { RaftInit } from '../consensus/raft/index.ts'
+import type { RaftComponents, RaftInit } from '../consensus/raft/index.ts'
 import { raft } from '../consensus/raft/index.ts'
 import { SERVICES } from '../network/rpc/services.ts'
 import type { Connections } from '../members/rpc/connections.ts'
@@ -102,7 +102,15 @@ export function crdtSetup(
  * @param init - `bootstrap`: addresses of peers that add this one to the cluster
  */
 export function raftSetup(
-  { files, ...init }: { raft: RaftInit; bootstrap?: readonly Multiaddr[]; files: DatastoreFiles | undefined },
+  {
+    files,
+    knownPeers,
+    ...init
+  }: Pick<RaftComponents, 'knownPeers'> & {
+    raft: RaftInit
+    bootstrap?: readonly Multiaddr[]
+    files: DatastoreFiles | undefined
+  },
   { peerId, logger, metrics, hooks, datastore, connections }: ConsensusComponents
 ): ConsensusSetup {
   const { Consensus: calls, Cluster } = SERVICES
@@ -112,6 +120,7 @@ export function raftSetup(
     logger,
     metrics,
     hooks,
+    knownPeers,
     ...(connections && {
       network: connections.network,
       askMembers: async (peer, options) => {

@@ -158,7 +158,16 @@ export function createTracking(
   const { ipfs } = capacity
   const track = (pin: Pin): void => tracker.track(pin, true)
   const localTrash: LocalTrash = new LocalTrash(
-    { peerId, datastore, state, records, ipfs, track, isProvisional: (cid) => blockWriter.has(cid) },
+    {
+      peerId,
+      datastore,
+      state,
+      records,
+      ipfs,
+      track,
+      isProvisional: (cid) => blockWriter.has(cid),
+      onGrowth: triggerInformers
+    },
     followerMode ? 0 : (init.cluster.trashRetention ?? 0)
   )
   const identity = new IpfsIdentity(ipfs)
@@ -332,11 +341,14 @@ function createDatastore(
 }
 
 function defaultConsensus(
-  { raft, crdt, cluster: { followerMode = false }, connections }: PeerInit,
+  init: PeerInit,
   files: DatastoreFiles | undefined
 ): (components: ConsensusComponents) => ConsensusSetup {
+  const { raft, crdt, connections } = init
+  const { followerMode = false } = init.cluster
   const { clusterName = DEFAULT_CLUSTER_NAME, bootstrap } = connections ?? {}
-  if (raft !== undefined) return (components) => raftSetup({ raft, bootstrap, files }, components)
+  if (raft !== undefined)
+    return (components) => raftSetup({ raft, bootstrap, files, knownPeers: () => namedPeers(init) }, components)
   return (components) => crdtSetup({ crdt: { ...crdt, followerMode }, clusterName, files }, components)
 }
 

@@ -26,6 +26,8 @@ export interface PeerPlace {
   bootstrap?: readonly Multiaddr[]
   /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
   awaitPinset?: string | undefined
+  /** The directories that are missing or older than at the last run. @default none */
+  losses?: { datastore: boolean; raft: boolean }
 }
 
 /** Milliseconds. 0 would disable the connections. */
@@ -51,8 +53,11 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     recordsHistory: config.consensus.raft?.recordsHistory,
     datastore: { location: place.location },
+    isDatastoreOutdated: place.losses?.datastore,
     crdt: { ...crdt, trustedPeers: trustedPeers === '*' ? ['*'] : trustedPeers, awaitPinset: place.awaitPinset },
-    ...(config.consensus.raft && { raft: raftInitFromConfig(config.consensus.raft, place) }),
+    ...(config.consensus.raft && {
+      raft: { ...raftInitFromConfig(config.consensus.raft, place), hasLostData: place.losses?.raft }
+    }),
     ipfsHttp: { ...config.ipfsConnector.ipfshttp, connectSwarmsDelay: connectSwarmsDelay(config) },
     stateless: config.pinTracker.stateless,
     limits: { ...config.limits, reportsDiskSpace: config.ipfsNode?.enabled === true },

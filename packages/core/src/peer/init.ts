@@ -23,6 +23,8 @@ export interface PeerInit {
   cluster: ClusterInit & { monitorPingInterval?: number }
   /** Required, unless `overrides.datastore` replaces it. */
   datastore?: LevelDatastoreInit
+  /** Set if the datastore is empty or older than at the last run. The peer then drops its pending removals. @default false */
+  isDatastoreOutdated?: boolean | undefined
   /**
    * Directory of the database for users, tokens and other records. Absent: they share the datastore of the pinset, and
    * the peer does not detect lost revocations.

@@ -17,6 +17,8 @@ import type {
   ReplacementInfo,
   ReplicaCheckInfo,
   StatusFilter,
+  RestoreOptions,
+  RestoreResult,
   TrashEntry,
   UntrackedPin,
   VersionedPolicy
@@ -39,6 +41,7 @@ import type { ClusterWebhooks } from '../controllers/webhooks/index.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { PinExplanation } from '../members/status/interface.ts'
+import type { BackupLine } from '../operations/backup/restore.ts'
 import type { ClusterAliases } from '../operations/aliases/index.ts'
 import type { ConfirmedPins } from '../operations/pin/confirmed-pins.ts'
 import type { ChangePinOptions, PinCidOptions, ResolveOptions, UnpinCidOptions } from '../operations/pin/interface.ts'
@@ -81,6 +84,8 @@ export interface Cluster {
   }
   /** Aliases and their versions. */
   readonly aliases: ClusterAliases
+  /** Backups of the pinset and the records. Only for administrators. */
+  readonly backup: ClusterBackup
   /** Removed pins that can be restored. */
   readonly trash: ClusterTrash
   /** Placement policies. */
@@ -194,6 +199,22 @@ export interface Cluster {
    * was offline. Undefined if it can serve. Does not depend on other peers being online.
    */
   waitingFor(): string | undefined
+}
+
+/** Creates and restores backups, whose format `BackupHeader` describes. */
+export interface ClusterBackup {
+  /**
+   * Streams a backup, in chunks of whole lines.
+   *
+   * @throws ClusterError `ERR_NOT_SYNCED` if this peer may lack pins or records, `ERR_FOLLOWER_MODE`
+   */
+  create(options?: AbortOptions): AsyncIterable<string>
+  /**
+   * Adds the entries of a backup that the cluster lacks, and yields the result of each. Verify the checksum first.
+   *
+   * @throws ClusterError `ERR_NOT_SYNCED` without a majority, `ERR_BAD_BACKUP`, `ERR_FOLLOWER_MODE`
+   */
+  restore(lines: AsyncIterable<BackupLine>, options?: RestoreOptions & AbortOptions): AsyncIterable<RestoreResult>
 }
 
 /** The trash of all peers. A caller with the role `user` can only list and restore their own entries. */

@@ -5,6 +5,7 @@ import type { Trust } from '../consensus/interface.ts'
 import { adder } from '../content/import/index.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { Network } from '../network/index.ts'
+import { dropOutdatedLedgers } from '../state/index.ts'
 import { clusterFor } from './cluster.ts'
 import { createMonitoring, createStores, createTracking } from './create-components.ts'
 import type { LaterParts } from './create-components.ts'
@@ -83,6 +84,7 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
     store,
     // Deletes the pinset of a peer that has left: after all components that write have stopped, before the store closes.
     { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) },
+    { start: () => (init.isDatastoreOutdated === true ? dropOutdatedLedgers(stores.datastore) : undefined) },
     ...helpers,
     // Loads its threshold before the consensus passes pins to the tracker.
     tracking.share,

@@ -83,7 +83,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const members = createMembers(components, { peers, content }, init)
   const operations = createOperations(components, { peers, allocation, access, content, members, recordSize }, init)
   const controllers = createControllers(components, { peers, allocation, content, members, operations }, init)
-  const health = createHealth(components, { access, content, controllers })
+  const health = createHealth(components, { access, content, members, controllers })
   const { local, ...reports } = createReports(
     components,
     { peers, allocation, content, members, operations, controllers, health },

@@ -10,6 +10,7 @@ import { jsonDocuments } from './json-documents.ts'
 import type { JsonDocument } from './json-documents.ts'
 import { modernPin } from './older-pin.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
+import { isHeldForRequests } from './retention.ts'
 
 /** Changes applied to imported pins. */
 export interface ImportOptions extends AbortOptions {
@@ -108,8 +109,10 @@ function writeDocument(
 function pinOf(json: JsonValue): ImportedPin {
   const pin = Pin.fromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
-  // The file can be older than the re-pin that has canceled a replacement.
-  const kept = controlOf(pin).replacedBy === undefined ? pin : withControl(pin, { replacedBy: undefined })
+  // The file can be older than the re-pin that has canceled a replacement, and than the release of a requested pin.
+  const isImported = isHeldForRequests(pin)
+  const hasControl = isImported || controlOf(pin).replacedBy !== undefined
+  const kept = hasControl ? withControl(pin, { replacedBy: undefined, isImported }) : pin
   return { key: pinKey(pin.cid), fields: pinFields(kept) }
 }
 

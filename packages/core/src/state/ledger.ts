@@ -34,9 +34,21 @@ const LEDGERS = {
  */
 type BatchedLedger = 'status' | 'trash' | 'volunteer' | 'watched' | 'webhooks'
 
+/** Key in the ledger `members` that exists once the datastore has been in sync with the configured peers. */
+export const JOINED = 'joined'
+
 /** The prefix of the keys of a ledger, with its trailing slash. */
 export function ledgerPrefix(name: keyof typeof LEDGERS | BatchedLedger): string {
   return `${OWN_PREFIX}/${name}/`
+}
+
+/**
+ * Deletes the entries that make an outdated datastore dangerous: pending removals, whose content may be pinned again by
+ * now, and the record of the first sync, without which the peer cannot be its own majority.
+ */
+export async function dropOutdatedLedgers(datastore: Datastore): Promise<void> {
+  for (const name of ['status', 'trash', 'added'] as const) await datastore.deleteRange({ prefix: ledgerPrefix(name) })
+  await datastore.batch([{ type: 'del', key: ledgerPrefix('members') + JOINED }], { sync: true })
 }
 
 /** The methods of a datastore that a ledger needs. It must be open while the ledger is used. */

@@ -35,7 +35,7 @@ export { isRemotePin, operationFor } from './placement.ts'
 export { RETRY_PREFIX } from './queue/retry-store.ts'
 export type { StatusSource } from './status.ts'
 export { NOT_PINNED_IN_IPFS, unpinnedInfo } from './status.ts'
-export { keepUnpins, recordUnpins } from './stopped-peer.ts'
+export { keepUnpins } from './stopped-peer.ts'
 export type { PinTrackerComponents } from './tracker.ts'
 
 /** Creates the tracker of a peer. */

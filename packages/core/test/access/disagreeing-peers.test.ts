@@ -3,7 +3,7 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { afterEach, expect, it, jest } from '@jest/globals'
-import { exportRecords, importRecords, Tokens, Users } from '../../src/access/index.ts'
+import { Tokens, Users } from '../../src/access/index.ts'
 import { Records } from '../../src/consensus/records/index.ts'
 
 const services: Startable[] = []
@@ -24,8 +24,7 @@ async function replica(): Promise<{ records: Records; users: Users; tokens: Toke
 
 it('keeps a demotion when a concurrent change of a quota wins', async () => {
   const [left, right] = [await replica(), await replica()]
-  await left.users.add('alice', { role: 'admin' })
-  await importRecords(right.records, exportRecords(left.records, {}))
+  for (const { users } of [left, right]) await users.add('alice', { role: 'admin' })
   const written = jest.spyOn(right.records, 'change')
   await left.users.change('alice', { role: 'user' })
   await right.users.change('alice', { maxBytes: 1 })

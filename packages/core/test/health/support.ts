@@ -10,6 +10,7 @@ export function testHealth(faults: object = {}): HealthRegistry {
     hasUnverifiedTables: no,
     isDamaged: no,
     hasLoss: no,
+    whyNeverSynced: () => undefined,
     isTrusted: () => true,
     operationTotals: () => ({ failed: 0 }),
     queuedSince: () => undefined,
@@ -18,7 +19,12 @@ export function testHealth(faults: object = {}): HealthRegistry {
   }
   return createHealth(
     { disk: part, network: part, consensus: part, records: part, tracker: part, swarm: part } as never,
-    { access: { denials: part }, content: { replicas: part }, controllers: { webhooks: part } } as never
+    {
+      access: { denials: part },
+      content: { replicas: part },
+      members: { removalGate: part },
+      controllers: { webhooks: part }
+    } as never
   )
 }
 

@@ -280,6 +280,7 @@ export class TestPeer {
       workers: new WorkerRegistry(),
       known: {
         down: () => [],
+        has: () => false,
         roles: () => new Map(),
         setRole: async () => {},
         countAbsence: () => {},

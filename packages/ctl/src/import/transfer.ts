@@ -87,20 +87,28 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
     report.record('updated', pin)
   }
   // The peers of a pending upload have the blocks already.
-  const needsContent = shortfall === 'missing' || (shortfall === 'pending' && gateway !== undefined && !isUploaded(pin))
+  const hasSource = gateway === undefined ? !lacksOrigins(pin, wanted) : isUploaded(pin)
+  const needsContent = shortfall === 'missing' || (shortfall === 'pending' && !hasSource)
   if (!needsContent || pin.type !== 'pin') return
   if (!isDryRun) await retry(run, wanted, pin)
   report.record('retried', pin)
 }
 
-async function retry(run: ImportRun, { origins }: Pin, pin: Pin): Promise<void> {
-  const { destination, gateway } = run
+async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
+  const [{ destination, gateway }, { origins }] = [run, wanted]
   await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
   const current = await destination.get(pin.cid)
   // The addresses of the source may have changed.
   if (current !== undefined && isImported(current))
     await destination.change(current, { ...(origins?.length && { origins }), ...(gateway && { metadata: UPLOADED }) })
+  else if (current !== undefined && gateway === undefined && lacksOrigins(current, wanted))
+    await destination.change(current, { origins })
   await destination.recover(pin)
+}
+
+/** True if a pin has no address from which its peers could fetch the content, as after a restore, but the source has one. */
+function lacksOrigins(pin: Pin, wanted: Pin): boolean {
+  return !pin.origins?.length && Boolean(wanted.origins?.length)
 }
 
 async function* counted({ report }: ImportRun, car: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

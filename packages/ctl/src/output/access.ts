@@ -1,15 +1,6 @@
-import {
-  cidToText,
-  CreatedToken,
-  escapeControls,
-  ImportedRecords,
-  PinRequest,
-  TokenInfo,
-  UserInfo,
-  WhoAmI
-} from '@ipfs-cluster/api'
+import { cidToText, CreatedToken, escapeControls, PinRequest, TokenInfo, UserInfo, WhoAmI } from '@ipfs-cluster/api'
 import type { Columns, Printer } from './printer.ts'
-import { countOf, shortTime, sizeOf } from './text/humanize.ts'
+import { shortTime, sizeOf } from './text/humanize.ts'
 
 const USER_COLUMNS: Columns = {
   NAME: 'id',
@@ -105,11 +96,6 @@ export const whoamiPrinter: Printer<WhoAmI> = {
     }
     return [{ details: Object.entries(fields).map(([label, value]) => [[label], value]) }]
   }
-}
-
-export const importedPrinter: Printer<ImportedRecords> = {
-  json: ImportedRecords.toJSON,
-  view: ({ added, kept }) => [`Added ${countOf(added, 'record')}, and kept ${countOf(kept, 'existing record')}.`]
 }
 
 function usageOf(user: UserInfo | undefined): Record<'size' | 'pins' | 'fetching' | 'failed', string> {

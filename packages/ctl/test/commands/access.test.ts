@@ -1,4 +1,4 @@
-import { readFile, stat, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
@@ -85,17 +85,6 @@ it.each(['text', 'table'])('runs the pin commands as a user without a refusal, w
   expect(served.audited.filter(({ caller, status }) => caller.user === name && status !== 200)).toEqual([])
 })
 
-it('exports the records to a private file, and imports them', async () => {
-  const { name } = await served.user()
-  const file = join(directory, 'records.json')
-  await outputOf(`records export --file ${file}`)
-  expect((await stat(file)).mode & 0o777).toBe(0o600)
-  expect(await outputOf(`records import ${file}`)).toMatch(/^Added 0 records/)
-  const stdin = (await readFile(file, 'utf8')).replaceAll(name, 'restored')
-  expect(await outputOf('records import -', undefined, { stdin })).toMatch(/^Added 1 record,/)
-  expect(await outputOf('records export')).toContain('user:restored')
-})
-
 it('uses HTTPS for a token unless all hosts are local', async () => {
   const { token } = await served.user()
   const { stderr } = await ctl(`--debug --host ${served.restAddress.replace('127.0.0.1', '0.0.0.0')} whoami`, token)
@@ -110,7 +99,7 @@ it.each([
   ['token create bob', 'unexpected argument'],
   ['token create --user=', 'specify the name'],
   ['token revoke', 'specify a token ID'],
-  ['records import /absent', 'no such file'],
+  ['backup restore /absent', 'no such file'],
   ['--token a\r\nb whoami', 'invalid characters']
 ])('rejects %j', async (line, message) => {
   expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })

@@ -1,6 +1,3 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedResponse } from '../canned-peer.ts'
@@ -365,43 +362,5 @@ describe('rebalance', () => {
     await using peer = await cannedPeer(named(() => ({ document: { ...plan, moves: [], after: plan.before } })))
     const { stdout } = await run(['--host', peer.host, 'rebalance', '--plan'])
     expect(stdout).toMatch(/^Plan: 0 moves\. No move would improve the balance\.\n\nPEER.*\n(node.*\n){2}$/)
-  })
-})
-
-describe('state export', () => {
-  it('keeps the file if some pins cannot be read, and has exit status 2', async () => {
-    const error = `the stored pin of ${CID} cannot be read: malformed`
-    await using peer = await cannedPeer(() => ({ stream: [{ cid: OTHER }], error }))
-    const stderr: unknown = expect.stringMatching(`^error : the export skipped some pins: ${error}\nhint: .*unpin it`)
-    const [file, text] = [join(mkdtempSync(join(tmpdir(), 'ctl-export-')), 'pins.json'), `{"cid":"${OTHER}"}\n`]
-    const words = ['--host', peer.host, 'state', 'export']
-    expect(await run(words)).toMatchObject({ status: 2, stdout: text, stderr })
-    expect(await run([...words, '-f', file])).toMatchObject({ status: 2, stdout: '', stderr })
-    expect(readFileSync(file, 'utf8')).toBe(text)
-    rmSync(dirname(file), { recursive: true })
-  })
-
-  const directory = mkdtempSync(join(tmpdir(), 'ctl-export-'))
-  const path = join(directory, 'pins.json')
-  const lines = `{"cid":"${CID}","name":"ü"}\n`.repeat(3)
-
-  it('writes to standard output, or a complete file', async () => {
-    let isBroken = false
-    await using peer = await cannedPeer(() => (_, response) => {
-      response.write(lines.slice(0, 70), () => (isBroken ? response.destroy() : response.end(lines.slice(70))))
-    })
-    const words = ['--host', peer.host, 'state', 'export']
-    expect((await run(words)).stdout).toBe(lines)
-    expect(await run([...words, '-f', path])).toMatchObject({ status: 0, stdout: '' })
-    expect(readFileSync(path, 'utf8')).toBe(lines)
-    isBroken = true
-    rmSync(path)
-    expect(await run([...words, '-f', path])).toMatchObject({ status: 1 })
-    expect(readdirSync(directory)).toEqual([])
-    expect(await run([...words, '-f', '/no/dir/file'])).toMatchObject({
-      status: 1,
-      stderr: 'error creating output file: open /no/dir/file: no such file or directory\n'
-    })
-    rmSync(directory, { recursive: true })
   })
 })

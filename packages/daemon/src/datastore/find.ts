@@ -1,7 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
 import { consensusOf, datastoreOf } from '@ipfs-cluster/config'
-import type { PeerConfig } from '@ipfs-cluster/config'
+import type { PeerConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { hasDatabase, isOwnDatabase, isVolume } from '@ipfs-cluster/datastore'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
 
@@ -25,7 +26,7 @@ export interface FoundDatastore {
   readonly location: string
   /** The same directory as written in a configuration: relative to the directory of the peer if possible. */
   readonly directory: string
-  /** The datastore that the configuration names, if it is not LevelDB. */
+  /** The datastore that the configuration names or that has the data, if it is not LevelDB. */
   readonly named?: GoDatastore
   /** True if the LevelDB database exists. */
   readonly exists: boolean
@@ -39,7 +40,8 @@ export interface FoundDatastore {
  * Finds the datastore of a peer. Only LevelDB is used: another engine that the configuration names has to be migrated,
  * unless the LevelDB database exists already.
  *
- * @throws ConfigError if the configuration names no engine, or several
+ * @throws ConfigError if the configuration names no engine, or several; ClusterError `ERR_STORE_LOST` if it names an
+ *   empty one, and several others have data
  */
 export async function findDatastore({
   config,
@@ -48,7 +50,7 @@ export async function findDatastore({
   const at = (path: string): string => resolve(directory.path, path)
   // Go peers with Raft have no datastore section.
   const isRaft = consensusOf(config) === 'raft'
-  const engine = isRaft ? 'leveldb' : datastoreOf(config)
+  const engine = isRaft ? 'leveldb' : await engineWithData(config, at)
   const unused = isRaft ? [] : await withData(GO_ENGINES.filter((other) => other !== engine).map(at))
   if (engine === 'leveldb') {
     const own = config.datastore.leveldb?.folder ?? OWN_DIRECTORY
@@ -69,6 +71,24 @@ export async function findDatastore({
   const exists = await hasDatabase(at(own))
   if (isTaken) unused.push(at(OWN_DIRECTORY))
   return { location: at(own), directory: own, named, exists, mustMigrate: !exists && hasData, unused }
+}
+
+/** The configured engine, unless it has no data and another one has: deployment tools regenerate the configuration. */
+async function engineWithData(config: ServiceConfig, at: (path: string) => string): Promise<GoEngine | 'leveldb'> {
+  const configured = datastoreOf(config)
+  const location = at(config.datastore[configured]?.folder ?? configured)
+  const databases = [location, join(location, OWN_DIRECTORY), ...(configured === 'leveldb' ? [] : [at(OWN_DIRECTORY)])]
+  if ((await Promise.all(databases.map(hasDatabase))).includes(true) || (await hasFiles(location))) return configured
+  const isUsed = async (engine: GoEngine): Promise<boolean> =>
+    (await hasFiles(at(engine))) || hasDatabase(at(join(engine, OWN_DIRECTORY)))
+  const found = await Promise.all(GO_ENGINES.map(isUsed))
+  const [only = configured, second] = GO_ENGINES.filter((_, i) => found[i])
+  if (second === undefined) return only
+  throw new ClusterError(
+    'ERR_STORE_LOST',
+    `the configured datastore ${location} is empty, but both ${at(only)} and ${at(second)} have data. ` +
+      `Select the current one in service.json, such as "datastore": {"${only}": {}}, or move the other one away`
+  )
 }
 
 async function withData(locations: readonly string[]): Promise<string[]> {

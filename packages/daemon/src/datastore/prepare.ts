@@ -1,5 +1,5 @@
 import { access, readFile, stat, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { lockHolder, withLeveldb, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
@@ -41,7 +41,7 @@ export async function prepareDatastore(
 ): Promise<PreparedDatastore> {
   const found = await findDatastore(context)
   const { location, named } = found
-  for (const path of found.unused) logUnused(path, found, log)
+  for (const path of found.unused) log.info(`${path} is not used: the configuration selects a different datastore`)
   const provisional = `${location}.incomplete`
   if (found.mustMigrate && named !== undefined && !(await moveIntoPlace(provisional, location))) {
     const missing = await migrate(named, found, context, log, options)
@@ -52,13 +52,6 @@ export async function prepareDatastore(
   if (named !== undefined) await renameEngine(named, found, context, log)
   log.info('Datastore backend: leveldb')
   return { location, confirm: async () => {} }
-}
-
-/** Logs an unused datastore; as a warning if the used one is empty, since that may be a mistake. */
-function logUnused(path: string, { exists, mustMigrate }: FoundDatastore, log: Logger): void {
-  const message = `${path} is not used: the configuration selects a different datastore`
-  if (exists || mustMigrate) return log.info(message)
-  log.warn(`${message}, which is empty. To use the existing data, set "datastore": {"${basename(path)}": {}}`)
 }
 
 /** @returns true if a provisional datastore has a pinset by now, and was moved to its final place */

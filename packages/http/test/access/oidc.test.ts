@@ -86,7 +86,7 @@ async function exchange(jwt: string | Promise<string>) {
 }
 
 const person = (sub: string, name: string, more = {}) => exchange(sign({ sub, name, groups: ['staff'], ...more }))
-const records = () => Array.fromAsync(served.cluster.access.exportRecords())
+const records = async () => (await Array.fromAsync(served.cluster.backup.create())).slice(1, -1)
 
 it('issues the token of the first matching rule, and audits it without secrets', async () => {
   const result = await exchange(sign({ groups: 'admins' }))
@@ -206,5 +206,11 @@ it('lets no exchanged token create a longer one, even as an administrator', asyn
   expect((await session.rest('POST /tokens', { user: 'boss' })).lines).toMatchObject([{ expires }])
   const child = served.session(`Bearer ${(await session.rest('POST /token')).lines[0].token as string}`)
   expect((await child.rest('GET /whoami')).lines).toMatchObject([{ token: { expires } }])
-  expect(await session.rest('POST /records', '')).toMatchObject({ status: 403 })
+  const { id } = await served.user()
+  const backup = (await served.root.rest('GET /backup')).text.replaceAll(id, 'f'.repeat(16))
+  expect((await session.rest('POST /backup/restore', backup)).lines).toContainEqual({
+    subject: `token:${'f'.repeat(16)}`,
+    outcome: 'failed',
+    reason: expect.stringContaining('outlive your credentials')
+  })
 })

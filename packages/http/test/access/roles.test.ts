@@ -30,15 +30,15 @@ const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover reco
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
-  stateExport sync policies untracked`)
+  sync policies untracked`)
 const LOGS = names('logs logLevels healthWorkers')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
   deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
-const READ_ADMIN = names('config users webhooks recordsExport')
+const READ_ADMIN = names('config users webhooks backup')
 const ADMINISTER = names(
-  'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest recordsImport'
+  'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest backupRestore'
 )
 
 /** Names of the routes that do not refuse the session. */

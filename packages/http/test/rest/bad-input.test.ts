@@ -164,7 +164,7 @@ describe('credentials', () => {
     const headers: Record<string, string> = authorization === undefined ? {} : { Authorization: authorization }
     for (const [method, path] of [
       ['GET', '/id'],
-      ['GET', '/state/export'],
+      ['GET', '/backup'],
       ['GET', '/events'],
       ['GET', '/openapi.json'],
       ['GET', '/sync'],

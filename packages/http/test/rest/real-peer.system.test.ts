@@ -108,7 +108,7 @@ describe('the API of a real peer', () => {
 
     let file = ''
     for await (const { bytes } of exportState(peer.cluster.state)) file += bytes.toString()
-    expect((await sendToApi({ path: '/state/export' })).body).toBe(file)
+    expect((await sendToApi({ path: '/allocations' })).body).toBe(file)
   })
 
   it('serves explanations, scheduling states, plans and progress', async () => {

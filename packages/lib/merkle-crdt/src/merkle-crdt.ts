@@ -168,6 +168,11 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.filterMerged(ids)
   }
 
+  /** True if the store had lost its newest changes at the start, until they are merged again or given up. */
+  hasLoss(): Promise<boolean> {
+    return this.#lossDetector.hasLoss()
+  }
+
   /** Loads the set, which can then be read and changed. The datastore must be open. */
   async start(): Promise<void> {
     const before = this.#lossDetector.read()
@@ -276,6 +281,7 @@ export class MerkleCrdt implements LocalDag, Startable {
    * merged.
    */
   async giveUpUnavailable(): Promise<void> {
+    this.#lossDetector.accept()
     await this.#replication?.giveUpUnavailable()
     await this.#history.acceptLoss()
   }

@@ -3,7 +3,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import type { RaftConsensus } from '@ipfs-cluster/core/consensus/raft'
-import { lockRaftDirectory, prepareDatastore } from '@ipfs-cluster/daemon'
+import { lockRaftDirectory, prepareDatastore, StoreGuard } from '@ipfs-cluster/daemon'
 import { isDamage, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -120,10 +120,13 @@ async function openDatastore(
   options: StoppedPeerOptions = {}
 ): Promise<Pick<StoppedPeer, 'datastore' | 'confirm'>> {
   const log = logger.forComponent('service')
+  const guard = await StoreGuard.open(loaded)
+  if (options.ignoreMissingPinset !== true) await guard.checkPresent()
   const { location, missing, confirm } = await prepareDatastore(loaded, log)
   if (missing !== undefined && options.ignoreMissingPinset !== true) throw missing
   if (missing !== undefined) log.warn(missing.message)
   const datastore = levelDatastore({ location, ...(options.isBulkWrite === true && BULK_WRITE) })
   await datastore.open()
-  return { datastore, confirm }
+  if (options.ignoreMissingPinset !== true) return { datastore, confirm }
+  return { datastore, confirm: () => confirm().then(() => guard.forgetPinset()) }
 }

@@ -154,7 +154,7 @@ function permissionFor(change: Change, caller: Caller): Permission {
     case 'change-user':
     case 'remove-user':
     case 'revoke-user-tokens':
-    case 'import-records':
+    case 'restore-backup':
       return 'admin:write'
   }
 }

@@ -65,7 +65,7 @@ export type Change =
   | { readonly kind: 'add-webhook' }
   /** `webhook` is the ID or the name. */
   | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
-  | { readonly kind: 'import-records' }
+  | { readonly kind: 'restore-backup' }
   /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
   | { readonly kind: 'set-alias' | 'roll-back-alias' | 'remove-alias'; readonly alias: string }
   /** `policy` is the name. */

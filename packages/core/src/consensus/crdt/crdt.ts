@@ -57,7 +57,7 @@ import { asKept, haveSamePlacement, isRevision } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
-  restore: 'restore a backup with "ipfs-cluster-service state import"',
+  restore: 'restore a backup with "ipfs-cluster-ctl backup restore"',
   unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them',
   pruned:
     'the datastore no longer has the full history, so the Go release cannot open it. ' +
@@ -155,6 +155,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   get progress(): SyncProgress {
     return this.set.progress
+  }
+
+  hasLoss(): Promise<boolean> {
+    return this.set.hasLoss()
   }
 
   get cannotMerge(): boolean {

@@ -39,7 +39,8 @@ export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
     const retentions = contenders.map(({ retention }) => retention)
     const merged = retentions.length === 0 ? labeled : withRetention(labeled, retentions.reduce(longest))
     const source = decodePin(replaced.value)
-    const pin = restamped(withControl(merged, { replacedBy: controlOf(source).replacedBy }), source)
+    const isImported = contenders.some(({ value }) => controlOf(decodePin(value)).isImported)
+    const pin = restamped(withControl(merged, { replacedBy: controlOf(source).replacedBy, isImported }), source)
     return withRevision(encodePin(pin), revision)
   } catch {
     // Another peer may have written a value that is no pin.

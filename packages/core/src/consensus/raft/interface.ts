@@ -21,6 +21,13 @@ export interface RaftInit {
    */
   isStaging?: boolean
   /**
+   * Set if the directory is empty or older than at the last run. The peer then founds no cluster, and its vote does not
+   * count until it has caught up with a leader.
+   *
+   * @default false
+   */
+  hasLostData?: boolean | undefined
+  /**
    * Peers that add this one. If only their addresses are known, this is empty, and any cluster of several peers counts.
    */
   bootstrapPeers?: readonly PeerId[]
@@ -120,6 +127,8 @@ export interface RaftComponents {
   network?: RaftNetwork
   /** Absent: changes can only be made on the leader. */
   leaderCalls?: LeaderCalls
+  /** The peers that the configuration or the peerstore names. Absent: none. */
+  knownPeers?: () => Promise<readonly PeerId[]>
   /** Absent: this peer learns of its removal from the log only. */
   askMembers?: AskMembers
   /**

@@ -197,6 +197,16 @@ export class RaftDisk {
     ])
   }
 
+  /** Continues as a member that may have lost acknowledged entries. The stored ballot keeps {@link begin} from founding. */
+  async awaitLeader(): Promise<void> {
+    const { ballot } = await this.load()
+    this.#log.warn(
+      `this member has lost Raft data in ${this.#init.dataFolder}, and waits to fetch it from a leader. If the other ` +
+        'members have lost theirs too, run "ipfs-cluster-service state cleanup", and restore a backup'
+    )
+    await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, term: Math.max(1, ballot.term), isNew: true } }])
+  }
+
   /** Brings the pinset up to the last entry that is known to be committed, and ties it to the log. */
   async openState(): Promise<void> {
     const { log } = await this.load()

@@ -125,8 +125,9 @@ export class RaftConsensus implements Consensus, ImportTarget {
   async start(): Promise<void> {
     if (this.#server !== undefined) return
     this.#wasMember = this.#init.isStaging !== true || (await this.#isJoined())
-    if (this.#init.isStaging !== true) await this.#disk.begin()
-    else if (!this.#wasMember) await this.clean()
+    if (!this.#wasMember) await this.clean()
+    else if (this.#init.hasLostData === true || (await this.#isListedWithoutData())) await this.#disk.awaitLeader()
+    else await this.#disk.begin()
     await this.#disk.openState()
     this.#server = await RaftServer.start({
       peerId: this.#components.peerId,
@@ -470,6 +471,20 @@ export class RaftConsensus implements Consensus, ImportTarget {
       signal?.throwIfAborted()
       return err instanceof ClusterError && err.code === 'ERR_PEER_UNREACHABLE'
     }
+  }
+
+  /** True if the directory is empty, but a known peer has this one as a member. */
+  async #isListedWithoutData(): Promise<boolean> {
+    const { peerId, knownPeers, askMembers } = this.#components
+    await this.#disk.load()
+    if (!(await this.#disk.store.isEmpty()) || (this.#init.initPeerset ?? []).some((peer) => peer !== peerId))
+      return false
+    const signal = withTimeout(this.#heartbeatTimeout + this.#electionTimeout)
+    const others = ((await knownPeers?.()) ?? []).filter((peer) => peer !== peerId)
+    const lists = await Promise.all(
+      others.map(async (peer) => askMembers?.(peer, { signal }).catch((): PeerId[] => []))
+    )
+    return lists.some((members) => members?.includes(peerId))
   }
 
   async #isJoined(): Promise<boolean> {

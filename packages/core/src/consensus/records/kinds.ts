@@ -140,27 +140,6 @@ export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 /** By {@link denialId}. A denial wins over its concurrent removal. */
 export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && denialId(cid) === id)
 
-/** All kinds that this version reads. Records of other kinds are replicated and exported unchanged. */
-export const KINDS: readonly Pick<RecordKind<unknown>, 'idOf' | 'decode'>[] = [
-  USERS,
-  ASSIGNED_ROLES,
-  PUBLIC_KEYS,
-  WEBHOOKS,
-  TOKENS,
-  IDENTITIES,
-  REMOVED_USERS,
-  REVOKED_TOKENS,
-  REVOKED_FAMILIES,
-  REQUESTS,
-  FOLLOW_FAILURES,
-  REMOVED_ALIASES,
-  RELEASES,
-  SIZES,
-  DENIALS,
-  POLICIES,
-  DEFAULT_POLICIES
-]
-
 /** ID of the record that denies a CID: its multihash in hexadecimal. */
 export function denialId({ multihash }: Denial['cid']): string {
   return Buffer.from(multihash.bytes).toString('hex')

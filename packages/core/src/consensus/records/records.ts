@@ -3,7 +3,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { isDamage } from '@ipfs-cluster/datastore'
 import type { Datastore, HighWaterMark, KeyRange } from '@ipfs-cluster/datastore'
-import { CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
+import { blockIdOf, CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
 import type {
   Broadcaster,
   Change,
@@ -105,7 +105,7 @@ export class Records implements Startable {
       detectsLoss: false,
       texts: {
         entries: 'records',
-        restore: 'restore a backup with "ipfs-cluster-ctl records import"',
+        restore: 'restore a backup with "ipfs-cluster-ctl backup restore"',
         unavailable:
           'Tokens are rejected meanwhile. To skip the missing changes, use "ipfs-cluster-ctl state accept-loss"'
       }
@@ -152,6 +152,12 @@ export class Records implements Startable {
   /** See `MerkleCrdt.syncFrom`. */
   syncFrom(heads: readonly CID[], from: PeerId, timeout: number): Promise<boolean> {
     return this.#set.syncFrom(heads, from, timeout)
+  }
+
+  /** True if the history of this replica includes these changes. */
+  async includes(heads: readonly CID[]): Promise<boolean> {
+    const ids = new Set(heads.map(blockIdOf))
+    return (await this.#set.filterMerged([...ids])).size === ids.size
   }
 
   /** Number of records. */
@@ -294,7 +300,7 @@ export class Records implements Startable {
   }
 
   /** True if the record exists, even if it is malformed. */
-  has<T>(kind: RecordKind<T>, id: string): Promise<boolean> {
+  has(kind: Pick<RecordKind<unknown>, 'prefix'>, id: string): Promise<boolean> {
     return this.#components.datastore.has(KEYS.value(kind.prefix + id))
   }
 
@@ -320,9 +326,11 @@ export class Records implements Startable {
       yield keys.map((key) => KEYS.keyOfValue(key).slice(kind.prefix.length))
   }
 
-  /** A snapshot of the records of all kinds, sorted by key, in batches. */
-  entries(options?: AbortOptions): AsyncIterable<readonly Element[]> {
-    return this.#set.entries(options)
+  /** A snapshot of the stored form of a kind, with malformed records, in batches. */
+  async *entries({ prefix }: Pick<RecordKind<unknown>, 'prefix'>, options?: AbortOptions): AsyncGenerator<Element[]> {
+    const range = { prefix: KEYS.current + prefix, suffix: '/v' }
+    for await (const entries of this.#components.datastore.entries(range, options))
+      yield entries.map(({ key, value }) => ({ key: KEYS.keyOfValue(key), value }))
   }
 
   /**

@@ -6,14 +6,15 @@
  * if the pinset lacks it, whatever the cause.
  *
  * Invariant: a pin is released only after a peer has seen the removal of a pin request. Their absence is no evidence,
- * because records can be lost or late.
+ * because records can be lost or late. Neither is a release that is older than the `state import` of its pin.
  *
  * Restart: the record index stores the due work with each change, and releases and missing pins are listed periodically.
  */
-import { Time } from '@ipfs-cluster/api'
+import { controlOf, Time, withControl } from '@ipfs-cluster/api'
 import type { PinRequest } from '@ipfs-cluster/api'
 import type { EventSource, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { PinWriter } from '../../consensus/index.ts'
 import { RELEASES, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { denialId, DENIALS, requestKey } from '../../consensus/records/kinds.ts'
@@ -51,6 +52,7 @@ const OPTIONS = {
 export interface PinRequestComponents {
   state: Pick<PinState, 'get' | 'has' | 'getStored'>
   records: Records
+  writer: Pick<PinWriter, 'update'>
   events: EventSource<ClusterEvents>
   requests: PinRequests
   pinning: Pick<Pinning, 'pinRequested'>
@@ -119,7 +121,7 @@ export function releaseController(components: PinRequestComponents): Controller 
 
 /** Writes the evidence for a release after the last pin request. Otherwise, passes the choice of the policy on. */
 function recordRemoval(
-  { state, records, requests, owners }: PinRequestComponents,
+  { state, records, writer, requests, owners }: PinRequestComponents,
   request: PinRequest,
   { signal, owns }: Attempt
 ): Promise<WorkResult> {
@@ -135,7 +137,10 @@ function recordRemoval(
     const before = await records.get(RELEASES, key)
     const release = withRequests(before, isRestorable ? [request] : [])
     if (release === before) return
-    return owns(cid) ? records.change([RELEASES.put(key, release)]) : 'wait'
+    if (!owns(cid)) return 'wait'
+    if (controlOf(pin).isImported === true)
+      await writer.update(cid, 'edit', (now) => now && withControl(now, { isImported: undefined }), { signal })
+    await records.change([RELEASES.put(key, release)])
   })
 }
 
@@ -145,7 +150,8 @@ async function reconcilePin(components: PinRequestComponents, key: string, attem
   const [pin, hasOwners] = await Promise.all([state.get(cid), owners.exist(key)])
   if (hasOwners)
     return pin !== undefined && sharedPin(pin, Infinity) === pin ? undefined : repin(components, cid, attempt)
-  if (pin === undefined || !isHeldForRequests(pin) || !(await records.has(RELEASES, key))) return
+  if (pin === undefined || !isHeldForRequests(pin) || controlOf(pin).isImported === true) return
+  if (!(await records.has(RELEASES, key))) return
   return attempt.owns(cid) && (await removals.release(pin, { signal: attempt.signal })) ? undefined : 'wait'
 }
 

@@ -1,10 +1,9 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../state/codec/index.ts'
 import { RELEASES, SIZES } from '../../consensus/records/index.ts'
-import { isRequested } from '../../state/index.ts'
 import type { SizesComponents } from './interface.ts'
 
 /**
@@ -16,7 +15,8 @@ export async function isAbandoned({ records, consensus }: SizesComponents, { cid
   if (!(await records.has(RELEASES, key)) || (await records.has(SIZES, key))) return false
   // An operator can have pinned the CID since the fetch began.
   const pin = await consensus.state.get(cid)
-  return pin !== undefined && isRequested(pin) && (await records.index.owners(key)).length === 0
+  const { isRequested = false, isImported = false } = controlOf(pin)
+  return isRequested && !isImported && (await records.index.owners(key)).length === 0
 }
 
 export function abandonedError(): ClusterError {

@@ -166,6 +166,17 @@ export class Pinning {
     return pin
   }
 
+  /**
+   * Adds a pin from a backup, with its timestamp. Its allocations are kept if it has any.
+   *
+   * @returns false if the CID is pinned already
+   */
+  async restore(pin: Pin, options: AbortOptions): Promise<boolean> {
+    const edit = async (existing: Pin | undefined): Promise<Pin | undefined> =>
+      existing === undefined ? this.#prepare(pin, undefined, options) : undefined
+    return (await this.#components.writer.update(pin.cid, 'keep', edit, options)).isWritten
+  }
+
   /** Changes some options of a pin. Concurrent changes by this and other peers are kept. */
   async change(
     cid: CID,
@@ -569,7 +580,8 @@ function keptForRequest(existing: Pin, origins: Multiaddr[]): Pin {
   if (existing.type !== 'pin' && existing.type !== 'meta-pin') {
     throw new ClusterError('ERR_PIN_CONFLICT', 'this CID belongs to sharded content. Pin the root CID instead')
   }
-  return { ...sharedPin(existing, Infinity), ...(isRequested(existing) && origins.length > 0 && { origins }) }
+  const shared = withControl(sharedPin(existing, Infinity), { isImported: undefined })
+  return { ...shared, ...(isRequested(existing) && origins.length > 0 && { origins }) }
 }
 
 /** The expiry of an operator does not end a pin that other owners have. */

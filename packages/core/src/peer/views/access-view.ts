@@ -1,6 +1,5 @@
 import { ClusterError, PERMISSIONS } from '@ipfs-cluster/api'
 import type { CreatedToken, Permission, PinRequest } from '@ipfs-cluster/api'
-import { exportRecords, importRecords } from '../../access/index.ts'
 import type { ClusterAccess } from '../../access/index.ts'
 import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
@@ -8,9 +7,9 @@ import { pinKey } from '../../state/codec/index.ts'
 import { REQUESTS } from '../../consensus/records/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
-/** Users, tokens and records as one caller sees them. */
+/** Users and tokens as one caller sees them. */
 export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
-  const { users, tokens, identities, records, requests } = useCases
+  const { users, tokens, identities, requests } = useCases
   const { caller, call, authorize } = gate
   const { token, role = 'admin', expiresAt = Infinity } = caller
   const can = (permission: Permission): boolean => refusalOf(caller, permission) === undefined
@@ -89,19 +88,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
     async *requests({ user = role === 'user' ? caller.user : undefined, ...options } = {}) {
       authorize(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
       yield* listRequests(useCases, { ...options, user })
-    },
-    async *exportRecords(options = {}) {
-      authorize('admin:read', 'export-records')
-      yield* exportRecords(records, options)
-    },
-    importRecords: (backup) =>
-      call({ kind: 'import-records' }, {}, () => {
-        if (expiresAt === Infinity) return importRecords(records, backup)
-        throw new ClusterError(
-          'ERR_FORBIDDEN',
-          'cannot import records: they can contain tokens that outlive your credentials. Use credentials that do not expire'
-        )
-      })
+    }
   }
   return view
 }

@@ -43,6 +43,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     peerId: shared.peerId,
     peername: shared.peername,
     access: shared.access,
+    backup: shared.backup,
     trash: shared.trash,
     ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners'),
     ...changes,

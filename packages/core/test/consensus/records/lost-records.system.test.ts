@@ -92,7 +92,7 @@ it.each<[string, (logSize: number) => void]>([
 
   await expect(logIn('mallory')).rejects.toMatchObject(INCOMPLETE)
   await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
-  await expect(Array.fromAsync(peer.cluster.access.exportRecords())).rejects.toMatchObject(INCOMPLETE)
+  await expect(Array.fromAsync(peer.cluster.backup.create())).rejects.toMatchObject({ code: 'ERR_NOT_SYNCED' })
   expect(await stateOf('tokens')).toBe('critical')
   expect(errors.join()).toContain('has lost records')
   expect(peer.cluster.waitingFor()).toContain('records')

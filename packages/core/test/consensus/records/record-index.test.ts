@@ -58,7 +58,7 @@ it('agrees with a scan of the records after any commits, and after a rebuild', a
       try {
         for (const changes of commits) await records.change(changes)
         await expectToMatchScan(records)
-        await records.index.rebuild(records.entries())
+        await records.index.rebuild(records.entries({ prefix: '' }))
         await expectToMatchScan(records)
       } finally {
         await stopAll([datastore, records])

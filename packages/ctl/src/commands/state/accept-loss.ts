@@ -21,8 +21,8 @@ no connected peer can provide. A peer that has lost records then accepts
 tokens again. If a skipped change arrives later, the peer still merges it.
 
 A token works again if its revocation was lost. First start the peers that
-are down. If they are permanently lost, import a backup with "records import"
-and repeat the later revocations.
+are down. If they are permanently lost, run "backup restore" and repeat the
+later revocations.
 `
   static override flags = { force: bool({ summary: 'confirm that the missing changes are permanently lost' }) }
 

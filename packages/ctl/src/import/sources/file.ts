@@ -7,7 +7,7 @@ import type { Listing, SourcePin } from './interface.ts'
 /** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. */
 const TEXT_LINE = /^(\S+)(?:\s+(recursive|direct|indirect)(?!\S))?\s*(.*)$/s
 
-/** Lists a file with one pin per line, as text or in the format of `state export`. */
+/** Lists a file with one pin per line, as text or in the format of `ipfs-cluster-service state export`. */
 export async function* listFile(input: AsyncIterable<Uint8Array | string>): Listing {
   for await (const { number, text } of readLines(input)) {
     for (const entry of entriesOfLine(text))

@@ -1,8 +1,5 @@
 import {
-  ClusterError,
   CreatedToken,
-  ExportedRecord,
-  ImportedRecords,
   NewUser,
   PinRequest,
   PublicKeys,
@@ -14,16 +11,12 @@ import {
 } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty, lines } from '../../reply/reply.ts'
-import { bodyOf, parseStrict, readStrict } from '../../routing/body.ts'
+import { readStrict } from '../../routing/body.ts'
 import { flag, optional } from '../../routing/route.ts'
 import type { BodyDoc, PathParameter, Route } from '../../routing/route.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
-import { textLines } from '../text-lines.ts'
-
-/** Largest line of a records backup, in bytes. */
-const MAX_RECORD = 256 * 1024
 
 const user: PathParameter<string> = { type: 'string', doc: 'Name of the user', read: (text) => text }
 const id: PathParameter<string> = { type: 'string', doc: 'ID of the token', read: (text) => text }
@@ -222,44 +215,5 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: ({ access }, values, { signal }) =>
       lines(mapStream(access.requests({ ...values, signal }), PinRequest.toLine))
-  }),
-  clusterRoute({
-    name: 'recordsExport',
-    method: 'GET',
-    path: '/records',
-    access: 'admin:read',
-    isExtension: true,
-    summary: 'Exports a snapshot of the users, token hashes, pin requests and sizes',
-    responses: [
-      { status: 200, doc: 'A stream of records', type: ExportedRecord, form: 'lines' },
-      { status: 204, doc: 'There are no records' }
-    ],
-    errors: { 500: FAILED, 503: 'The records of this peer are incomplete' },
-    handle: ({ access }, _values, { signal }) => ({
-      ...lines(mapStream(access.exportRecords({ signal }), ExportedRecord.toLine)),
-      resetOnError: true
-    })
-  }),
-  clusterRoute({
-    name: 'recordsImport',
-    method: 'POST',
-    path: '/records',
-    access: 'admin:write',
-    isExtension: true,
-    summary:
-      'Restores exported records. Existing records keep their values, and revoked tokens stay revoked. Requires credentials that do not expire',
-    body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /records`', type: ExportedRecord },
-    responses: [{ status: 200, doc: 'The number of records', type: ImportedRecords }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ access }, _values, request) =>
-      document(ImportedRecords.toText(await access.importRecords(readRecords(bodyOf(request)))))
   })
 ]
-
-async function* readRecords(body: AsyncIterable<Uint8Array>): AsyncGenerator<ExportedRecord> {
-  for await (const { number, text } of textLines(body, MAX_RECORD)) {
-    if (text === undefined)
-      throw new ClusterError('ERR_BAD_REQUEST', `line ${number} is longer than ${MAX_RECORD} bytes`)
-    yield parseStrict(text, ExportedRecord, `line ${number}`)
-  }
-}

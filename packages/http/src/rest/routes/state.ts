@@ -1,10 +1,19 @@
-import { Pin, SyncProgressInfo, Time } from '@ipfs-cluster/api'
+import { BackupEntry, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
-import type { Route } from '../../routing/route.ts'
-import { clusterRoute, FAILED } from '../route.ts'
-import { pinLines } from '../stored-pins.ts'
+import { bodyOf } from '../../routing/body.ts'
+import { flag } from '../../routing/route.ts'
+import type { QueryGroup, Route } from '../../routing/route.ts'
+import { cidParameter } from '../parameters.ts'
+import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
+import { mapStream } from '../streams.ts'
+import { textLines } from '../text-lines.ts'
+
+/** Bytes. An entry includes the shards of its pin. */
+const MAX_BACKUP_LINE = 256 * 2 ** 20
+
+const NOT_SYNCED = 'This peer may lack changes of other peers'
 
 const IN_SYNC: SyncProgressInfo = {
   state: 'complete',
@@ -20,29 +29,53 @@ const IN_SYNC: SyncProgressInfo = {
 /** Routes about the whole pinset and its synchronization. */
 export const stateRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
-    name: 'stateExport',
+    name: 'backup',
     method: 'GET',
-    path: '/state/export',
-    access: 'cluster:read',
+    path: '/backup',
+    access: 'admin:read',
     isExtension: true,
-    summary: 'Exports a snapshot of the pinset, in the format of `ipfs-cluster-service state export`',
+    summary: 'Creates a backup of the pinset, the users, the aliases and the policies',
     responses: [
       {
         status: 200,
-        type: Pin,
+        type: BackupEntry,
         form: 'lines',
-        doc:
-          'A stream of pins. Corrupted pins are skipped and listed in an HTTP trailer. Any other failure resets ' +
-          'the connection'
-      },
-      { status: 204, doc: 'The pinset is empty' }
+        doc: 'A stream of entries, between a header and a footer with their checksum. A failure resets the connection'
+      }
     ],
-    errors: { 500: FAILED },
-    handle: ({ state }, _values, { signal }) => ({
-      ...lines(pinLines(state.listLines({ signal }))),
-      headers: ['Content-Disposition', 'attachment; filename="pinset.json"'],
-      resetOnError: true
-    })
+    errors: { 500: FAILED, 503: NOT_SYNCED },
+    handle: ({ backup }, _values, { signal }) => ({ ...lines(backup.create({ signal })), resetOnError: true })
+  }),
+  clusterRoute({
+    name: 'backupRestore',
+    method: 'POST',
+    path: '/backup/restore',
+    access: 'admin:write',
+    isExtension: true,
+    summary:
+      'Adds the entries of a backup that the cluster lacks. The client must verify the checksum first, and read the ' +
+      'response while it sends the request',
+    query: {
+      cids: listOf(
+        'cids',
+        (text) => cidParameter.read(text),
+        'Restores only these CIDs, and the aliases that have them as a version'
+      ),
+      users: listOf('users', String, 'Restores only these users, with their tokens, pin requests and aliases'),
+      expired: flag('expired', 'Also restores pins that have expired, without their expiry'),
+      webhooks: flag('webhooks', 'Also restores webhooks'),
+      dryRun: flag('dry-run', 'Changes nothing')
+    },
+    body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /backup`', type: BackupEntry },
+    responses: [
+      { status: 200, doc: 'A stream with the result of each selected entry', type: RestoreResult, form: 'lines' },
+      { status: 204, doc: 'The backup has no entries' }
+    ],
+    errors: { 400: BAD_ARGUMENT, 500: FAILED, 503: NOT_SYNCED },
+    handle: ({ backup }, options, request) => {
+      const entries = textLines(bodyOf(request), MAX_BACKUP_LINE)
+      return lines(mapStream(backup.restore(entries, { ...options, signal: request.signal }), RestoreResult.toLine))
+    }
   }),
   clusterRoute({
     name: 'sync',
@@ -72,6 +105,17 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     }
   })
 ]
+
+function listOf<T>(name: string, read: (text: string) => T, doc: string): QueryGroup<T[] | undefined> {
+  return {
+    parameters: [{ name, type: 'string', doc: `${doc}. A comma-separated list` }],
+    read: (query) =>
+      query
+        .get(name)
+        ?.split(',')
+        .map((text) => read(text))
+  }
+}
 
 async function syncProgress(cluster: Cluster): Promise<Reply> {
   const history = await cluster.consensus.histories?.()

@@ -31,6 +31,8 @@ export class LossDetector {
   /** Size of the set before the loss; 0 if nothing is missing. */
   #sizeBefore = 0
   #hasReportedLoss = false
+  /** The newest change of the mark, if the store lacked it at the start. */
+  #cutOff: BlockId | undefined
 
   constructor(init: LossDetectorInit) {
     this.#init = init
@@ -62,6 +64,7 @@ export class LossDetector {
   async detect({ id, size }: RecordedState): Promise<void> {
     const { replica, texts, log } = this.#init
     const isCutOff = id !== undefined && (await replica.filterMerged([id])).size === 0
+    this.#cutOff = isCutOff ? id : undefined
     if (isCutOff) await replica.setDirty(true)
     if (!replica.mustRepair) return
     this.#sizeBefore = size
@@ -70,6 +73,15 @@ export class LossDetector {
     log.error(
       `the datastore has lost changes: ${left} of ${size} ${texts.entries} are left. Fetching the rest from other peers`
     )
+  }
+
+  /** True until another replica has supplied the lost changes, or until {@link accept}. */
+  async hasLoss(): Promise<boolean> {
+    return this.#cutOff !== undefined && (await this.#init.replica.filterMerged([this.#cutOff])).size === 0
+  }
+
+  accept(): void {
+    this.#cutOff = undefined
   }
 
   /** Logs how much is still missing after a repair. */

@@ -12,7 +12,8 @@ export class StateCleanup extends StateCommand {
   static override flags = { force: bool({ char: 'f', summary: 'skip confirmation prompt' }) }
   static override description = `
 Deletes this peer's copy of the pinset and its other cluster state. When the
-peer starts again, it downloads the pinset from the other peers.
+peer starts again, it downloads the pinset from the other peers. Run the
+command also to accept the loss of a pinset that no other peer has.
 
 The command keeps the configuration, the identity and the addresses of other
 peers. It also keeps pending unpin operations, which the peer completes after

@@ -5,7 +5,6 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { arg, bool, int, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { fileFailure } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { recordUnpins } from '@ipfs-cluster/core/pintracker'
 import { addAllocated, markLost } from '@ipfs-cluster/core/repair'
 import { importState } from '@ipfs-cluster/core/state'
 import type { ImportTarget } from '@ipfs-cluster/core/state'
@@ -45,9 +44,11 @@ when the peer starts.
 With Raft, you must import the same export on every member. The command reads
 the list of members from the peerstore file.
 
-You can also restore a backup to a new cluster, where none of the original
-peers exist. Shortly after this peer starts, it reallocates the imported pins
-from the original peers to the new peers.
+Pins that the file lacks stay on the IPFS node. List them with
+"ipfs-cluster-ctl ipfs untracked". In a new cluster, this peer reallocates the
+imported pins from the original peers shortly after it starts.
+
+To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
 `
 
   async run(): Promise<void> {
@@ -67,7 +68,6 @@ from the original peers to the new peers.
         onAllocations: (peers: readonly Uint8Array[]) => addAllocated(named, peers)
       }
       const work = async ({ consensus, datastore }: StoppedPeer): Promise<void> => {
-        const components = { peerId: loaded.identity.id, state: consensus.state, datastore }
         const nonce = randomBytes(NONCE_SIZE)
         const warn = (warning: string): void => {
           line.clear()
@@ -76,7 +76,7 @@ from the original peers to the new peers.
         const target: ImportTarget = {
           replaceAll: (pins, how) => {
             const checked = warnOfShortenedExpiries(pins, consensus.state, warn)
-            return consensus.replaceAll(recordUnpins(checked, components), { ...how, nonce })
+            return consensus.replaceAll(checked, { ...how, nonce })
           }
         }
         const count = await importState(text, target, options).finally(() => line.clear())

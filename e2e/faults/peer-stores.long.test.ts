@@ -1,0 +1,3 @@
+import { ALL_CELLS, testPeerStores } from './peer-stores.shared.ts'
+
+testPeerStores(ALL_CELLS)

@@ -1,0 +1,188 @@
+import { createHash } from 'node:crypto'
+import {
+  BACKUP_FORMAT,
+  BackupEntry,
+  BackupFooter,
+  BackupHeader,
+  cidToText,
+  ClusterError,
+  isReleased,
+  Time
+} from '@ipfs-cluster/api'
+import type { BackupContent, PeerId, Pin, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import { inBatches, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import pMap from 'p-map'
+import type { Consensus } from '../../consensus/index.ts'
+import { SIZES } from '../../consensus/records/index.ts'
+import { isNodeUnreachable } from '../../ipfs/index.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
+import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { asRequested, isChildPin, isRequested, policyNameOf } from '../../state/index.ts'
+import type { PinState, StoredPin } from '../../state/index.ts'
+import type { Version } from '../aliases/history.ts'
+import type { AliasTable } from '../aliases/index.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { ChildPins } from '../pin/sharded/child-pins.ts'
+import type { PinRequests } from '../requests/index.ts'
+import { BACKUP_KINDS } from './record-kinds.ts'
+import { Restore } from './restore.ts'
+import type { BackupLine, RestoreComponents } from './restore.ts'
+
+const REQUESTS_PER_ENTRY = 100
+const MAX_WARNINGS = 10
+
+/** CIDs whose requests and shards are read at once. */
+const CONCURRENCY = 16
+
+const NO_ENTRY: BackupEntry = BackupEntry.fromJSON({})
+
+export interface BackupsComponents extends RestoreComponents {
+  peerId: PeerId
+  consensus: Pick<Consensus, 'caughtUp' | 'hasLoss'>
+  state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listStored'>
+  pinning: RestoreComponents['pinning'] & Pick<Pinning, 'checkWritable'>
+  removalGate: Pick<RemovalGate, 'now' | 'whyOutdated' | 'whyNoMajority'>
+  childPins: Pick<ChildPins, 'pinsOf' | 'restore'>
+  requests: Pick<PinRequests, 'exclusively' | 'ofOwners'>
+  table: Pick<AliasTable, 'names' | 'history'>
+}
+
+/** The counts of a running backup. */
+interface Run extends AbortOptions, Omit<BackupFooter, 'sha256'> {}
+
+/** Creates and restores backups of the pinset and the records. See `ClusterBackup` for the methods. */
+export class Backups {
+  readonly #components: BackupsComponents
+
+  constructor(components: BackupsComponents) {
+    this.#components = components
+  }
+
+  async *create({ signal }: AbortOptions = {}): AsyncGenerator<string> {
+    const { peerId: peer, consensus, records, removalGate } = this.#components
+    const hasLoss = async (): Promise<boolean> => (await records.hasLoss()) || (await consensus.hasLoss?.()) === true
+    const reason = (await this.#whyOutdated({ signal })) ?? ((await hasLoss()) ? 'this peer has lost data' : undefined)
+    if (reason !== undefined) throw notSynced('create', reason)
+    const run: Run = { signal, pins: 0, records: 0, warnings: [] }
+    if (removalGate.whyNoMajority !== undefined)
+      warn(run, `recent changes may be missing: ${removalGate.whyNoMajority}`)
+    const header = BackupHeader.toLine({ backup: BACKUP_FORMAT, created: Time.now(), peer, heads: [...records.heads] })
+    const hash = createHash('sha256').update(header)
+    yield header
+    for await (const entries of this.#entries(run)) {
+      const text = entries.map((entry) => BackupEntry.toLine({ ...NO_ENTRY, ...entry })).join('')
+      hash.update(text)
+      if (text !== '') yield text
+    }
+    yield BackupFooter.toLine({ ...run, sha256: hash.digest('hex') })
+  }
+
+  /** @param options - `notAfter` is the expiry of the credentials in Unix milliseconds, which no token may outlive */
+  async *restore(
+    lines: AsyncIterable<BackupLine>,
+    options: RestoreOptions & AbortOptions & { notAfter: number }
+  ): AsyncGenerator<RestoreResult> {
+    // A record that only this peer lacks would compete with its newer value.
+    const reason = (await this.#whyOutdated(options)) ?? this.#components.removalGate.whyNoMajority
+    if (reason !== undefined) throw notSynced('restore', reason)
+    yield* new Restore(this.#components, options).run(lines)
+  }
+
+  async #whyOutdated(options: AbortOptions): Promise<string | undefined> {
+    const { consensus, pinning, removalGate, records } = this.#components
+    pinning.checkWritable()
+    await Promise.all([consensus.caughtUp?.(options), records.caughtUp(options)])
+    const reason = await removalGate.whyOutdated(options)
+    if (reason !== undefined || !records.isInUse) return reason
+    return (await records.waitUntilComplete(options)) ? undefined : 'this peer may lack changes to the records'
+  }
+
+  async *#entries(run: Run): AsyncGenerator<Partial<BackupEntry>[]> {
+    const { state, records, table } = this.#components
+    for (const kind of BACKUP_KINDS)
+      for await (const batch of records.entries(kind, run)) {
+        run.records += batch.length
+        yield batch.map(({ key, value }) => ({ key, value: Buffer.from(value).toString() }))
+      }
+    for await (const batch of state.listStored({ signal: run.signal })) yield await this.#pinEntries(batch, run)
+    for await (const keys of records.index.requestedKeys(run)) {
+      const pinned = new Set((await state.getStored(keys, run)).map(({ key }) => key))
+      for (const key of keys) if (!pinned.has(key)) yield await this.#withRequests(key, {})
+    }
+    for (const name of table.names())
+      yield [{ versions: await Promise.all(table.history(name).versions.map((each) => this.#version(each, run))) }]
+  }
+
+  async #pinEntries(batch: readonly StoredPin[], run: Run): Promise<Partial<BackupEntry>[]> {
+    const { records } = this.#components
+    const keys = batch.map(({ key }) => key)
+    const [sizes, owned] = await Promise.all([records.getMany(SIZES, keys), records.index.filterRequested(keys)])
+    const entriesOf = async (stored: StoredPin, i: number): Promise<Partial<BackupEntry>[]> => {
+      const [{ key }, pin] = [stored, readPin(stored, run)]
+      if (pin === undefined) return owned.has(key) ? this.#withRequests(key, {}) : []
+      if (isChildPin(pin) || (isReleased(pin) && !owned.has(key))) return []
+      run.pins++
+      const content = { pin, size: sizes[i]?.bytes, shards: await this.#shardsOf(pin, run) }
+      const entries = owned.has(key) ? await this.#withRequests(key, content) : []
+      // A pin that only aliases own is stored with them.
+      return entries.length > 0 || (owned.has(key) && isRequested(pin)) ? entries : [content]
+    }
+    return (await pMap(batch, entriesOf, { concurrency: CONCURRENCY })).flat()
+  }
+
+  /** The entries for the live requests of users. */
+  async #withRequests(key: string, content: Partial<BackupContent>): Promise<Partial<BackupEntry>[]> {
+    const entries: Partial<BackupEntry>[] = []
+    for await (const batch of inBatches(this.#components.requests.ofOwners(key), REQUESTS_PER_ENTRY, () => 1)) {
+      const requests = batch.filter(({ alias, failure }) => alias === undefined && failure === '')
+      if (requests.length > 0) entries.push({ ...content, requests })
+    }
+    return entries
+  }
+
+  /** A failed version is included, because it keeps older ones from going live. */
+  async #version(version: Version, run: Run): Promise<BackupContent> {
+    const { state, records } = this.#components
+    const pin = version.failure === '' ? await state.get(version.cid, run) : undefined
+    return {
+      pin: pin && asRequested(pin, policyNameOf(pin)),
+      shards: pin === undefined ? [] : await this.#shardsOf(pin, run),
+      size: (await records.get(SIZES, pinKey(version.cid)))?.bytes,
+      requests: [version]
+    }
+  }
+
+  /** With the cluster DAG first. */
+  async #shardsOf(pin: Pin, run: Run): Promise<Pin[]> {
+    if (pin.type !== 'meta-pin') return []
+    try {
+      return (await Array.fromAsync(this.#components.childPins.pinsOf(pin, { signal: run.signal }))).reverse()
+    } catch (err) {
+      if (run.signal?.aborted === true || (err instanceof Error && isNodeUnreachable(err.cause))) throw err
+      warn(run, `${cidToText(pin.cid)} can only be restored as replicas: ${messageOf(err)}`)
+      return []
+    }
+  }
+}
+
+function readPin({ key, value }: StoredPin, run: Run): Pin | undefined {
+  try {
+    return decodePin(value, pinKeyToCid(key))
+  } catch (err) {
+    warn(run, `skipped the unreadable pin ${keyToText(key)}: ${messageOf(err)}. Pin it again, or remove it`)
+    return undefined
+  }
+}
+
+function warn({ warnings }: Run, text: string): void {
+  if (warnings.length < MAX_WARNINGS) warnings.push(text)
+  else warnings[MAX_WARNINGS] = 'further warnings were omitted'
+}
+
+function notSynced(verb: string, reason: string): ClusterError {
+  return new ClusterError(
+    'ERR_NOT_SYNCED',
+    `cannot ${verb} a backup: ${reason}. Use another peer, or run "ipfs-cluster-ctl health checks"`
+  )
+}

@@ -1,0 +1,38 @@
+import {
+  ASSIGNED_ROLES,
+  DEFAULT_POLICIES,
+  DENIALS,
+  IDENTITIES,
+  POLICIES,
+  PUBLIC_KEYS,
+  REMOVED_ALIASES,
+  REMOVED_USERS,
+  REVOKED_FAMILIES,
+  REVOKED_TOKENS,
+  TOKENS,
+  USERS,
+  WEBHOOKS
+} from '../../consensus/records/index.ts'
+import type { RecordKind } from '../../consensus/records/index.ts'
+
+export type AnyKind = Pick<RecordKind<unknown>, 'prefix' | 'idOf' | 'decode'>
+
+/**
+ * The records of a backup, in the order of a restore. Access is withdrawn before it is granted, so that an interruption
+ * cannot revive a token. Pin requests and sizes are stored with their pins. Releases are left out, because they remove.
+ */
+export const BACKUP_KINDS: readonly AnyKind[] = [
+  REMOVED_USERS,
+  REVOKED_TOKENS,
+  REVOKED_FAMILIES,
+  DENIALS,
+  POLICIES,
+  DEFAULT_POLICIES,
+  USERS,
+  ASSIGNED_ROLES,
+  PUBLIC_KEYS,
+  IDENTITIES,
+  TOKENS,
+  REMOVED_ALIASES,
+  WEBHOOKS
+]

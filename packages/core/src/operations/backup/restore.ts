@@ -1,0 +1,248 @@
+/**
+ * One restore of a backup into the running cluster. It only adds: whatever the cluster has is newer than the backup, so
+ * existing records, pins, requests and aliases keep their values. A restore can therefore be repeated.
+ */
+import {
+  BACKUP_FORMAT,
+  BackupEntry,
+  BackupHeader,
+  cidToText,
+  ClusterError,
+  isDefined,
+  parseJSON
+} from '@ipfs-cluster/api'
+import type { JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import {
+  ASSIGNED_ROLES,
+  denialId,
+  DENIALS,
+  IDENTITIES,
+  POLICIES,
+  PUBLIC_KEYS,
+  REMOVED_USERS,
+  requestKey,
+  REQUESTS,
+  REVOKED_FAMILIES,
+  REVOKED_TOKENS,
+  TOKENS,
+  USERS,
+  WEBHOOKS
+} from '../../consensus/records/index.ts'
+import { fullName } from '../aliases/index.ts'
+import { BACKUP_KINDS } from './record-kinds.ts'
+import type { AnyKind } from './record-kinds.ts'
+import { ContentRestore } from './restore-content.ts'
+import type { ContentRestoreComponents, Outcome } from './restore-content.ts'
+
+/** Limits of the entries that are restored at once, and so share a commit. */
+const BATCH = { entries: 1024, characters: 8 * 2 ** 20 }
+
+const KEY = /^[a-z-]+:[\w.@+:-]{1,4096}$/
+
+/** Kinds that a partial restore includes too: they are never removed on purpose, and the selection may depend on them. */
+const ALWAYS: readonly AnyKind[] = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, POLICIES]
+
+const UNKNOWN_CHANGES =
+  'this cluster lacks the history of the backup, so later token revocations, role changes, user removals and denials ' +
+  'are unknown. Repeat them'
+
+export type RestoreComponents = ContentRestoreComponents
+
+/** A line of a backup. `text` is undefined if the line is too long. */
+export interface BackupLine {
+  readonly number: number
+  readonly text?: string | undefined
+}
+
+interface Job {
+  /** Jobs of one phase do not depend on each other. */
+  readonly phase: string
+  readonly subject: string
+  /** Resolves to undefined for an entry that is not selected. */
+  readonly run: () => Promise<Outcome | undefined>
+}
+
+export class Restore {
+  readonly #components: RestoreComponents
+  readonly #options: RestoreOptions & AbortOptions & { notAfter: number }
+  readonly #content: ContentRestore
+  /** The selected CIDs and users. The value is true once the backup has had one. */
+  readonly #cids: Map<string, boolean>
+  readonly #users: Map<string, boolean>
+  /** The keys of the denials and user removals in the backup. A partial restore or a dry run may not write them. */
+  readonly #withdrawn = new FingerprintSet()
+  /** Names that belong to another account in the cluster than in the backup. */
+  readonly #recreated = new Set<string>()
+
+  constructor(components: RestoreComponents, options: RestoreOptions & AbortOptions & { notAfter: number }) {
+    this.#components = components
+    this.#options = options
+    this.#cids = new Map(options.cids?.map((cid) => [cidToText(cid.toV1()), false]))
+    this.#users = new Map(options.users?.map((name) => [name, false]))
+    this.#content = new ContentRestore(components, {
+      ...options,
+      includesOperator: this.#users.size === 0,
+      wasDenied: (cid) => this.#withdrawn.has(DENIALS.prefix + denialId(cid)),
+      wasRemoved: (user) => this.#withdrawn.has(REMOVED_USERS.prefix + user)
+    })
+  }
+
+  /** @throws ClusterError `ERR_BAD_BACKUP` without a header, and after the last entry without a footer */
+  async *run(lines: AsyncIterable<BackupLine>): AsyncGenerator<RestoreResult> {
+    let [batch, size, part] = [[] as Job[], 0, 'header' as 'header' | 'entries' | 'end']
+    for await (const line of lines) {
+      if (part === 'header') {
+        if (!(await this.#isKnown(readHeader(line)))) yield { subject: '', outcome: 'warning', reason: UNKNOWN_CHANGES }
+        part = 'entries'
+        continue
+      }
+      const job = this.#jobOf(line)
+      part = job === undefined ? 'end' : 'entries'
+      if (job?.phase !== batch[0]?.phase || batch.length === BATCH.entries || size > BATCH.characters) {
+        yield* await this.#runAll(batch)
+        ;[batch, size] = [[], 0]
+      }
+      if (job !== undefined) batch.push(job)
+      size += line.text?.length ?? 0
+    }
+    if (part !== 'end') throw badBackup(part === 'header' ? 'the input is empty' : 'the input is truncated')
+    for (const [subject, isFound] of [...this.#cids, ...this.#users])
+      if (!isFound) yield { subject, outcome: 'failed', reason: 'the backup has nothing for it that matches' }
+  }
+
+  /** False after a total loss of the records, or of the peers. */
+  async #isKnown({ peer, heads }: BackupHeader): Promise<boolean> {
+    const { records, isMember } = this.#components
+    return heads.length === 0 ? isMember(peer) : (await records.includes(heads)) && !(await records.hasLoss())
+  }
+
+  async #runAll(batch: readonly Job[]): Promise<RestoreResult[]> {
+    const results = await Promise.all(
+      batch.map(async ({ subject, run }) => {
+        const outcome = await run().catch((err: unknown): Outcome => ({ outcome: 'failed', reason: messageOf(err) }))
+        return outcome === undefined ? [] : { subject, reason: '', ...outcome }
+      })
+    )
+    this.#options.signal?.throwIfAborted()
+    return results.flat()
+  }
+
+  /** @returns undefined for the footer */
+  #jobOf({ number, text }: BackupLine): Job | undefined {
+    try {
+      if (text === undefined) throw new Error('it is too long')
+      const document = parseJSON(text) as JsonObject
+      if ('sha256' in document) return undefined
+      const entry = BackupEntry.fromJSON(document)
+      return entry.key === '' ? this.#contentJob(entry) : this.#recordJob(entry)
+    } catch (err) {
+      const reason = `the entry is invalid: ${messageOf(err)}`
+      return { phase: 'invalid', subject: `line ${number}`, run: async () => ({ outcome: 'failed', reason }) }
+    }
+  }
+
+  #contentJob(entry: BackupEntry): Job {
+    const contents = entry.versions.length > 0 ? entry.versions : [entry]
+    const requests = contents.flatMap((content) => content.requests)
+    const cids = contents.map((content) => validCidOf(content))
+    const [{ owner = '', alias = undefined } = {}] = entry.versions.length > 0 ? requests : []
+    const isAlias = (each: PinRequest): boolean => each.alias?.name === alias?.name && (!alias || each.owner === owner)
+    if (!requests.every(isAlias) || entry.versions.some((version) => version.requests.length !== 1 || !alias))
+      throw new Error('its requests do not belong together')
+    const chosen = requests.filter((request) => selects(this.#users, request.owner))
+    const isSelected =
+      (this.#users.size === 0 || chosen.length > 0) &&
+      cids.filter((cid) => this.#cids.size === 0 || selects(this.#cids, cidToText(cid.toV1()))).length > 0
+    const [cid, name] = [validCidOf(contents[0] ?? entry), alias && fullName({ owner, name: alias.name })]
+    const run = async (): Promise<Outcome | undefined> => {
+      if (!isSelected) return undefined
+      return name === undefined
+        ? this.#content.restorePin(cid, { ...entry, requests: chosen })
+        : this.#content.restoreAlias(name, entry.versions)
+    }
+    return name === undefined
+      ? { phase: 'pins', subject: cidToText(cid), run }
+      : { phase: 'aliases', subject: `alias:${name}`, run }
+  }
+
+  #recordJob({ key, value: text }: BackupEntry): Job {
+    const [kind, value] = [BACKUP_KINDS.find((each) => each.idOf(key) !== undefined), Buffer.from(text)]
+    if (!KEY.test(key) || kind?.decode(key, value) === undefined) throw new Error('it is no record of a known kind')
+    if (kind === DENIALS || kind === REMOVED_USERS) this.#withdrawn.add(key)
+    return { phase: kind.prefix, subject: key, run: () => this.#restoreRecord(kind, key, value) }
+  }
+
+  async #restoreRecord(kind: AnyKind, key: string, value: Uint8Array): Promise<Outcome | undefined> {
+    const { records } = this.#components
+    const id = key.slice(kind.prefix.length)
+    const user = ([USERS, ASSIGNED_ROLES, PUBLIC_KEYS] as AnyKind[]).includes(kind)
+      ? id
+      : (TOKENS.decode(key, value) ?? IDENTITIES.decode(key, value))?.user
+    const isPartial = this.#cids.size + this.#users.size > 0
+    const isChosen = user !== undefined && this.#users.size > 0 && selects(this.#users, user)
+    if (isPartial && !isChosen && !ALWAYS.includes(kind)) return undefined
+    const [account, created] = [kind === USERS && (await records.get(USERS, id)), USERS.decode(key, value)?.created]
+    if (account && account.created.seconds !== created?.seconds) this.#recreated.add(id)
+    if (await records.has(kind, id)) return { outcome: 'present' }
+    const refusal = await this.#refusalOf(key, value, kind === USERS ? undefined : user)
+    if (refusal !== undefined) return refusal
+    const resolve = (current: unknown): { type: 'put'; key: string; value: Uint8Array } | undefined =>
+      current === undefined ? { type: 'put', key, value } : undefined
+    if (this.#options.dryRun !== true) await records.change([{ type: 'conditional', key, size: value.length, resolve }])
+    return { outcome: 'restored' }
+  }
+
+  /** @param user - the account to which the record gives access */
+  async #refusalOf(key: string, value: Uint8Array, user: string | undefined): Promise<Outcome | undefined> {
+    const { records, removalGate } = this.#components
+    const skip = (reason: string): Outcome => ({ outcome: 'skipped', reason })
+    if (WEBHOOKS.idOf(key) !== undefined && this.#options.webhooks !== true)
+      return skip('webhooks are restored only with --webhooks')
+    if (user !== undefined && this.#recreated.has(user)) return skip('a new user has this name')
+    if (user !== undefined && (await records.has(REMOVED_USERS, user))) return skip('its user was removed')
+    const token = TOKENS.decode(key, value)
+    if (token === undefined) return undefined
+    const end = token.expires.isZero ? Infinity : token.expires.toMilliseconds()
+    if (end <= removalGate.now() || (await records.has(REVOKED_TOKENS, token.id)))
+      return skip('the token has expired or was revoked')
+    if (end <= this.#options.notAfter) return undefined
+    return { outcome: 'failed', reason: 'the token would outlive your credentials. Use credentials that do not expire' }
+  }
+}
+
+/** True if a selection is empty or has the key, which then counts as found. */
+function selects(selection: Map<string, boolean>, key: string): boolean {
+  if (selection.has(key)) selection.set(key, true)
+  return selection.size === 0 || selection.has(key)
+}
+
+/** @throws Error unless the pin and the requests are valid, and for one CID */
+function validCidOf({ pin, requests }: Pick<BackupEntry, 'pin' | 'requests'>): CID {
+  const cid = pin?.cid ?? requests[0]?.cid
+  if (cid === undefined || !isDefined(cid)) throw new Error('it has no CID')
+  if (pin !== undefined && pin.type !== 'pin' && pin.type !== 'meta-pin') throw new Error(`it is a ${pin.type}`)
+  const isValid = (request: PinRequest): boolean => {
+    const { key, value } = REQUESTS.put(requestKey(request), request)
+    return request.cid.equals(cid) && REQUESTS.decode(key, value) !== undefined
+  }
+  if (!requests.every(isValid)) throw new Error('one of its requests is malformed')
+  return cid
+}
+
+function readHeader({ text = '' }: BackupLine): BackupHeader {
+  try {
+    const header = BackupHeader.fromJSON(parseJSON(text))
+    if (header.backup === BACKUP_FORMAT) return header
+  } catch {
+    // Reported below.
+  }
+  throw badBackup('the input is not a backup of this version')
+}
+
+function badBackup(problem: string): ClusterError {
+  return new ClusterError('ERR_BAD_BACKUP', `${problem}. Use a file from "ipfs-cluster-ctl backup create"`)
+}

@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
+import { BackupFooter, parseJSON } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+
+/** Bytes at the end of a backup that contain its footer. */
+const MAX_FOOTER = 256 * 1024
+
+const START = '{"backup":'
+const LINE_FEED = 0x0a
+
+/** Verifies a backup while it passes by. */
+export class BackupVerifier {
+  /** Bytes so far. */
+  size = 0
+  readonly #name: string
+  readonly #hash = createHash('sha256')
+  /** The last bytes, which are not hashed yet. */
+  #tail = Buffer.alloc(0)
+  #start = ''
+
+  /** @param name - of the backup, for errors */
+  constructor(name: string) {
+    this.#name = name
+  }
+
+  add(bytes: Uint8Array): void {
+    this.size += bytes.length
+    this.#start += Buffer.from(bytes.subarray(0, START.length - this.#start.length)).toString('latin1')
+    const all = Buffer.concat([this.#tail, bytes])
+    // The footer begins after the last line feed but one.
+    const end = Math.max(all.subarray(0, -1).lastIndexOf(LINE_FEED) + 1, all.length - MAX_FOOTER)
+    this.#hash.update(all.subarray(0, end))
+    this.#tail = all.subarray(end)
+  }
+
+  /** @throws ExitError if the backup is empty, truncated or corrupt */
+  end(): BackupFooter {
+    if (this.size === 0) throw this.#refusal('is empty')
+    if (this.#start !== START)
+      throw this.#refusal('is not a backup', 'To import an export, use "ipfs-cluster-service state import".')
+    const footer = footerOf(this.#tail)
+    if (footer === undefined) throw this.#refusal('is truncated: its last line has no checksum')
+    if (footer.sha256 !== this.#hash.digest('hex')) throw this.#refusal('is corrupt: its checksum does not match')
+    return footer
+  }
+
+  #refusal(problem: string, hint = 'Use another backup.'): ExitError {
+    return new ExitError(`error : ${this.#name} ${problem}. Nothing was changed`, 1, { hints: [hint] })
+  }
+}
+
+/** Reads the footer of a file without verifying it. Resolves to undefined if there is none, or no regular file. */
+export async function readFooter(path: string): Promise<BackupFooter | undefined> {
+  const stats = await stat(path).catch(() => undefined)
+  if (stats?.isFile() !== true) return undefined
+  const chunks = createReadStream(path, { start: Math.max(0, stats.size - MAX_FOOTER) })
+  const tail = await buffer(chunks).catch(() => Buffer.alloc(0))
+  return footerOf(tail.subarray(tail.subarray(0, -1).lastIndexOf(LINE_FEED) + 1))
+}
+
+function footerOf(line: Buffer): BackupFooter | undefined {
+  try {
+    const footer = BackupFooter.fromJSON(parseJSON(line.toString()))
+    return footer.sha256 === '' ? undefined : footer
+  } catch {
+    return undefined
+  }
+}

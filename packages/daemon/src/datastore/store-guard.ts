@@ -1,0 +1,190 @@
+/**
+ * Detects a data directory that is not the one that this peer used last: missing, empty, restored from an older copy, or
+ * from another peer. Such a directory is consistent in itself, so the evidence has to be outside it.
+ *
+ * Each directory has a *stamp* with a random ID and a generation, and the peer directory has a copy of all stamps. The
+ * generation increases at the start, every minute and at the stop, in the directories first. A crash in between therefore
+ * never makes one look older. A directory with data but without a stamp was created by the Go release, or by a repair.
+ */
+import { randomUUID } from 'node:crypto'
+import { readdir, readFile, rm } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { ClusterError } from '@ipfs-cluster/api'
+import { writeFileAtomic } from '@ipfs-cluster/config'
+import type { PeerConfig } from '@ipfs-cluster/config'
+import { hasDatabase } from '@ipfs-cluster/datastore'
+import { findDatastore } from './find.ts'
+
+const STAMP_FILE = 'STAMP'
+const STAMPS_FILE = 'stores.json'
+
+/** Milliseconds between two generations. A copy from the last one before a crash is not detected. */
+export const STAMP_INTERVAL = 60_000
+
+/** `pinset` is the datastore of a CRDT peer, and `cache` that of a Raft peer. */
+type StoreName = 'pinset' | 'cache' | 'raft' | 'records'
+
+interface Stamp {
+  readonly id: string
+  readonly generation: number
+}
+
+type Stamps = Partial<Record<StoreName, Stamp | undefined>>
+type Fault = 'missing' | 'older' | 'foreign'
+
+const PROBLEMS: Record<Fault, string> = {
+  missing: 'is missing or empty, but this peer has stored data there',
+  older: 'is older than the one that this peer used last',
+  foreign: 'belongs to another peer'
+}
+
+/** The stores that a peer has to fetch again from the other members. */
+export interface StoreLosses {
+  /** The datastore is missing or older. */
+  readonly datastore: boolean
+  /** The Raft directory is missing or older. */
+  readonly raft: boolean
+}
+
+export class StoreGuard {
+  readonly #directory: string
+  readonly #file: string
+  readonly #locations: Partial<Record<StoreName, string>>
+  #stamps: Stamps
+
+  private constructor(directory: string, locations: Partial<Record<StoreName, string>>, stamps: Stamps) {
+    this.#directory = directory
+    this.#file = join(directory, STAMPS_FILE)
+    this.#locations = locations
+    this.#stamps = stamps
+  }
+
+  /** Changes nothing. @throws the errors of {@link findDatastore} */
+  static async open({ config, directory }: Pick<PeerConfig, 'config' | 'directory'>): Promise<StoreGuard> {
+    const { location } = await findDatastore({ config, directory })
+    const { raft } = config.consensus
+    const own = raft
+      ? { cache: location, raft: resolve(raft.dataFolder || join(directory.path, 'raft')) }
+      : { pinset: location }
+    const stamps = ((await readJson(join(directory.path, STAMPS_FILE))) ?? {}) as Stamps
+    return new StoreGuard(directory.path, { ...own, records: join(directory.path, 'records') }, stamps)
+  }
+
+  /**
+   * @param hasOthers - see {@link hasOtherWriters}
+   * @throws ClusterError `ERR_STORE_LOST` for the store of another peer, or if no other peer can replace a lost one
+   */
+  async check(hasOthers: boolean): Promise<StoreLosses> {
+    const lost = new Set<StoreName>()
+    for (const [name, location] of this.#stores()) {
+      const fault = await this.#faultOf(name, location)
+      // The records report their own loss, and the peer has to run for their restore.
+      const isReplaceable = hasOthers || name === 'cache' || name === 'records'
+      if (fault === 'foreign' || (fault !== undefined && !isReplaceable)) throw this.#refusal(name, location, fault)
+      if (fault !== undefined) lost.add(name)
+    }
+    return { datastore: lost.has('pinset') || lost.has('cache'), raft: lost.has('raft') }
+  }
+
+  /** For commands that read the pinset, which must not report a lost one as empty. @throws ClusterError `ERR_STORE_LOST` */
+  async checkPresent(): Promise<void> {
+    for (const [name, location] of this.#stores())
+      if (hasPinset(name) && (await this.#faultOf(name, location)) === 'missing')
+        throw this.#refusal(name, location, 'missing')
+  }
+
+  /** Starts a new generation of the stores that exist. Call it only after {@link check}. */
+  async renew(): Promise<void> {
+    const stamps: Stamps = {}
+    for (const [name, location] of this.#stores()) {
+      const [last, found] = [this.#stamps[name], await readStamp(location)]
+      const generation = Math.max(last?.generation ?? 0, found?.generation ?? 0) + 1
+      const stamp = { id: (last ?? found)?.id ?? randomUUID(), generation }
+      const exists = await hasData(name, location)
+      if (exists) await writeFileAtomic(join(location, STAMP_FILE), JSON.stringify(stamp), 0o600)
+      // A volume that was unmounted meanwhile is still expected.
+      stamps[name] = exists ? stamp : last
+    }
+    await this.#save(stamps)
+  }
+
+  /** Accepts any state of the pinset, after it was deleted or replaced on purpose. */
+  async forgetPinset(): Promise<void> {
+    const { records } = this.#stamps
+    if (Object.keys(this.#stamps).length > 0) await this.#save({ records })
+    for (const [name, location] of this.#stores())
+      if (name !== 'records') await rm(join(location, STAMP_FILE), { force: true })
+  }
+
+  async #save(stamps: Stamps): Promise<void> {
+    await writeFileAtomic(this.#file, `${JSON.stringify(stamps)}\n`, 0o600)
+    this.#stamps = stamps
+  }
+
+  #stores(): [StoreName, string][] {
+    return Object.entries(this.#locations) as [StoreName, string][]
+  }
+
+  async #faultOf(name: StoreName, location: string): Promise<Fault | undefined> {
+    const last = this.#stamps[name]
+    // The configuration has changed to the other consensus, which does not read the existing pinset.
+    if (last === undefined) return hasPinset(name) && (this.#stamps.pinset ?? this.#stamps.raft) ? 'missing' : undefined
+    if (!(await hasData(name, location))) return 'missing'
+    const found = (await readStamp(location)) ?? last
+    if (found.id !== last.id) return 'foreign'
+    return found.generation < last.generation ? 'older' : undefined
+  }
+
+  #refusal(name: StoreName, location: string, fault: Fault): ClusterError {
+    const isOtherConsensus = this.#stamps[name] === undefined
+    const problem = isOtherConsensus
+      ? `the pinset of this peer is stored for ${name === 'raft' ? 'CRDT' : 'Raft'}, but service.json selects the other consensus`
+      : `${location} ${PROBLEMS[fault]}`
+    const discard =
+      name === 'records' ? `mv ${location} ${location}.old` : `ipfs-cluster-service -c ${this.#directory} state cleanup`
+    const alternative = fault === 'missing' ? '' : `, or "rm ${this.#file}" to use the directory as it is`
+    return new ClusterError(
+      'ERR_STORE_LOST',
+      `${problem}. Check the volume and the configuration. To accept the loss, run "${discard}"${alternative}`
+    )
+  }
+}
+
+/** True if the configuration or the peerstore names a peer from which this one accepts the pinset. */
+export async function hasOtherWriters(
+  { config, identity, directory }: Pick<PeerConfig, 'config' | 'identity' | 'directory'>,
+  bootstrap: readonly string[] = []
+): Promise<boolean> {
+  const { followerMode, peerAddresses, peerstoreFile } = config.cluster
+  const { trustedPeers = '*' } = config.consensus.crdt ?? {}
+  const named = trustedPeers === '*' ? (config.consensus.raft?.initPeerset ?? []) : trustedPeers
+  if (followerMode || named.some((peer) => peer !== identity.id)) return true
+  if (trustedPeers !== '*') return false
+  const peerstore = await readFile(resolve(directory.path, peerstoreFile || directory.peerstore), 'utf8').catch(
+    () => ''
+  )
+  const addresses = [...bootstrap, ...peerAddresses, ...peerstore.split('\n')]
+  return addresses.some((address) => address.startsWith('/') && !address.endsWith(identity.id))
+}
+
+function hasPinset(name: StoreName): boolean {
+  return name === 'pinset' || name === 'raft'
+}
+
+async function hasData(name: StoreName, location: string): Promise<boolean> {
+  if (name !== 'raft') return hasDatabase(location)
+  const names = await readdir(location).catch((): string[] => [])
+  return names.includes('raft.db') || names.includes('snapshots')
+}
+
+async function readStamp(location: string): Promise<Stamp | undefined> {
+  const { id, generation } = ((await readJson(join(location, STAMP_FILE))) ?? {}) as Partial<Stamp>
+  return typeof id === 'string' && typeof generation === 'number' ? { id, generation } : undefined
+}
+
+/** Resolves to undefined for a file that is absent or damaged, which is no evidence of anything. */
+function readJson(path: string): Promise<unknown> {
+  return readFile(path, 'utf8')
+    .then(JSON.parse)
+    .catch(() => undefined)
+}
