@@ -35,7 +35,7 @@ const FLUSH_LAG = 3
 const INDEX_BATCH = 1024
 /** Lost blocks per batch of {@link BlockStore.lost}. */
 const LOST_BATCH = 64
-/** Codes of read errors that mean that the data is lost: no file, or a bad sector. */
+/** Codes of read errors that mean that the data may be lost: no file, or a bad sector. */
 const UNREADABLE = new Set(['ENOENT', 'EIO'])
 
 /** Entry of the index. */
@@ -92,12 +92,12 @@ export class BlockStore {
 
   /** Opens the store, after repairing the index: it adds blocks that are not indexed, and drops those beyond the end of a file. */
   async open(): Promise<void> {
-    const { unindexed, isTruncated } = await this.segments.open(this.#database)
+    const { unindexed, truncated } = await this.segments.open(this.#database)
     const files = unindexed.filter(({ object }) => object === undefined)
     // The newest object first: it may replace damaged blocks of an older one.
     const objects = unindexed.filter(({ object }) => object !== undefined).reverse()
     for (const segment of files) await this.#index(segment)
-    if (isTruncated) await this.#dropTruncated()
+    if (truncated.length > 0) await this.#dropTruncated(truncated)
     for (const segment of objects) await this.#index(segment)
     await this.recent.load(this.segments.all())
   }
@@ -292,8 +292,9 @@ export class BlockStore {
     })
   }
 
-  /** Deletes a segment, which must have no indexed blocks. */
+  /** Deletes a segment, which must have no indexed blocks. Keeps it if it needs a rescan. */
   async drop(segment: Segment): Promise<void> {
+    if (segment.needsRescan) return
     using _lock = await this.#indexLock.lock()
     await this.#database.write([{ type: 'del', key: segmentKey(segment.id) }])
     await this.segments.remove(segment)
@@ -338,10 +339,11 @@ export class BlockStore {
     try {
       return await segment.read(location.offset, location.length, options)
     } catch (err) {
+      if (!UNREADABLE.has(codeOf(err) ?? '')) throw err
+      segment.needsRescan = true
       // The repair must not append to a deleted file.
-      if (codeOf(err) === 'ENOENT') this.segments.seal(segment)
-      if (UNREADABLE.has(codeOf(err) ?? '')) return undefined
-      throw err
+      this.segments.seal(segment)
+      return undefined
     }
   }
 
@@ -434,22 +436,28 @@ export class BlockStore {
     for (const [key] of written) this.#pending.delete(key)
   }
 
-  /** Indexes the intact blocks after the indexed part of a segment, and truncates the file after the last one. */
+  /** Indexes the intact blocks of a segment that the index lacks, and truncates the file after the last one. */
   async #index(segment: Segment): Promise<void> {
     const totals = new SegmentTotals(this.segments)
     const changes = new Map<string, Change>()
-    for await (const { multihash, offset, length } of unindexedBlocks(segment)) {
+    const isRescan = segment.needsRescan
+    segment.needsRescan = false
+    if (isRescan) totals.touch(segment)
+    for await (const { multihash, offset, length } of blocksOf(segment, isRescan ? undefined : segment.row.size)) {
       const location = { segment: segment.id, offset, length }
+      if (offset < segment.row.size && isSameLocation(location, this.#lookup(multihash))) continue
       if (changes.has(keyOf(multihash)) || (await this.#isElsewhere(multihash, location))) continue
       totals.add(location)
       changes.set(keyOf(multihash), { type: 'put', key: blockKey(multihash), value: encodeLocation(location) })
-      if (changes.size < INDEX_BATCH) continue
+      // A rescan trusts the totals, so it must write them together with its blocks.
+      if (isRescan || changes.size < INDEX_BATCH) continue
       await this.#database.write([...changes.values()])
       changes.clear()
     }
     // The totals come last: after a crash in between, the segment still counts as not indexed.
     await this.#changeIndex([...changes.values()], totals)
-    if (segment.object !== undefined) return
+    if (segment.needsRescan) this.segments.seal(segment)
+    if (segment.object !== undefined || segment.needsRescan) return
     if (segment.row.count === 0) await this.drop(segment)
     else await segment.truncate(segment.row.size)
   }
@@ -473,7 +481,12 @@ export class BlockStore {
   }
 
   /** Marks blocks as lost whose location is beyond the end of their file. */
-  async #dropTruncated(): Promise<void> {
+  async #dropTruncated(truncated: readonly Segment[]): Promise<void> {
+    const totals = new SegmentTotals(this.segments)
+    for (const segment of truncated) {
+      segment.needsRescan = true
+      totals.touch(segment)
+    }
     let batch: Entry[] = []
     for await (const entry of this.entries()) {
       const { segment, offset, length } = entry.location
@@ -483,6 +496,7 @@ export class BlockStore {
       batch = []
     }
     if (batch.length > 0) await this.#markLost(batch)
+    await this.#changeIndex([], totals)
   }
 
   async #markLost(entries: readonly Entry[]): Promise<void> {
@@ -508,13 +522,12 @@ export class BlockStore {
   }
 }
 
-async function* unindexedBlocks(segment: Segment): AsyncGenerator<ListedBlock> {
+async function* blocksOf(segment: Segment, from: number | undefined): AsyncGenerator<ListedBlock> {
   if (segment.object !== undefined) {
     yield* await segment.object.blocks()
     return
   }
-  for await (const { bytes, ...block } of scanSegment(segment, segment.row.size))
-    yield { ...block, length: bytes.length }
+  for await (const { bytes, ...block } of scanSegment(segment, from)) yield { ...block, length: bytes.length }
 }
 
 /** Key of a multihash for maps and sets. */

@@ -26,6 +26,7 @@ export async function compact(
   const merged = new Set(undersized.length < MIN_MERGE ? [] : undersized)
   const wasteful = store.segments
     .all()
+    .filter((segment) => !segment.needsRescan)
     .filter((segment) => segment.row.count === 0 || segment.wasted > segment.size * maxWaste || merged.has(segment))
     .sort((a, b) => a.row.live - b.row.live)
   for (const segment of wasteful) {

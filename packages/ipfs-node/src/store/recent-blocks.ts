@@ -54,8 +54,7 @@ export class RecentBlocks {
   onAppend(position: Position): void {
     const now = Date.now()
     const last = this.#spans.at(-1)
-    // The number of a removed segment is used again, so a position may be lower than the one before.
-    if (last !== undefined && now - last.firstWrite < this.#period / SPANS && !isBefore(position, last)) {
+    if (last !== undefined && now - last.firstWrite < this.#period / SPANS) {
       last.lastWrite = now
       return
     }

@@ -30,6 +30,8 @@ export interface SegmentRow {
   live: number
   /** Number of indexed blocks. */
   count: number
+  /** See `Segment.needsRescan`. */
+  needsRescan?: boolean
 }
 
 const BLOCK = 'b'.charCodeAt(0)
@@ -134,15 +136,21 @@ export function decodeLocation(row: Buffer): Location {
 }
 
 export function encodeSegmentRow(segment: SegmentRow): Buffer {
-  const row = Buffer.allocUnsafe(12)
+  const row = Buffer.allocUnsafe(13)
   row.writeUInt32BE(segment.size, 0)
   row.writeUInt32BE(segment.live, 4)
   row.writeUInt32BE(segment.count, 8)
+  row.writeUInt8(segment.needsRescan === true ? 1 : 0, 12)
   return row
 }
 
 export function decodeSegmentRow(row: Buffer): SegmentRow {
-  return { size: row.readUInt32BE(0), live: row.readUInt32BE(4), count: row.readUInt32BE(8) }
+  return {
+    size: row.readUInt32BE(0),
+    live: row.readUInt32BE(4),
+    count: row.readUInt32BE(8),
+    needsRescan: row[12] === 1
+  }
 }
 
 const TIME_SIZE = 6

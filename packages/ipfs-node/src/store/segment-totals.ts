@@ -21,6 +21,11 @@ export class SegmentTotals {
     this.#change(location, -1)
   }
 
+  /** Writes the row of a segment even if none of its blocks change. */
+  touch(segment: Segment): void {
+    if (!this.#deltas.has(segment)) this.#deltas.set(segment, { live: 0, count: 0, end: 0 })
+  }
+
   segments(): Segment[] {
     return [...this.#deltas.keys()]
   }
@@ -29,7 +34,7 @@ export class SegmentTotals {
     return this.segments().map((segment) => ({
       type: 'put',
       key: segmentKey(segment.id),
-      value: encodeSegmentRow(this.#after(segment))
+      value: encodeSegmentRow({ ...this.#after(segment), needsRescan: segment.needsRescan })
     }))
   }
 

@@ -25,6 +25,8 @@ export class Segment {
   row: SegmentRow
   /** Set once the segment is in a bucket. It is then read-only, and has no file. */
   object: RemoteObject | undefined
+  /** Set if the file was missing, short or unreadable. That may be temporary, so it is kept, and the next start scans it. */
+  needsRescan: boolean
   readonly #createdAt = performance.now()
   #handle: Promise<FileHandle> | undefined
   #users = 0
@@ -35,6 +37,7 @@ export class Segment {
     this.path = join(directory, segmentName(id))
     this.size = row.size
     this.row = row
+    this.needsRescan = row.needsRescan ?? false
   }
 
   /** Approximate number of bytes that compaction would free. */
@@ -84,6 +87,7 @@ export class Segment {
       return await this.read(offset, length)
     } catch (err) {
       if (codeOf(err) !== 'EIO') throw err
+      this.needsRescan = true
       if (length <= SECTOR) return Buffer.alloc(length)
     }
     const pieces: Buffer[] = []
@@ -101,7 +105,10 @@ export class Segment {
   async use<T>(action: (handle: FileHandle) => Promise<T>): Promise<T> {
     this.#users++
     try {
-      this.#handle ??= open(this.path, 'r+')
+      this.#handle ??= open(this.path, 'r+').catch((err: unknown) => {
+        this.#handle = undefined
+        throw err
+      })
       return await action(await this.#handle)
     } finally {
       this.#users--

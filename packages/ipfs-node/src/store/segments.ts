@@ -1,8 +1,9 @@
-import { mkdir, readdir, stat, statfs } from 'node:fs/promises'
+import { mkdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import { DISK_RESERVE } from '../defaults.ts'
 import type { Database } from './database.ts'
+import { namesIn } from './files.ts'
 import type { RemoteStorage } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 import { decodeSegmentRow, SEGMENT_PREFIX, segmentOfKey } from './rows.ts'
@@ -43,37 +44,40 @@ export class Segments {
   /**
    * Loads the segments in the directory.
    *
-   * @returns segments with data that is not indexed, as after a crash or the loss of the index, and whether any segment
-   *   is shorter than the index says
+   * @returns segments with data that is not indexed, as after a crash or the loss of the index, and segments that
+   *   are shorter than their row
    */
-  async open(database: Database): Promise<{ unindexed: Segment[]; isTruncated: boolean }> {
+  async open(database: Database): Promise<{ unindexed: Segment[]; truncated: Segment[] }> {
     const { directory, segmentSize } = this.#init
     await mkdir(directory, { recursive: true })
-    const rows = new Map<number, SegmentRow>()
-    for await (const [key, row] of database.entries(SEGMENT_PREFIX)) rows.set(segmentOfKey(key), decodeSegmentRow(row))
+    const rows = await segmentRows(database)
     const sizes = await segmentSizes(directory)
     const files = new Set(sizes.keys())
     for (const [id, { size }] of this.remote?.objects ?? []) sizes.set(id, size)
     const newest = [...rows.keys()].at(-1)
     const unindexed: Segment[] = []
-    let isTruncated = false
+    const truncated: Segment[] = []
     for (const id of [...new Set([...rows.keys(), ...sizes.keys()])].sort((a, b) => a - b)) {
+      this.#lastId = id
+      // The row of a lost file reserves its ID, in case the file comes back.
+      if (!sizes.has(id) && rows.get(id)?.size === 0) continue
       const segment = new Segment(directory, id, rows.get(id))
       this.#segments.set(id, segment)
-      this.#lastId = id
       segment.object = this.remote?.objects.get(id)
       // The last process ended right after the upload.
       if (segment.object !== undefined && files.has(id)) await segment.remove()
       const size = sizes.get(id) ?? 0
+      const isFile = segment.object === undefined
       if (!rows.has(id)) unindexed.push(segment)
-      else if (size < segment.size) isTruncated = true
-      else if (id === newest && segment.object === undefined) {
-        if (segment.size < segmentSize && this.remote === undefined) this.#active = segment
+      else if (size < segment.size) truncated.push(segment)
+      else if (segment.needsRescan) unindexed.push(segment)
+      else if (isFile) {
+        if (id === newest && segment.size < segmentSize && this.remote === undefined) this.#active = segment
         if (size > segment.size) unindexed.push(segment)
       }
       segment.size = size
     }
-    return { unindexed, isTruncated }
+    return { unindexed, truncated }
   }
 
   async close(): Promise<void> {
@@ -90,9 +94,9 @@ export class Segments {
     return [...this.#segments.values()]
   }
 
-  /** Segments that are not in a bucket, the oldest first. */
+  /** Segments that have a file, the oldest first. */
   local(): Segment[] {
-    return this.all().filter(({ object }) => object === undefined)
+    return this.all().filter(({ object, size }) => object === undefined && size > 0)
   }
 
   /** Segments in a bucket that are worth merging. */
@@ -161,8 +165,8 @@ export class Segments {
   }
 
   async #begin(): Promise<Segment> {
-    // The object of a removed segment may still await its deletion, so its ID is not reused.
-    const id = this.remote === undefined ? ([...this.#segments.keys()].at(-1) ?? 0) + 1 : ++this.#lastId
+    // IDs are not reused: the object of a removed segment may await its deletion, and a lost file may come back.
+    const id = ++this.#lastId
     const segment = new Segment(this.#init.directory, id)
     await segment.create()
     this.#directoryChanged = true
@@ -197,15 +201,21 @@ export function noSpace(what: string, bytes?: number): Error {
 
 /** Highest segment ID in the index, in the directory, or among `others`. */
 export async function lastSegmentId(database: Database, directory: string, others: Iterable<number>): Promise<number> {
-  const ids = [...(await segmentSizes(directory)).keys(), ...others]
-  for await (const [key] of database.entries(SEGMENT_PREFIX)) ids.push(segmentOfKey(key))
+  const ids = [...(await segmentSizes(directory)).keys(), ...(await segmentRows(database)).keys(), ...others]
   return ids.reduce((last, id) => Math.max(last, id), 0)
+}
+
+/** Totals of the segments in the index, by ID. */
+export async function segmentRows(database: Database): Promise<Map<number, SegmentRow>> {
+  const rows = new Map<number, SegmentRow>()
+  for await (const [key, row] of database.entries(SEGMENT_PREFIX)) rows.set(segmentOfKey(key), decodeSegmentRow(row))
+  return rows
 }
 
 /** Sizes of the segment files in a directory, in bytes, by id. */
 export async function segmentSizes(directory: string): Promise<Map<number, number>> {
   const sizes = new Map<number, number>()
-  for (const name of await readdir(directory)) {
+  for (const name of await namesIn(directory)) {
     const id = segmentId(name)
     if (id !== undefined) sizes.set(id, (await stat(join(directory, name))).size)
   }
