@@ -266,7 +266,7 @@ needs('garage').describe('blocks in S3', () => {
       await add(successor, MIB)
       await untilUploaded(successor)
       expect(await failingChecks(successor)).toHaveProperty('bucket_gc')
-      await expect(call(successor.ipfsRpc, 'repo/gc')).rejects.toThrow('restored from its bucket')
+      await expect(call(successor.ipfsRpc, 'repo/gc')).rejects.toThrow('pins may be missing')
       await expectReadable(successor, files)
     },
     TIMEOUT

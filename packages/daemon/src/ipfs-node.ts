@@ -9,9 +9,11 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { Channel } from '@ipfs-cluster/ipfs-node/channel'
 import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/channel'
+import { REFUSAL } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import { describeHolder, portHolder } from './port-holder.ts'
@@ -90,6 +92,7 @@ export class IpfsNodeProcess implements Startable {
    *
    * @throws ClusterError `ERR_IPFS_NODE_START` with the last log line of the node; `ERR_DATASTORE_FULL` if that reports
    *   a full disk
+   * @throws ExitError if the node refuses its repository or bucket
    */
   async start(options: AbortOptions = {}): Promise<void> {
     this.#supervision = this.#supervise()
@@ -128,6 +131,11 @@ export class IpfsNodeProcess implements Startable {
       const startedAt = performance.now()
       const reason = await this.#run()
       if (signal.aborted) return
+      // The node has named the next step, which the generic advice of a ClusterError would contradict.
+      if (!this.#hasBeenReady && this.#lastLine.startsWith(REFUSAL)) {
+        this.#ready.reject(ExitError.during('starting the IPFS node', this.#lastLine.slice(REFUSAL.length)))
+        return
+      }
       const explanation = this.#hasBeenReady ? undefined : this.#init.explainFailure?.(this.#lastLine)
       if (explanation !== undefined) {
         this.#ready.reject(new ClusterError('ERR_IPFS_NODE_START', explanation))
@@ -179,7 +187,8 @@ export class IpfsNodeProcess implements Startable {
 
   #logLine(line: string): void {
     this.#lastLine = line
-    this.#log.info(line)
+    // The error of the first start repeats a refusal.
+    if (this.#hasBeenReady || !line.startsWith(REFUSAL)) this.#log.info(line)
   }
 
   /** The node prints its addresses as JSON when it is ready. */

@@ -1,4 +1,4 @@
-import { isReleased, parseCid } from '@ipfs-cluster/api'
+import { isReleased, parseCid, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
@@ -9,12 +9,15 @@ import { settledPins } from './settled-pins.ts'
 
 export interface NodeLinkComponents {
   node: Pick<IpfsNodeProcess, 'serve' | 'call'>
-  cluster: Pick<Cluster, 'state' | 'content' | 'aliases' | 'events' | 'members' | 'trash' | 'waitingFor'>
+  cluster: Pick<Cluster, 'state' | 'local' | 'content' | 'aliases' | 'events' | 'members' | 'trash' | 'waitingFor'>
   log: Logger
 }
 
 /** Milliseconds for which a scrape or a status request waits for the node. */
 export const STATS_TIMEOUT = 2000
+
+/** Statuses of a pin that is allocated to this peer, but that its IPFS node may lack. */
+const NOT_PINNED = 'unexpectedly_unpinned,pin_queued,pinning,pin_error,cluster_error'
 
 /** Answers the calls of the embedded node, and keeps its cache of the answers current. */
 export class NodeLink implements Startable {
@@ -43,7 +46,7 @@ export class NodeLink implements Startable {
           log.warn(`the IPFS node needs disk space, but unpinning trash failed: ${messageOf(err)}`)
           return false
         }),
-      settledPins: (before) => settledPins(cluster, before, { signal: this.#stopping.signal }),
+      settledPins: (before) => this.#settledPins(before),
       pinScopes: (cids) => this.#pinScopes(cids),
       resolveAlias: (name) => this.#resolveAlias(name)
     })
@@ -53,6 +56,17 @@ export class NodeLink implements Startable {
     this.#stopping.abort()
     this.#components.node.serve(undefined)
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe()
+  }
+
+  /** Also lists the pins of the node: if only the node has restarted, the replica counts still include pins that it lost. */
+  async #settledPins(before: number): Promise<string[]> {
+    const { cluster } = this.#components
+    const options = { signal: this.#stopping.signal }
+    const cids = await settledPins(cluster, before, options)
+    if (cids.length === 0) return []
+    for await (const batch of cluster.local.list(parseStatusFilter(NOT_PINNED), options))
+      if (batch.length > 0) return []
+    return cids
   }
 
   async #pinScopes(cids: readonly string[]): Promise<PinScope[]> {

@@ -1,4 +1,4 @@
-import { defaultPinOptions, parseCid, pinWithOptions, withControl } from '@ipfs-cluster/api'
+import { defaultPinOptions, parseCid, pinWithOptions, Time, withControl } from '@ipfs-cluster/api'
 import { expect, it, jest } from '@jest/globals'
 import { NodeLink } from '../src/node-link.ts'
 import type { NodeLinkComponents } from '../src/node-link.ts'
@@ -16,4 +16,21 @@ it.each([
   const cluster = { events: { on: jest.fn() }, state: { get: async () => pin } }
   new NodeLink({ node: { serve }, cluster } as unknown as NodeLinkComponents).start()
   expect(await serve.mock.lastCall?.[0]?.pinScopes([CID])).toEqual([scope])
+})
+
+it.each([
+  [[], [CID]],
+  [['unexpectedly_unpinned'], []]
+])('with the local statuses %j, reports the settled pins %j', async (statuses, expected) => {
+  const serve = jest.fn<NodeLinkComponents['node']['serve']>()
+  const pins = { reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
+  const cluster = {
+    events: { on: jest.fn() },
+    waitingFor: jest.fn(),
+    members: { safety: async () => ({ pins, erasure: { reduced: 0, critical: 0, lost: 0, unknown: 0 } }) },
+    state: { list: () => [{ cid: parseCid(CID), timestamp: new Time(1) }] },
+    local: { list: () => [statuses] }
+  }
+  new NodeLink({ node: { serve }, cluster } as unknown as NodeLinkComponents).start()
+  expect(await serve.mock.lastCall?.[0]?.settledPins(5000)).toEqual(expected)
 })

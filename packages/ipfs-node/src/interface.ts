@@ -112,7 +112,7 @@ export interface IpfsNodeInit {
    */
   s3?: S3Init | undefined
   /**
-   * Lets garbage collection resume after a restore from the bucket. Must not reject.
+   * Lets garbage collection resume after the index was rebuilt. Must not reject.
    *
    * @default it stays suspended until you delete the file `restored` in the repo
    */

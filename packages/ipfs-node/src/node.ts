@@ -1,6 +1,7 @@
 import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { clusterDenylistPath, denylistDirectories, DenylistFiles } from '@ipfs-cluster/denylist'
+import { RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Reprovider } from './announce/reprovider.ts'
 import type { BucketStorage } from './bucket/bucket-storage.ts'
 import type { NodeComponents } from './components.ts'
@@ -19,17 +20,23 @@ import type { NetworkProblems } from './network/status.ts'
 import { readSwarmKey } from './network/swarm-key.ts'
 import { BlockRepair } from './pins/block-repair.ts'
 import { CodedBlocks } from './pins/coded-blocks.ts'
+import { finishRestore } from './pins/finish-restore.ts'
 import { GarbageCollector } from './pins/garbage-collector.ts'
 import { Leases } from './pins/leases.ts'
 import { PinLookup } from './pins/pin-lookup.ts'
 import { Pins } from './pins/pins.ts'
 import { WatermarkCollector } from './pins/watermark-collector.ts'
 import { loadIdentity } from './repo/identity.ts'
+import { quote, REFUSAL } from './repo/refusal.ts'
 import { Repo } from './repo/repo.ts'
+import { objectSizes } from './repo/reset-index.ts'
 import { rpcServer } from './rpc/server.ts'
 import { BlockStore } from './store/block-store.ts'
 import { Scrubber } from './store/scrubber.ts'
 import { Segments } from './store/segments.ts'
+
+/** Milliseconds between two checks whether the pins are back after a restore. */
+const RESTORE_INTERVAL = 5000
 
 /** Functions that stop what was started, in the order of the start. */
 type Cleanups = (() => Promise<void>)[]
@@ -136,7 +143,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
   const repair = new BlockRepair({ blocks, pins, log })
   const scrubber = new Scrubber({ store, database: repo.database, log })
-  const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.checkPins() })
+  const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.restored.checkPins() })
   const watermark = new WatermarkCollector(
     { store, collector, pins, evictTrash: init.evictTrash, log },
     { watermark: init.gc?.watermark ?? DEFAULT_GC_WATERMARK, interval: init.gc?.interval }
@@ -150,6 +157,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   // It reads in the order of the hashes, which would download a range of an object for every block.
   if (bucket === undefined) scrubber.start()
   watermark.start()
+  watchRestore({ ...init, log }, { repo, store, pins, bucket }, cleanups)
   return {
     repo,
     identity,
@@ -178,21 +186,44 @@ function createNames({ dns, staticNames }: IpfsNodeInit, swarm: Swarm | undefine
 
 type LoggingInit = IpfsNodeInit & Required<Pick<IpfsNodeInit, 'log'>>
 
+function watchRestore(
+  { settledPins, log }: LoggingInit,
+  { bucket, ...components }: Pick<NodeComponents, 'repo' | 'pins' | 'bucket'> & { store: BlockStore },
+  cleanups: Cleanups
+): void {
+  if (settledPins === undefined || !components.repo.restored.isSet) return
+  const task = new RepeatingTask({
+    name: 'restore',
+    interval: RESTORE_INTERVAL,
+    isScan: true,
+    run: async (signal) => {
+      if (bucket !== undefined && bucket.fault !== 'restored') return
+      await finishRestore({ ...components, settledPins, log }, { signal })
+    },
+    onError: (err) => log(`cannot check whether the pins are back: ${messageOf(err)}`)
+  })
+  cleanups.push(() => task.stop())
+  task.start()
+}
+
 async function openBucket(
-  { s3, settledPins, storageLimit = 0, log }: LoggingInit,
+  { s3, storageLimit = 0, log }: LoggingInit,
   { repo, identity }: Pick<NodeComponents, 'repo' | 'identity'>,
   cleanups: Cleanups
 ): Promise<BucketStorage | undefined> {
   if (s3 === undefined) {
-    if (!(await repo.hasObjects())) return undefined
-    throw new StartError(`the blocks of ${repo.path} are in a bucket, but none is configured. Restore ipfs_node.s3`)
+    if ((await objectSizes(repo.objectsPath)).size === 0) return undefined
+    throw new StartError(
+      `${REFUSAL}the blocks of ${repo.path} are in a bucket, but none is configured. Restore ipfs_node.s3. ` +
+        `To accept their loss, run: rm -r ${quote(repo.objectsPath)}`
+    )
   }
   if (storageLimit === 0) throw new StartError('the capacity of the bucket is unknown. Set limits.storage')
   const { S3Bucket } = await import('./bucket/s3-bucket.ts')
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
   const storage = new BucketStorage(
     { bucket: new S3Bucket(s3), repo },
-    { node: identity.peerId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, settledPins, log }
+    { node: identity.peerId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, log }
   )
   cleanups.push(() => storage.stop())
   await storage.open()

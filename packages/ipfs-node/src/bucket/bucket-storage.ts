@@ -4,16 +4,17 @@ import { RepeatingTask } from '@ipfs-cluster/runtime'
 import { SEGMENT_SIZE } from '../defaults.ts'
 import { BucketError, messageOf, StartError } from '../errors.ts'
 import type { BucketFault } from '../errors.ts'
+import { quote, REFUSAL } from '../repo/refusal.ts'
 import type { Repo } from '../repo/repo.ts'
 import { keyOf } from '../store/block-store.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { RemoteStorage } from '../store/remote.ts'
 import { BUCKET_KEY } from '../store/rows.ts'
 import { noSpace } from '../store/segments.ts'
-import type { Bucket, GetOptions, SettledPins } from './interface.ts'
+import type { Bucket, GetOptions } from './interface.ts'
 import { PrefixLease } from './prefix-lease.ts'
 import { RangeCache } from './range-cache.ts'
-import { finishRestore, listObjects, restoreInventory } from './restore.ts'
+import { listObjects, restoreInventory } from './restore.ts'
 import { StoredObject } from './stored-object.ts'
 import type { Inventory } from './stored-object.ts'
 import { Uploader } from './uploader.ts'
@@ -45,13 +46,11 @@ export interface BucketStorageInit {
   cacheSize?: number | undefined
   /** See `S3Init.takeOver`. */
   takeOver?: string | undefined
-  /** See `IpfsNodeInit.settledPins`. */
-  settledPins?: SettledPins | undefined
   times?: Partial<typeof TIMES>
   log: (message: string) => void
 }
 
-type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore' | 'resume' | 'evict'
+type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore' | 'evict'
 
 /** Keeps the segments of a store in a bucket (docs/decisions/0072-blocks-in-s3.md). */
 export class BucketStorage implements RemoteStorage {
@@ -62,7 +61,6 @@ export class BucketStorage implements RemoteStorage {
   readonly #inventory: Inventory
   readonly #lease: PrefixLease
   readonly #log: BucketStorageInit['log']
-  readonly #settledPins: SettledPins | undefined
   readonly #times: typeof TIMES
   readonly #maxBacklog: number
   /** Activities whose last attempt has failed. */
@@ -78,7 +76,6 @@ export class BucketStorage implements RemoteStorage {
     const { node, takeOver, cacheSize = DEFAULT_CACHE_SIZE, log } = init
     this.#repo = repo
     this.#log = log
-    this.#settledPins = init.settledPins
     this.#times = { ...TIMES, ...init.times }
     this.#maxBacklog = Math.floor(cacheSize / 2)
     this.segmentSize = Math.min(SEGMENT_SIZE, Math.floor(this.#maxBacklog / 4))
@@ -91,24 +88,24 @@ export class BucketStorage implements RemoteStorage {
   /**
    * Takes the lease, and restores the objects that the repo does not list. Call it before the store opens.
    *
-   * @throws StartError if another node uses the prefix, or if a location that is new to the repo fails or lacks its objects
+   * @throws StartError if another node uses the prefix, if a new location fails, or if a new or emptied one lacks the objects
    */
   async open(): Promise<void> {
     const { bucket, cache, database, directory } = this.#inventory
-    for (const path of [directory, this.#repo.blocksPath]) await mkdir(path, { recursive: true })
+    await mkdir(directory, { recursive: true })
     await cache.open()
     for (const file of await readdir(directory)) StoredObject.load(this.#inventory, file)
     const location = bucket.endpoint === '' ? bucket.url : `${bucket.url} at ${bucket.endpoint}`
     const previous = database.get(BUCKET_KEY)?.toString()
     const isAttached = previous === location
     const names = new Set(this.objects.values().map(({ name }) => name))
-    // The database was lost, and the pins with it.
-    if (previous === undefined && names.size > 0) await this.#repo.markRestored(names)
     try {
-      if (!isAttached && names.size > 0 && names.isDisjointFrom(await listObjects(bucket))) {
-        const source = previous ?? 'its previous location'
+      const isKnown = isAttached && (await this.#track('lease', () => this.#lease.exists()))
+      if (!isKnown && names.size > 0 && names.isDisjointFrom(await listObjects(bucket))) {
+        const source = isAttached ? 'a backup' : (previous ?? 'its previous location')
         throw new StartError(
-          `${location} has none of the objects of this node. Correct ipfs_node.s3, or copy the objects from ${source}`
+          `${REFUSAL}${location} has none of the objects of this node. Correct ipfs_node.s3, or copy the objects from ` +
+            `${source}. To accept their loss, run: rm -r ${quote(directory)}`
         )
       }
       const hadOtherWriter = await this.#track('lease', () => this.#lease.acquire())
@@ -117,7 +114,7 @@ export class BucketStorage implements RemoteStorage {
       if (!isAttached) await database.write([{ type: 'put', key: BUCKET_KEY, value: Buffer.from(location) }])
     } catch (cause) {
       if (!(cause instanceof BucketError)) throw cause
-      if (cause.fault === 'conflict') throw new StartError(cause.message, { cause })
+      if (cause.fault === 'conflict') throw new StartError(REFUSAL + cause.message, { cause })
       if (!isAttached) throw new StartError(`${cause.message}. Check the S3 settings and the credentials`, { cause })
     }
   }
@@ -129,7 +126,6 @@ export class BucketStorage implements RemoteStorage {
     this.#repeat('lease', retry, (signal) => this.#lease.renew({ signal }))
     this.#repeat('upload', poll, (signal) => this.#upload(store, uploader, signal))
     this.#repeat('audit', retry, (signal) => this.#audit(store, signal))
-    this.#repeat('resume', retry, (signal) => this.#resume(store, signal))
     // The read cache must not take the disk space that writes need.
     this.#repeat('evict', poll, async () =>
       this.#inventory.cache.evict(this.#maxBacklog - (await store.segments.available()))
@@ -155,7 +151,7 @@ export class BucketStorage implements RemoteStorage {
     if (fault !== undefined) return fault
     if (this.#damaged.size > 0) return 'damaged'
     if ((this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue) return 'slow'
-    return this.#repo.isRestored ? 'restored' : undefined
+    return this.#repo.restored.isSet ? 'restored' : undefined
   }
 
   /** True if uploaded blocks may be unreadable, so that the cluster must not rely on them. */
@@ -175,15 +171,6 @@ export class BucketStorage implements RemoteStorage {
   onDamage(multihash: Uint8Array): void {
     if (this.#damaged.size === 0) this.#log(`${this.#inventory.bucket.url} has corrupt or missing blocks`)
     if (this.#damaged.size < MAX_DAMAGED) this.#damaged.set(keyOf(multihash), Uint8Array.from(multihash))
-  }
-
-  async #resume(store: BlockStore, signal: AbortSignal): Promise<void> {
-    const settledPins = this.#settledPins
-    if (settledPins === undefined || this.fault !== 'restored') return
-    await finishRestore(
-      { inventory: this.#inventory, repo: this.#repo, log: this.#log, store, settledPins },
-      { signal }
-    )
   }
 
   async #upload({ segments }: BlockStore, uploader: Uploader, signal: AbortSignal): Promise<void> {

@@ -85,6 +85,11 @@ export class PrefixLease {
     return owner !== undefined
   }
 
+  /** False if no node has used the prefix, or its objects were deleted. */
+  async exists(): Promise<boolean> {
+    return (await this.#read()) !== undefined
+  }
+
   async renew(options: AbortOptions): Promise<void> {
     const owner = await this.#read(options)
     this.#assertHeld(owner)

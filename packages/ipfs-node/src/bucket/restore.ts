@@ -1,9 +1,8 @@
 import type { AbortOptions } from '@libp2p/interface'
 import { isBucketFault } from '../errors.ts'
 import type { Repo } from '../repo/repo.ts'
-import type { BlockStore } from '../store/block-store.ts'
 import { lastSegmentId } from '../store/segments.ts'
-import type { Bucket, SettledPins } from './interface.ts'
+import type { Bucket } from './interface.ts'
 import { parseObjectName } from './manifest.ts'
 import { StoredObject } from './stored-object.ts'
 import type { Inventory } from './stored-object.ts'
@@ -41,35 +40,19 @@ export async function restoreInventory(
   for (const object of loose.values()) if (listed.has(object.name)) await object.forget()
   for (const object of live.values()) if (!listed.has(object.name)) await object.forget()
   if (unknown.size === 0) return
-  await repo.markRestored(unknown)
-  log(`restoring the index of ${unknown.size} objects from ${bucket.url}`)
+  const ids = new Map<string, number>()
   for (const name of [...unknown].sort()) {
     id = Math.max(id + 1, parseObjectName(name)?.id ?? 0)
+    ids.set(name, id)
+  }
+  await repo.restored.add(new Map(ids.values().map((segment) => [segment, 0])))
+  log(`restoring the index of ${unknown.size} objects from ${bucket.url}`)
+  for (const [name, segment] of ids) {
     try {
-      await new StoredObject(inventory, id, name).restore()
+      await new StoredObject(inventory, segment, name).restore()
     } catch (err) {
       onFailure(err)
       if (!isBucketFault(err, 'damaged')) throw err
     }
   }
-}
-
-/**
- * Resumes garbage collection when all pins are back. An empty or unrelated pinset has all its replicas too, so one pin
- * must predate the restore and have its root in a restored object.
- */
-export async function finishRestore(
-  { inventory, repo, log, store, settledPins }: RestoreComponents & { store: BlockStore; settledPins: SettledPins },
-  options: AbortOptions
-): Promise<void> {
-  const restore = await repo.readRestore()
-  if (restore === undefined) return
-  const isRelated = (await settledPins(restore.at, options)).some(({ multihash }) => {
-    const location = store.locate(multihash.bytes)
-    const object = location && inventory.live.get(location.segment)
-    return object !== undefined && restore.objects.has(object.name)
-  })
-  if (!isRelated) return
-  await repo.clearRestored()
-  log('all pins are back after the restore: garbage collection resumes')
 }

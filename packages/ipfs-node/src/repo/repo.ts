@@ -1,19 +1,26 @@
-import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { codeOf, KuboError, messageOf, StartError } from '../errors.ts'
+import { RepeatingTask } from '@ipfs-cluster/runtime'
+import { codeOf, messageOf, StartError } from '../errors.ts'
 import { Database } from '../store/database.ts'
 import { writeDurably } from '../store/files.ts'
 import { recoverDatabase } from '../store/recover-database.ts'
+import { segmentSizes } from '../store/segments.ts'
 import type { NodeConfig, Profile } from './config.ts'
 import { newConfig } from './config.ts'
 import { newIdentity } from './identity.ts'
+import { findKuboRepo, REFUSAL } from './refusal.ts'
+import { objectSizes, resetIndex } from './reset-index.ts'
+import { RestoreMarker } from './restore-marker.ts'
+import { Stamp } from './stamp.ts'
 
 const BLOCKS = 'blocks'
-const RESTORED = 'restored'
+const OBJECTS = 'objects'
 const INDEX = 'index'
 /** Prefix of the names of damaged indexes that were replaced. */
 const DAMAGED_INDEX = `${INDEX}.damaged-`
+/** Milliseconds between two renewals of the stamp. */
+const STAMP_INTERVAL = 60_000
 
 export interface RepoInit {
   /** Profile of a new repo. */
@@ -25,38 +32,48 @@ export interface RepoInit {
  * Directory of a node:
  *
  * - `config`: JSON, see {@link NodeConfig}
- * - `blocks/`: blocks in CAR files
+ * - `blocks/`: blocks in CAR files, and the {@link Stamp}
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
  * - `index.damaged-TIME/`: a damaged index that was replaced
  * - `objects/`, `object-cache/`: manifests and cached ranges of the objects in a bucket
  * - `lease`: number of the last renewal of the lease on the bucket prefix
- * - `restored`: names of the objects that were restored from a bucket, until their pins are back
+ * - `restored`: see {@link RestoreMarker}
  * - `swarm.key`: optional key of a private swarm, in Kubo's format
  * - `api`, `gateway`: multiaddrs of the running node
  */
 export class Repo {
   readonly path: string
   readonly database: Database
+  readonly restored: RestoreMarker
   #config: NodeConfig
+  #stopStamping: (() => Promise<void>) | undefined
 
   private constructor(path: string, config: NodeConfig) {
     this.path = path
     this.database = new Database(join(path, INDEX))
+    this.restored = new RestoreMarker(path)
     this.#config = config
   }
 
   /** Opens a repo, which is created if missing. @throws StartError */
   static async open(path: string, { profile, log }: RepoInit): Promise<Repo> {
+    const kubo = findKuboRepo(path)
+    if (kubo !== undefined) throw new StartError(`${REFUSAL}${kubo.problem}. ${kubo.advice}`)
     await mkdir(path, { recursive: true, mode: 0o700 })
     // Must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
     const aside = join(path, DAMAGED_INDEX + new Date().toISOString().replaceAll(':', '-'))
-    await recoverDatabase({ path: join(path, INDEX), aside, blocks: join(path, BLOCKS), log })
+    const onDamage = async (): Promise<void> => {
+      const sizes = [...(await segmentSizes(join(path, BLOCKS))), ...(await objectSizes(join(path, OBJECTS)))]
+      await new RestoreMarker(path).add(new Map(sizes.map(([id]) => [id, 0])))
+    }
+    await recoverDatabase({ path: join(path, INDEX), aside, blocks: join(path, BLOCKS), onDamage, log })
     const repo = new Repo(path, await readConfig(path))
     await repo.database.open()
     // The lock of the database prevents two processes from creating different identities.
     try {
       if (Object.keys(repo.#config).length === 0) repo.#config = await readConfig(path)
       if (Object.keys(repo.#config).length === 0) await repo.saveConfig(newConfig(await newIdentity(), profile))
+      await repo.#startStamping(log)
     } catch (err) {
       await repo.database.close()
       throw err
@@ -73,57 +90,11 @@ export class Repo {
   }
 
   get objectsPath(): string {
-    return join(this.path, 'objects')
+    return join(this.path, OBJECTS)
   }
 
   get cachePath(): string {
     return join(this.path, 'object-cache')
-  }
-
-  /** True if some blocks are only in a bucket. */
-  async hasObjects(): Promise<boolean> {
-    return existsSync(this.objectsPath) && (await readdir(this.objectsPath)).some((name) => name.endsWith('.live'))
-  }
-
-  get isRestored(): boolean {
-    return existsSync(join(this.path, RESTORED))
-  }
-
-  /** Suspends garbage collection, because the pins of these objects are unknown. */
-  async markRestored(objects: Iterable<string>): Promise<void> {
-    const all = new Set([...((await this.readRestore())?.objects ?? []), ...objects])
-    await writeDurably(join(this.path, RESTORED), [...all].join('\n'))
-  }
-
-  /** @returns the time of the pending restore in Unix milliseconds, and its objects; undefined if there is none */
-  async readRestore(): Promise<{ at: number; objects: Set<string> } | undefined> {
-    if (!this.isRestored) return undefined
-    const file = join(this.path, RESTORED)
-    return { at: (await stat(file)).mtimeMs, objects: new Set((await readFile(file, 'utf8')).split('\n')) }
-  }
-
-  async clearRestored(): Promise<void> {
-    await rm(join(this.path, RESTORED), { force: true })
-  }
-
-  /**
-   * Checks that all pins are known. After the recovery of a damaged index, the cluster must add some of them again.
-   *
-   * @throws KuboError while the damaged index or the file `restored` is in the repo
-   */
-  async checkPins(): Promise<void> {
-    if (this.isRestored) {
-      throw new KuboError(
-        'garbage collection refused: this node was restored from its bucket, so pins may be missing. It resumes when ' +
-          `the previous pinset has all its replicas. To resume it now, delete ${join(this.path, RESTORED)}`
-      )
-    }
-    const damaged = (await readdir(this.path)).find((name) => name.startsWith(DAMAGED_INDEX))
-    if (damaged === undefined) return
-    throw new KuboError(
-      'garbage collection refused: the index of this node was damaged, so pins may be missing. ' +
-        `To allow it again, wait until the cluster has restored all pins, then delete ${join(this.path, damaged)}`
-    )
   }
 
   /** Replaces the configuration, which is durable once the promise resolves. */
@@ -141,7 +112,30 @@ export class Repo {
   async close(): Promise<void> {
     await rm(join(this.path, 'api'), { force: true })
     await rm(join(this.path, 'gateway'), { force: true })
+    await this.#stopStamping?.()
+    this.#stopStamping = undefined
     await this.database.close()
+  }
+
+  async #startStamping(log: RepoInit['log']): Promise<void> {
+    const stamp = new Stamp(this.database, this.blocksPath, this.#config.Identity.PeerID)
+    // A full disk must not prevent a start or a shutdown.
+    const onError = (err: unknown): void => log(`cannot renew the stamp of the blocks: ${messageOf(err)}`)
+    if (await stamp.check()) {
+      await stamp.renew().catch(onError)
+    } else {
+      await resetIndex(this)
+      await stamp.write()
+      if (this.restored.isSet) {
+        log(
+          'the index does not match the blocks: rebuilding it. Garbage collection is suspended until the pins are back'
+        )
+      }
+    }
+    const run = (): Promise<void> => stamp.renew()
+    const task = new RepeatingTask({ name: 'stamp', interval: STAMP_INTERVAL, delay: STAMP_INTERVAL, run, onError })
+    task.start()
+    this.#stopStamping = () => task.stop().then(run).catch(onError)
   }
 }
 

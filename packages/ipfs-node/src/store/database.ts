@@ -12,14 +12,16 @@ const MIN_FREE_BYTES = 8 << 20
  * that lock when a process dies, so it never gets stale.
  */
 export class Database {
+  readonly path: string
+  /** Number of calls of {@link write}. */
+  writes = 0
   readonly #level: ClassicLevel<Buffer, Buffer>
-  readonly #path: string
   /** Error of a write since which LevelDB was not reopened. It rejects all others until then. */
   #failure: unknown
   #reopening: Promise<void> | undefined
 
   constructor(path: string) {
-    this.#path = path
+    this.path = path
     this.#level = new ClassicLevel(path, { keyEncoding: 'buffer', valueEncoding: 'buffer', compression: false })
   }
 
@@ -28,7 +30,7 @@ export class Database {
     try {
       await this.#level.open()
     } catch (err) {
-      throw openError(this.#path, err)
+      throw openError(this.path, err)
     }
   }
 
@@ -47,6 +49,7 @@ export class Database {
 
   /** Applies changes atomically, and resolves once they are on disk. */
   async write(changes: Change[]): Promise<void> {
+    this.writes++
     if (this.#failure !== undefined) await this.#recover()
     try {
       await this.#level.batch(changes, { sync: true })
@@ -63,7 +66,7 @@ export class Database {
 
   /** On a full disk, LevelDB stays open for reads, as it could not be opened again. */
   async #reopen(): Promise<void> {
-    const { bavail, bsize } = await statfs(this.#path)
+    const { bavail, bsize } = await statfs(this.path)
     if (bavail * bsize < MIN_FREE_BYTES) throw this.#failure
     await this.#level.close()
     await this.#level.open()

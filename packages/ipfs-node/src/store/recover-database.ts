@@ -26,6 +26,8 @@ export interface RecoverDatabaseInit {
   aside: string
   /** Directory of the segments. */
   blocks: string
+  /** Called before a damaged database is replaced. */
+  onDamage: () => Promise<void>
   log: (message: string) => void
 }
 
@@ -35,7 +37,7 @@ export interface RecoverDatabaseInit {
  *
  * @throws StartError if another process has the database open, or it cannot be read at all
  */
-export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatabaseInit): Promise<void> {
+export async function recoverDatabase({ path, aside, blocks, onDamage, log }: RecoverDatabaseInit): Promise<void> {
   const intact = `${path}.intact`
   // The last process ended between the two renames below.
   if (!existsSync(path) && existsSync(intact)) await rename(intact, path)
@@ -45,6 +47,7 @@ export async function recoverDatabase({ path, aside, blocks, log }: RecoverDatab
   await using _lock = await lock(path)
   try {
     await copyDatabase(path, intact, blocks)
+    await onDamage()
     await rename(path, aside)
     await rename(intact, path)
   } catch (err) {

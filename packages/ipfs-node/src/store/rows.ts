@@ -77,6 +77,9 @@ export const BACKUP_PEERS_KEY: Buffer = Buffer.from('n')
 /** Key of the location of the bucket whose objects are indexed. */
 export const BUCKET_KEY: Buffer = Buffer.from('ou')
 
+/** Key of the values that the stamp beside the segments may have. */
+export const STAMP_KEY: Buffer = Buffer.from('t')
+
 /** Key prefix of the first bytes of the blocks in an object. */
 export function headPrefix(object: string): Buffer {
   return Buffer.from(`oh${object}/`)

@@ -1,5 +1,5 @@
 import { expect, it, jest } from '@jest/globals'
-import { cp, readdir, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
@@ -8,6 +8,7 @@ import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { rawCid } from '../../src/dag/hashes.ts'
 import { BucketError } from '../../src/errors.ts'
+import { finishRestore } from '../../src/pins/finish-restore.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { Repo } from '../../src/repo/repo.ts'
@@ -133,7 +134,7 @@ it('has every block in the bucket at each step of a merge, also across a restart
     const restored = await open(new MemoryBucket(objects))
     expect(await hasAll(restored)).toBe(true)
     expect(restored.store.segments.totals().count).toBe(BLOCKS.length)
-    await expect(restored.repo.checkPins()).rejects.toThrow('restored from its bucket')
+    await expect(restored.repo.restored.checkPins()).rejects.toThrow('pins may be missing')
     await restored.close()
   }
 })
@@ -327,16 +328,60 @@ it('accepts a new prefix only if its objects were copied there', async () => {
 })
 
 it('resumes garbage collection only for a pinset that refers to the restored blocks', async () => {
-  const settledPins = jest.fn(async () => [rawCid(block(9).key)])
-  const { repo, storage, store } = await open((await uploaded()).bucket, undefined, 0, { settledPins })
+  const { repo, storage, store } = await open((await uploaded()).bucket)
   await store.put(block(9).key, block(9).bytes)
   await until(() => storage.backlog === 0)
-  settledPins.mockClear()
-  await until(() => settledPins.mock.calls.length > 1)
+  const pins = new Pins({ database: repo.database, blocks: new Blocks({ store }), leases: new Leases() })
+  const finish = ({ key }: TestBlock): Promise<void> =>
+    finishRestore({ repo, store, pins, log, settledPins: async () => [rawCid(key)] }, {})
+  await finish(block(9))
   expect(storage.fault).toBe('restored')
-  settledPins.mockResolvedValue([rawCid(FIRST.key)])
-  await until(() => storage.fault === undefined)
-  await repo.checkPins()
+  await finish(FIRST)
+  expect(storage.fault).toBeUndefined()
+})
+
+it('refuses an emptied bucket until the loss is accepted, and restores its objects if they come back', async () => {
+  const { bucket, path } = await uploaded()
+  const empty = new MemoryBucket()
+  const copy = await copyOf(path)
+  await expect(open(empty, copy)).rejects.toThrow(`run: rm -r ${copy}/objects`)
+  await rm(join(path, 'objects'), { recursive: true })
+  const node = await open(empty, path)
+  expect([await node.store.has(FIRST.key), node.store.segments.local()]).toEqual([false, []])
+  await node.close()
+  expect(await hasAll(await open(bucket, path))).toBe(true)
+})
+
+/** Replaces the directory of the blocks by an empty one, and accepts the loss. @returns a function that undoes it */
+async function loseBlocks(path: string): Promise<() => Promise<void>> {
+  const [blocks, aside] = [join(path, 'blocks'), join(path, 'aside')]
+  await rename(blocks, aside)
+  await mkdir(blocks)
+  await writeFile(join(blocks, 'stamp'), '')
+  return () => rm(blocks, { recursive: true }).then(() => rename(aside, blocks))
+}
+
+it('keeps a backlog that comes back after an object has taken its segment ID', async () => {
+  const bucket = new MemoryBucket()
+  const first = await open(bucket, undefined, Infinity)
+  await first.store.put(FIRST.key, FIRST.bytes)
+  await first.close()
+  const bringBack = await loseBlocks(first.repo.path)
+  const second = await open(bucket, first.repo.path)
+  await second.store.put(block(2).key, block(2).bytes)
+  await settle(second)
+  await second.close()
+  await bringBack()
+  expect(await hasAll(await open(bucket, first.repo.path), [FIRST, block(2)])).toBe(true)
+})
+
+it('keeps merged objects if the backlog with their blocks is lost', async () => {
+  const { bucket, path } = await uploaded()
+  const merging = await open(bucket, path, Infinity)
+  await compact(merging.store)
+  await merging.close()
+  await loseBlocks(path)
+  expect(await hasAll(await open(bucket, path))).toBe(true)
 })
 
 it('reads from other nodes during an outage, and replaces corrupt blocks', async () => {

@@ -57,7 +57,7 @@ describe('a damaged index', () => {
     expect(Buffer.compare(await readFile(file.replace('/index/', `/${aside[0]}/`)), damaged)).toBe(0)
     // Garbage collection would remove the content of missing pins.
     expect(await (await second.post('repo/gc')).json()).toMatchObject({
-      Message: expect.stringContaining(`delete ${repo}`)
+      Message: expect.stringContaining(`run: rm ${repo}/restored`)
     })
     await second.node.stop()
     const later: string[] = []

@@ -1,0 +1,20 @@
+/** Reasons to refuse a repo. The cluster peer imports this module, so it must not load the node. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** Start of the message of a failed start that a retry cannot fix. The message includes the next step. */
+export const REFUSAL = 'refusing to start: '
+
+/** @returns undefined unless the directory is a Kubo repository */
+export function findKuboRepo(path: string): { problem: string; advice: string } | undefined {
+  if (!existsSync(join(path, 'datastore_spec'))) return undefined
+  return {
+    problem: `${path} is a Kubo repository, which the embedded IPFS node cannot read`,
+    advice: 'Set ipfs_node.repo to another directory, or set ipfs_node.enabled to false and run Kubo.'
+  }
+}
+
+/** Quotes a path for a shell command. */
+export function quote(path: string): string {
+  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`
+}
