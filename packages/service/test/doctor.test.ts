@@ -158,6 +158,14 @@ describe('doctor', () => {
     expect(findings.some(({ check, message }) => check === 'ports' && message.includes('/tcp/4001'))).toBe(isChecked)
   })
 
+  it('reports a Kubo repository as the repository of the embedded node', async () => {
+    await runHere(['-c', directory, 'init', '-f', '--embedded-ipfs', '--ipfs-profile', 'offline'], env)
+    await writeFile(join(root, 'datastore_spec'), '{}')
+    const { findings } = await examine({ CLUSTER_IPFSNODE_REPO: root })
+    const message = expect.stringContaining(`${root} is a Kubo repository`)
+    expect(findings).toContainEqual(expect.objectContaining({ check: 'ipfs', level: 'fail', message }))
+  })
+
   it('reports an IPFS node that does not respond', async () => {
     const closed = await takenPort()
     closed.close()
