@@ -265,7 +265,7 @@ needs('garage').describe('blocks in S3', () => {
       await takeOver(successor)
       await add(successor, MIB)
       await untilUploaded(successor)
-      expect(await failingChecks(successor)).toHaveProperty('bucket_gc')
+      expect(await failingChecks(successor)).toHaveProperty('gc')
       await expect(call(successor.ipfsRpc, 'repo/gc')).rejects.toThrow('pins may be missing')
       await expectReadable(successor, files)
     },

@@ -197,7 +197,7 @@ function watchRestore(
     interval: RESTORE_INTERVAL,
     isScan: true,
     run: async (signal) => {
-      if (bucket !== undefined && bucket.fault !== 'restored') return
+      if (bucket?.fault !== undefined) return
       await finishRestore({ ...components, settledPins, log }, { signal })
     },
     onError: (err) => log(`cannot check whether the pins are back: ${messageOf(err)}`)

@@ -43,7 +43,7 @@ export function createHealth(
   health.register(checks.capacity)
   health.register(checks.storage)
   health.register(checks.bucket)
-  health.register(checks.bucketGc)
+  health.register(checks.gc)
   health.register(checks.swarmKey)
   health.register({ ...checks.swarm, isFailing: () => swarm.hasUnconnectedMembers })
   health.register(checks.network)

@@ -86,13 +86,13 @@ export const bucket: PeerCheck = {
   advice: (_names, peers) => bucketAdvice(peers)
 }
 
-export const bucketGc: PeerCheck = {
-  name: 'bucket_gc',
+export const gc: PeerCheck = {
+  name: 'gc',
   needsNode: true,
   severity: 'warning',
-  ok: 'no restore from S3 is suspending garbage collection',
-  isFailing: ({ bucketFault }) => bucketFault === 'restored',
-  text: (names) => `the IPFS node on ${names} was restored from its bucket, so garbage collection is suspended`,
+  ok: 'no IPFS node has suspended garbage collection',
+  isFailing: ({ ipfsNetwork }) => ipfsNetwork?.gcSuspended !== undefined,
+  text: (names) => `the IPFS node on ${names} has rebuilt its index, so garbage collection is suspended`,
   advice: (names) => `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
 }
 

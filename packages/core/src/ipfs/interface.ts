@@ -44,7 +44,7 @@ export interface IpfsPinOptions extends AbortOptions {
 export interface IpfsBucketStat {
   /** Bytes that are not uploaded yet. */
   bucketBacklog: number
-  /** See `PeerOverview.bucketFault`; `restored` while garbage collection is suspended after a restore. */
+  /** See `PeerOverview.bucketFault`. */
   bucketFault: string | undefined
   /** True if the node may be unable to read the blocks of its pins. */
   isUnreadable: boolean
@@ -66,6 +66,8 @@ export interface IpfsNetworkProblems {
   openGateway?: string
   /** A host of its gateway has no content. */
   missingSite?: string
+  /** It collects no garbage until its pins are back. */
+  gcSuspended?: string
 }
 
 /** Blocks of pinned content, from any peer of the cluster. */

@@ -268,7 +268,7 @@ describe('healthChecks', () => {
         'capacity',
         'storage',
         'bucket',
-        'bucket_gc',
+        'gc',
         'swarm_key',
         'swarm',
         'network',

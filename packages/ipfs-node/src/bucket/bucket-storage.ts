@@ -145,13 +145,12 @@ export class BucketStorage implements RemoteStorage {
     return this.#store?.segments.local().reduce((sum, { size }) => sum + size, 0) ?? 0
   }
 
-  /** The most urgent problem. `restored` means that garbage collection waits for the pins. */
-  get fault(): BucketFault | 'restored' | undefined {
+  /** The most urgent problem. */
+  get fault(): BucketFault | undefined {
     const fault = this.#faults.get('lease') ?? this.#faults.values().next().value
     if (fault !== undefined) return fault
     if (this.#damaged.size > 0) return 'damaged'
-    if ((this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue) return 'slow'
-    return this.#repo.restored.isSet ? 'restored' : undefined
+    return (this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue ? 'slow' : undefined
   }
 
   /** True if uploaded blocks may be unreadable, so that the cluster must not rely on them. */

@@ -200,7 +200,7 @@ it('suspends garbage collection if only the database is lost', async () => {
   await rm(join(path, 'index'), { recursive: true })
   const node = await open(bucket, path)
   expect(await hasAll(node)).toBe(true)
-  expect(node.storage.fault).toBe('restored')
+  expect(node.repo.restored.isSet).toBe(true)
 })
 
 it('refuses a second node, and stops uploading when its lease is taken', async () => {
@@ -335,9 +335,9 @@ it('resumes garbage collection only for a pinset that refers to the restored blo
   const finish = ({ key }: TestBlock): Promise<void> =>
     finishRestore({ repo, store, pins, log, settledPins: async () => [rawCid(key)] }, {})
   await finish(block(9))
-  expect(storage.fault).toBe('restored')
+  expect(repo.restored.isSet).toBe(true)
   await finish(FIRST)
-  expect(storage.fault).toBeUndefined()
+  expect(repo.restored.isSet).toBe(false)
 })
 
 it('refuses an emptied bucket until the loss is accepted, and restores its objects if they come back', async () => {

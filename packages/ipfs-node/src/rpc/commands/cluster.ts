@@ -15,10 +15,11 @@ export const clusterMembers: Command = {
   }
 }
 
-/** `cluster/network`, which Kubo does not have: responds with `{ Problems: NetworkProblems & HostingProblems }`. */
+/** `cluster/network`, which Kubo does not have: responds with the `Problems` of the node by name. */
 export const clusterNetwork: Command = {
   async run({ node, reply }) {
-    await reply.once({ Problems: { ...node.networkProblems(), ...(await node.hosting.problems()) } })
+    const gcSuspended = node.repo.restored.isSet ? 'the index was rebuilt, so pins may be missing' : undefined
+    await reply.once({ Problems: { ...node.networkProblems(), ...(await node.hosting.problems()), gcSuspended } })
   }
 }
 
