@@ -6,8 +6,14 @@ import type { PinVersion } from './interface.ts'
  * Counts the versions with which clients have pinned a CID. Later versions inherit a replacement or cancel it, so the count
  * grows beside it only through a concurrent re-pin.
  */
-export function timesPinned(versions: readonly PinVersion[] = []): number {
+function timesPinned(versions: readonly PinVersion[] = []): number {
   return versions.filter(({ pin, survivesUnpin }) => survivesUnpin && !controlOf(pin).replacedBy).length
+}
+
+/** The count to store in a replacement. It includes an original that arrives after its revisions, which is no re-pin. */
+export function timesPinnedSoFar(versions: readonly PinVersion[] = []): number {
+  const lacksOriginal = versions.length > 0 && !versions.some(({ survivesUnpin }) => survivesUnpin)
+  return lacksOriginal ? 1 : timesPinned(versions)
 }
 
 /** True if a pin still has its replacement, although a client may have pinned it again since. */

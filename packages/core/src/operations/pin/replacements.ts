@@ -2,7 +2,7 @@ import { cidToText, ClusterError, controlOf, withControl } from '@ipfs-cluster/a
 import type { Pin, ReplacementInfo } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { isRepinned, timesPinned } from '../../consensus/index.ts'
+import { isRepinned, timesPinnedSoFar } from '../../consensus/index.ts'
 import type { Cause, Consensus, PinWriter } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import { pinKey } from '../../state/codec/index.ts'
@@ -82,7 +82,7 @@ export class Replacements {
   async start(old: CID, successor: CID): Promise<void> {
     const { consensus, writer } = this.#components
     await writer.update(old, 'edit', async (pin) => {
-      const replacement = { cid: successor, timesPinned: timesPinned(await consensus.versions?.(old)) }
+      const replacement = { cid: successor, timesPinned: timesPinnedSoFar(await consensus.versions?.(old)) }
       return pin && withControl(pin, { replacedBy: { ...replacement, timestamp: pin.timestamp.seconds } })
     })
   }
