@@ -15,6 +15,7 @@ import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
 import { DamagedPins, LocalReplicas, verifyPins } from './verify/index.ts'
 import type { VerifyComponents } from './verify/index.ts'
+import type { DamagedPinsComponents } from './verify/damaged-pins.ts'
 import { Sampler } from './verify/sampler.ts'
 
 /** What this directory needs from the members of the cluster. */
@@ -32,6 +33,7 @@ export interface ContentDependencies {
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
   tracker: Pick<PinTracker, 'recover'>
+  localTrash: NonNullable<DamagedPinsComponents['localTrash']>
 }
 
 /** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
@@ -48,7 +50,7 @@ export interface ContentParts {
 }
 
 export function createContent(
-  { logger, events, datastore, ipfs, consensus, tracker }: ContentDependencies,
+  { logger, events, datastore, ipfs, consensus, tracker, localTrash }: ContentDependencies,
   { peers, reallocateLost }: { peers: ContentPeers; reallocateLost: ErasureComponents['reallocateLost'] },
   init: { monitorPingInterval?: number; followerMode?: boolean; pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): ContentParts {
@@ -66,7 +68,7 @@ export function createContent(
   const finder = new ShardFinder(sources)
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
-  const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore })
+  const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore, localTrash })
   const sampler = new Sampler({ log: logger.forComponent('cluster'), peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })

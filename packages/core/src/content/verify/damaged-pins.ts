@@ -16,6 +16,7 @@ import {
   settledDetail
 } from '../../tracker/index.ts'
 import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 
 /** Maximum number of recorded pins. Further ones are found again by the next scrub. */
 const MAX_PINS = 10_000
@@ -27,6 +28,8 @@ export interface DamagedPinsComponents {
   peerId: PeerId
   state: Pick<PinState, 'get'>
   datastore: LedgerStore
+  /** @default no trash */
+  localTrash?: Pick<LocalTrash, 'get'>
 }
 
 /** The pins of this peer with damage that is not repaired yet. The IPFS node still lists them as pinned. */
@@ -76,14 +79,14 @@ export class DamagedPins {
     await this.#ledger.delete(key).catch((err: unknown) => this.#log.debug(messageOf(err)))
   }
 
-  /** Lists the pins, and forgets those that were removed or allocated to other peers. */
+  /** Lists the pins, and forgets those that were removed or allocated to other peers, unless the trash can return them. */
   async list(): Promise<CID[]> {
-    const { peerId, state } = this.#components
+    const { peerId, state, localTrash } = this.#components
     const cids: CID[] = []
     for (const cid of Array.from(this.#keys, pinKeyToCid)) {
       const pin = await state.get(cid)
-      if (pin === undefined || pin.type === 'meta-pin' || isRemotePin(pin, peerId)) await this.delete(cid)
-      else cids.push(cid)
+      if (pin !== undefined && pin.type !== 'meta-pin' && !isRemotePin(pin, peerId)) cids.push(cid)
+      else if ((await localTrash?.get(pinKey(cid))) === undefined) await this.delete(cid)
     }
     return cids
   }
