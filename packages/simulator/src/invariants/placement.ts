@@ -41,6 +41,8 @@ export class Placement {
   #changedAt = 0
   #hasRebalanced = false
   #hasRetried = false
+  /** True if repair has moved an erasure-coded shard off a crowded peer since the rebalancing began. */
+  #hasSpreadShard = false
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -100,17 +102,19 @@ export class Placement {
     const move = plan.moves.find(({ cid }) => this.#holdersOf(cidToText(cid)).length > 0)
     if (move !== undefined && !this.#hasRebalanced) {
       this.#hasRebalanced = true
+      this.#hasSpreadShard = false
       timeline.record(first.name, 'step', `rebalance with ${plan.moves.length} moves`)
       await first.call(({ repair }) => repair.startRebalance(plan))
       return `${first.name} is still rebalancing`
     }
     const { reasons } = await first.call(({ repair }) => repair.rebalanceProgress())
-    // A move fails if repair changes its pin concurrently. The operator then rebalances again.
-    if (move !== undefined && !this.#hasRetried && reasons.some((reason) => /the pin (has|was) changed/.test(reason))) {
+    // Repair can make a move fail, or change the balance after the plan. The operator then rebalances again.
+    const wasDisturbed = this.#hasSpreadShard || reasons.some((reason) => /the pin (has|was) changed/.test(reason))
+    if (move !== undefined && !this.#hasRetried && wasDisturbed) {
       this.#hasRetried = true
       this.#world.checks.applies('placement', { 'concurrent-repair': true })
       this.#hasRebalanced = false
-      return reasons.join('; ')
+      return ['repair has disturbed the rebalancing', ...reasons].join('; ')
     }
     const problem =
       this.#find(pinset, (pin, policy) => this.#violation(pin, policy, pinset)) ??
@@ -173,6 +177,7 @@ export class Placement {
     if (pin === undefined || (before !== undefined && before.metadata?.policy !== pin.metadata?.policy))
       this.#hasRebalanced = false
     if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') return void history.latest.delete(machine)
+    this.#hasSpreadShard ||= isCodedShard(pin) && controlOf(pin).leaving !== undefined
     const placement = [pin.timestamp.seconds, pin.allocations].join()
     // An upload chooses the peers of its shards at its start, and can then wait for a peer that has failed.
     const since =
