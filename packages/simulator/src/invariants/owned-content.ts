@@ -60,7 +60,7 @@ export class OwnedContent {
   }
 
   /** Records a write before the client sends it. */
-  begin(fields: Pick<Write, 'owner' | 'kind' | 'name' | 'origin' | 'until'>): Write {
+  begin(fields: Pick<Write, 'owner' | 'kind' | 'name' | 'origin' | 'until' | 'isClusterVersion'>): Write {
     const { owner, kind, origin } = fields
     const overrides = this.writes.filter((each) => each.owner === owner && each.seenAt.has(origin))
     const write: Write = { ...fields, startedAt: this.#now, overrides, seenAt: new Map() }
@@ -134,7 +134,8 @@ export class OwnedContent {
     }
     const claims = lastingWrites(this.writes).filter((each) => each.owner === OPERATOR)
     const isClaimed = pin !== undefined && pin.expireAt.seconds <= 0
-    if (isClaimed && restoredWrites(this.writes).some((each) => each.owner === OPERATOR)) return undefined
+    const isRestored = restoredWrites(this.writes).some((each) => each.owner === OPERATOR || each.isClusterVersion)
+    if (isClaimed && isRestored) return undefined
     const isDue = finalChecks.applies('owners', {
       'concurrent-claim': isClaimed && claims.some(isBinding),
       'failed-request': isClaimed && claims.length > 0

@@ -52,7 +52,7 @@ interface Choice {
   readonly expireAt: Time
 }
 
-type Effect = Pick<Write, 'owner' | 'kind' | 'until'> & { content: OwnedContent }
+type Effect = Pick<Write, 'owner' | 'kind' | 'until' | 'isClusterVersion'> & { content: OwnedContent }
 
 interface Action {
   readonly effects: readonly Effect[]
@@ -274,7 +274,7 @@ export class UserWorkload {
     const settings = { target: cidToText(content.root), name, keep: 1 } as NewAliasVersion
     return {
       effects: [
-        { content, owner: name, kind: 'create', until: Infinity },
+        { content, owner: name, kind: 'create', until: Infinity, isClusterVersion: !alias.includes(':') },
         ...pruned.map((each) => this.#removal(each, 'prune'))
       ],
       perform: ({ aliases }, abort) => aliases.set(alias, settings, abort)
