@@ -14,6 +14,7 @@ import type { Row, Run } from './lib/rows.ts'
 import type { Scenario } from './lib/scenario.ts'
 import { median } from './lib/statistics.ts'
 import { adds } from './scenarios/adds.ts'
+import { backup } from './scenarios/backup.ts'
 import { blocks } from './scenarios/blocks.ts'
 import { calls } from './scenarios/calls.ts'
 import { changes } from './scenarios/changes.ts'
@@ -57,6 +58,7 @@ const SCENARIOS: readonly Scenario[] = [
   raft,
   status,
   state,
+  backup,
   largePinset,
   scrape,
   requests,

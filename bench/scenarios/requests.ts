@@ -1,6 +1,5 @@
-import { Readable } from 'node:stream'
-import { pinKey } from '@ipfs-cluster/core/codec'
-import { CID } from 'multiformats/cid'
+import { hash } from 'node:crypto'
+import { BACKUP_FORMAT } from '@ipfs-cluster/api'
 import { pinnedCids } from '../../e2e/harness/pins.ts'
 import type { ImportedPeer } from '../lib/imported-peer.ts'
 import { importedPeer } from '../lib/imported-peer.ts'
@@ -10,6 +9,8 @@ import { median } from '../lib/statistics.ts'
 
 const SIZES = { small: [200], full: [100_000], large: [100_000] }
 const USERS = 10
+/** Pins in one restore. */
+const BATCH = 500
 const REPEATS = 21
 
 const scenario = importedPeer({ name: 'requests', sizes: SIZES, isHeld: true, measure })
@@ -23,16 +24,18 @@ export const requests: Scenario = {
 async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
   await peer.start()
   const send = async (path: string, init: object): Promise<string> => {
-    const response = await fetch(peer.rest + path, { duplex: 'half', ...init })
+    const response = await fetch(peer.rest + path, init)
     if (response.status !== 200) throw new Error(`${path}: ${response.status} ${await response.text()}`)
     return response.text()
   }
   const cids = [...(await pinnedCids(peer))]
-  // Otherwise, the peer would measure the pins and work through the new requests while the pages are timed.
-  await send('/records', { method: 'POST', body: cids.map(sizeRecordOf).join('') })
   await send('/users', { method: 'POST', body: '{"name":"user5"}' })
-  for (let user = 0; user < USERS; user++)
-    await send('/records', { method: 'POST', body: Readable.from(recordsOf(`user${user}`, cids)) })
+  // The response streams while the request is sent, which `fetch` does not support, so each request is small.
+  for (let first = 0; first < cids.length; first += BATCH) {
+    const body = backupOf(cids.slice(first, first + BATCH), first)
+    const results = await send('/backup/restore', { method: 'POST', body })
+    if (/"(failed|skipped)"/.test(results)) throw new Error(`the restore is incomplete: ${results.slice(0, 1000)}`)
+  }
   await settled(peer.daemon)
   const { token } = JSON.parse(await send('/tokens', { method: 'POST', body: '{"user":"user5"}' })) as { token: string }
   const figures: Figure[] = []
@@ -49,14 +52,14 @@ async function measure({ peer }: ImportedPeer): Promise<Figure[]> {
   return figures
 }
 
-function sizeRecordOf(cid: string): string {
-  return `${JSON.stringify({ key: `size:${pinKey(CID.parse(cid))}`, value: '{"bytes":1000}' })}\n`
-}
-
-function* recordsOf(owner: string, cids: readonly string[]): Generator<Buffer> {
-  for (const [n, cid] of cids.entries()) {
-    const id = (2 ** 46 + n).toString(16).padEnd(24, '0')
-    const value = JSON.stringify({ id, owner, cid, created: new Date(n), name: `file ${n}` })
-    yield Buffer.from(`${JSON.stringify({ key: `request:${owner}:${id}`, value })}\n`)
-  }
+/** @param first - the number of the first pin */
+function backupOf(cids: readonly string[], first: number): string {
+  const entries = cids.map((cid, i) => {
+    const n = first + i
+    const request = { id: (2 ** 46 + n).toString(16).padEnd(24, '0'), cid, created: new Date(n), name: `file ${n}` }
+    // Without a size, the peer would measure the pins while the pages are timed.
+    return { size: 1000, requests: Array.from({ length: USERS }, (_, user) => ({ ...request, owner: `user${user}` })) }
+  })
+  const text = [{ backup: BACKUP_FORMAT }, ...entries].map((line) => `${JSON.stringify(line)}\n`).join('')
+  return `${text}${JSON.stringify({ sha256: hash('sha256', text) })}\n`
 }
