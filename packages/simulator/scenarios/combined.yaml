@@ -16,6 +16,7 @@ pinWindow: 2s
 changes: 4
 changeKinds: [replace, move, set-replicas]
 userChanges: 25
+backups: 2
 faults: 5
 faultKinds:
   [

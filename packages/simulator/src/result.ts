@@ -27,9 +27,11 @@ export const EXEMPTIONS = {
   'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
   'concurrent-claim': 'The end of a claim of the operator is concurrent with another claim or a pin request.',
   'concurrent-conversion': 'A conversion of the pin is concurrent.',
-  'concurrent-repair': 'Repair changed a pin during the final rebalancing, which is then repeated once.',
+  'concurrent-repair':
+    'Repair changed a pin or moved a shard during the final rebalancing, which is then repeated once.',
   'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',
   'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
+  'restored-backup': 'The pin or its owner was removed, but a backup that had it was restored.',
   'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
   'no-redundancy':
     'The content has not reached its redundancy, or not regained it after an unpin or too many lost disks.',
@@ -77,6 +79,7 @@ export const MEASUREMENTS = {
   transitions: ['Transitions to another policy', ''],
   replacedPins: ['Replaced pins that were removed', ''],
   restores: ['Pins that were restored from the trash', ''],
+  restoredEntries: ['Entries that were restored from backups', ''],
   foldedChanges: ['Pinset changes in the largest history base', ''],
   prunedChanges: ['Old pinset changes that peers deleted', ''],
   baseJoins: ['Joins of a history base of the pinset', ''],

@@ -44,3 +44,4 @@ export function datastorePinState(init: DatastorePinStateInit): (components: Dat
   return (components) => new DatastorePinState(components, init)
 }
 export * from './ledger.ts'
+export { retentionOf } from './retention.ts'

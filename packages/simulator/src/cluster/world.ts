@@ -1,5 +1,5 @@
 import { cidToText, controlKey, controlOf } from '@ipfs-cluster/api'
-import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import type { BackupContent, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/peer'
 import type { Peer, PeerOverrides } from '@ipfs-cluster/core/peer'
@@ -26,6 +26,8 @@ const BOOTSTRAP_PEERS = 3
 
 /** Listeners run in the process that causes the event, so they must not wait for anything. */
 export interface WorldEvents {
+  /** A restore may have brought back this content of a backup. */
+  'backup:restored': { cid: string; content: BackupContent }
   added: Machine
   started: Machine
   exited: Machine

@@ -40,6 +40,8 @@ export class ChangeLog {
   /** Milliseconds from the start of a peer until it had applied the changes that it had missed. */
   readonly catchUpTimes: number[] = []
   readonly byCid = new Map<string, Change[]>()
+  /** The CIDs that a restore of a backup may have pinned again. */
+  readonly restored = new Set<string>()
   readonly #world: World
   /** By the number of the pin. */
   readonly #changes = new Map<number, Change[]>()
@@ -63,6 +65,7 @@ export class ChangeLog {
   constructor(world: World) {
     this.#world = world
     world.events.on('pinset', (event) => this.#onPinsetChange(event))
+    world.events.on('backup:restored', ({ cid }) => this.restored.add(cid))
     world.events.on('started', (machine) => this.#onStarted(machine))
     world.events.on('exited', (machine) => {
       this.#catchingUp.delete(machine)
@@ -158,6 +161,8 @@ export class ChangeLog {
   /** Yields the differences between a converged pinset and the acknowledged requests. */
   *check(pinset: ReadonlyMap<string, Pin>, checks = new Checks()): Generator<string, void> {
     for (const [cid, changes] of this.byCid) {
+      const mayBeBack = this.restored.has(cid) && pinset.has(cid) && changes.some(isRemoval)
+      if (mayBeBack && !checks.applies('acknowledged', { 'restored-backup': true })) continue
       const kept = pinset.has(cid) ? this.#kept.get(cid) : undefined
       const isDefeated = (each: Change): boolean =>
         each.kind === 'replacement' ||

@@ -36,6 +36,7 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
       const isChecked = world.finalChecks.applies('replacement', {
         'lost-change': change.isLost === true,
         'failed-request': !isAcknowledged(change),
+        'restored-backup': log.restored.has(cid) && pinset.has(cid),
         'canceled-replacement':
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||

@@ -1,5 +1,6 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
+import { retentionOf } from '@ipfs-cluster/core/state'
 import type { CID } from 'multiformats/cid'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
@@ -29,6 +30,8 @@ export class OwnedContent {
   readonly #pins = new Map<Machine, Pin | undefined>()
   /** The cuts at the start of each write. */
   readonly #cuts = new Map<Write, Cut[]>()
+  /** The owners without an expiry that a backup may have brought back: {@link OPERATOR}, and the names of requests. */
+  readonly #fromBackup = new Set<string>()
   /** The end of the guarantee for the bytes, and the reason why it does not cover an owner that lives longer. */
   #guarantee: { until: number; gap: Exemption } = { until: -Infinity, gap: 'late-owner' }
   /** The last time at which a disk with some of the bytes was lost. */
@@ -51,6 +54,11 @@ export class OwnedContent {
     world.events.on('directory:rollback', ({ machine, since }) => this.#forget(machine, since))
     world.events.on('directory:erased', (machine) => this.#forget(machine))
     world.events.on('node:erasing', (machine) => this.#checkLoss(machine))
+    world.events.on('backup:restored', ({ cid, content: { pin, requests } }) => {
+      if (cid !== cidToText(root)) return
+      if (pin !== undefined && retentionOf(pin).claim === Infinity) this.#fromBackup.add(OPERATOR)
+      for (const { name, expireAt } of requests) if (expireAt.isZero) this.#fromBackup.add(name)
+    })
     world.events.on('node:erased', () => this.#update())
   }
 
@@ -115,7 +123,10 @@ export class OwnedContent {
     )
     if (lost !== undefined) return `has lost the request ${lost.name}`
     const allowed = [...lastingWrites(this.writes), ...restoredWrites(this.writes)]
-    const ended = listed.find((write) => !allowed.includes(write)) ?? requests.find(({ replacedBy }) => replacedBy)
+    const isDue = ({ name }: Write): boolean =>
+      this.#world.finalChecks.applies('owners', { 'restored-backup': this.#fromBackup.has(name) })
+    const ended =
+      listed.find((write) => !allowed.includes(write) && isDue(write)) ?? requests.find(({ replacedBy }) => replacedBy)
     return ended && `still has the removed, replaced or expired request ${ended.name}`
   }
 
@@ -138,7 +149,8 @@ export class OwnedContent {
     if (isClaimed && isRestored) return undefined
     const isDue = finalChecks.applies('owners', {
       'concurrent-claim': isClaimed && claims.some(isBinding),
-      'failed-request': isClaimed && claims.length > 0
+      'failed-request': isClaimed && claims.length > 0,
+      'restored-backup': isClaimed && this.#fromBackup.has(OPERATOR)
     })
     if (!isDue) return undefined
     if (pin !== undefined) return 'has no owner, but is still pinned'

@@ -23,6 +23,7 @@ import type { Measurements, Sample, Violation } from '../result.ts'
 import { stepsOf } from '../scenario/generate.ts'
 import { isRequest } from '../scenario/steps.ts'
 import type { Step } from '../scenario/steps.ts'
+import { BackupWorkload } from './backup-workload.ts'
 import { Client } from './client.ts'
 import { CompactionCounts } from './compaction-counts.ts'
 import { UserWorkload } from './user-workload.ts'
@@ -52,6 +53,7 @@ export class Simulation {
   readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
+  readonly #backups: BackupWorkload | undefined
   readonly #compaction: CompactionCounts | undefined
   /** Measurements that are taken at the end of a phase. */
   readonly #measured: Measurements = {}
@@ -74,6 +76,7 @@ export class Simulation {
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world, this.#durability)
+    if (world.scenario.backups > 0) this.#backups = new BackupWorkload(world)
     if (world.scenario.history !== undefined) this.#compaction = new CompactionCounts(world)
   }
 
@@ -83,6 +86,7 @@ export class Simulation {
     await scheduler.sleep(scenario.warmup)
     await this.#placement?.start()
     await this.#users?.start()
+    this.#backups?.start()
     timeline.origin = scheduler.now
     fabric.bytes = 0
     void this.#observe()
@@ -140,6 +144,7 @@ export class Simulation {
       imbalance: stored === 0 ? undefined : fullest / (stored / sum(disks.map(({ total }) => total))),
       ...this.#compaction?.counts,
       ...this.#users?.counts,
+      ...this.#backups?.counts,
       ...this.#measured
     }
   }
@@ -267,7 +272,9 @@ export class Simulation {
       of('convergence', await this.#followers.check(first, pinset)) ??
       of(
         'lifecycle',
-        this.#client.pending > 0 ? 'a request has not returned after its client canceled it' : undefined
+        this.#client.pending + (this.#backups?.pending ?? 0) > 0
+          ? 'a request has not returned after its client canceled it'
+          : undefined
       ) ??
       of('acknowledged', this.#changes.check(pinset, world.finalChecks).next().value) ??
       of('owners', await this.#users?.check(pinset)) ??

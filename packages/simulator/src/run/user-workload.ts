@@ -112,8 +112,18 @@ export class UserWorkload {
       const aliases = await machine.call((cluster) => cluster.aliases.list())
       const unpruned = aliases.find((alias) => !isPruned(alias))
       if (unpruned !== undefined) return `${machine.name} still has a previous version of the alias ${unpruned.name}`
+      const reverted = aliases.find((alias) => this.#isReverted(alias))
+      if (reverted !== undefined) return `${machine.name} serves an outdated version of the alias ${reverted.name}`
     }
     return undefined
+  }
+
+  /** True if the current version is not that of the last deployment, although that has seen all others and no rival. */
+  #isReverted({ name, versions }: Alias): boolean {
+    const last = this.#versions.findLast(({ alias }) => alias === name)
+    const current = versions.find(({ state }) => state === 'current')
+    if (last === undefined || current === undefined || current.cid.equals(last.content.root)) return false
+    return last.content.isStored && last.content.live(Infinity).some(({ owner }) => owner === last.owner)
   }
 
   async #track(root: CID): Promise<OwnedContent> {
