@@ -1,3 +1,4 @@
+import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
@@ -31,6 +32,7 @@ export interface ControllersDependencies extends Omit<OperationsDependencies, 'a
   freshness: Freshness
   tracker: Pick<PinTracker, 'recoverAll'>
   known: Pick<KnownMembers, 'has' | 'roles' | 'isForgotten' | 'tags'>
+  clocks: () => ReadonlyMap<PeerId, unknown>
   blockWriter: ProvisionalPins
   capacity: Pick<Capacity, 'reclaimsTrash'>
 }
@@ -104,6 +106,7 @@ export function createControllers(
   const repair = new Repair(
     {
       ...memberCalls({ peers, consensus, metrics, known, trust, finder }),
+      clocks: dependencies.clocks,
       logger,
       runtime,
       consensus,

@@ -76,6 +76,8 @@ export interface RepairInit {
 }
 
 export interface RepairComponents extends MemberCalls {
+  /** The peers whose clocks differ from that of this one. @default none */
+  clocks?: () => ReadonlyMap<PeerId, unknown>
   logger: ComponentLogger
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'fault' | 'quorum'>
   writer: PinWriter

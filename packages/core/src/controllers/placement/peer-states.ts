@@ -33,6 +33,7 @@ export class PeerStates {
   readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
   readonly #offline = new Map<PeerId, OfflinePeer>()
+  #skewed: ReadonlySet<PeerId> = new Set()
   #hasSeenOthers = false
 
   constructor(
@@ -61,6 +62,20 @@ export class PeerStates {
   }
 
   /**
+   * Sets the peers that send pings, but with clock skew. They look offline, yet never count as down: if the clock of this
+   * peer is the wrong one, it would move all their replicas to itself.
+   */
+  setSkewed(peers: Iterable<PeerId>, now: number): void {
+    this.#skewed = new Set(peers)
+    for (const [peer, entry] of this.#offline) if (this.#isSkewed(peer)) entry.since = now
+  }
+
+  /** A drain proceeds in any case. */
+  #isSkewed(peer: PeerId): boolean {
+    return this.#skewed.has(peer) && this.#kindOf(peer) !== 'drain'
+  }
+
+  /**
    * State of a peer. For a peer that was never seen, the first call starts the time until it counts as down.
    *
    * @param forShards - applies the grace period of erasure-coded shards
@@ -68,7 +83,7 @@ export class PeerStates {
   get(peer: PeerId, now: number, forShards = false): PeerState {
     const kind = this.#kindOf(peer)
     if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
-    if (kind === 'maintenance') return 'expected'
+    if (kind === 'maintenance' || this.#isSkewed(peer)) return 'expected'
     if (!this.#isDown(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
       return 'expected'
     return kind === 'drain' || kind === 'lost' ? 'leaving' : 'down'

@@ -477,6 +477,7 @@ export class Repair implements ClusterRepair {
     const members = (await this.#components.livePeers()).filter(hasNode)
     const now = performance.now()
     const returned = this.#states.update(peerId, members, now, hasNode(peerId))
+    this.#states.setSkewed(this.#components.clocks?.().keys() ?? [], now)
     const owners = [consensus.leader, ...ownership.candidates()].join()
     if (returned.length > 0 || owners !== this.#owners) this.#resync()
     this.#owners = owners

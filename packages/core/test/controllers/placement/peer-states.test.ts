@@ -7,6 +7,16 @@ function createStates(schedulingStates: Record<string, SchedulingKind> = {}): Pe
 }
 
 describe('PeerStates', () => {
+  it('does not count a peer as down while only clock skew invalidates its pings', () => {
+    const states = createStates()
+    states.update('me', ['a'], 0)
+    states.update('me', [], 10)
+    states.setSkewed(['a'], 1000)
+    expect(states.get('a', 2000)).toBe('expected')
+    states.setSkewed([], 1050)
+    expect([states.get('a', 1050), states.get('a', 1100)]).toEqual(['expected', 'down'])
+  })
+
   it('counts a peer as down once it has been offline for too long, and as online at once', () => {
     const states = createStates()
     states.update('me', ['a', 'b'], 0)
