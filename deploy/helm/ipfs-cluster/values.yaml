@@ -20,7 +20,7 @@ drain:
   toMinimum: false
 
 backup:
-  # -- Export the pinset and the records to a volume with a CronJob. The backups do not include the content.
+  # -- Back up the pinset, users, aliases and policies to a volume with a CronJob. The backups do not include the content.
   enabled: false
   schedule: '15 3 * * *'
   # -- Number of backups to keep.

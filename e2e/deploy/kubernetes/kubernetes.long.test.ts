@@ -68,7 +68,7 @@ needs('kubernetes').describe('the Helm chart on Kubernetes', () => {
       expect(await release.helm('test', '--logs')).toContain('ipfs-cluster-2 is ready and reaches all 3 pods')
       files.push(await add(release), await add(release, 1, 2))
       await release.exec(0, 'ctl user add alice')
-      expect(await release.backUp()).toMatch(/\b2 backup-\w+\/pinset.json\s+[1-9]\d* backup-\w+\/records.json/)
+      expect(await release.backUp()).toMatch(/backup-\w+\.json: .*"pins":2,"records":[1-9]/)
 
       // One pod can neither store two replicas nor form a quorum of three members.
       await expect(release.upgrade('replicas=1,drain.timeoutSeconds=15')).rejects.toThrow('pre-upgrade')
