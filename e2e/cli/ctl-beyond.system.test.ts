@@ -53,21 +53,20 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     )
   })
 
-  it('exports the pinset of the running peer', async () => {
-    const path = join(directory.path, 'pins.json')
-    expect(await ctl('state', 'export', '-f', path)).toEqual({ code: 0, stdout: '', stderr: '' })
-    const exported = readFileSync(path, 'utf8')
-    expect(exported.match(/"listed"/g)).toHaveLength(CIDS.length)
-    expect((await ctl('state', 'export')).stdout.split('\n').sort()).toEqual(exported.split('\n').sort())
+  it('backs up the running peer', async () => {
+    const path = join(directory.path, 'backup.json')
+    expect(await ctl('backup', 'create', path)).toEqual({ code: 0, stdout: '', stderr: '' })
+    expect(readFileSync(path, 'utf8').match(/"listed"/g)).toHaveLength(CIDS.length)
   })
 
   it('writes its output exactly once to a slow pipe', async () => {
     const script = '"$0" "$@" | "$NODE" --eval "$READER"'
     const env = { NODE: process.execPath, READER: SLOW_READER }
     for (let run = 0; run < 8; run++) {
-      const args = ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl'), ...host(), 'state', 'export']
+      const args = ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl'), ...host(), 'backup', 'create', '-']
       const { stdout } = await runProgram('/bin/sh', args, { env })
-      expect(stdout.match(/\n/g)).toHaveLength(CIDS.length)
+      // A backup has a header and a footer.
+      expect(stdout.match(/\n/g)).toHaveLength(CIDS.length + 2)
     }
   })
 

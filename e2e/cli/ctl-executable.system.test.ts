@@ -30,7 +30,7 @@ needs('bun').describe('the executable of ipfs-cluster-ctl', () => {
       ['version'],
       ['pin', 'ls'],
       ['--enc', 'json', 'pin', 'ls'],
-      ['state', 'export'],
+      ['backup', 'restore', import.meta.filename],
       ['status', 'no CID'],
       ['help', 'pin']
     ]

@@ -82,14 +82,12 @@ needs('namespaces').describe('the operational lifecycle of a cluster', () => {
   })
 
   it('restores a backup on new machines', async () => {
-    await succeeds(at(0), 'state', 'export', '--file', backup)
+    await succeeds(at(0), 'backup', 'create', backup)
     await using others = new TestCluster({ env: SOON })
-    for (let i = 0; i < 2; i++) {
-      const peer = await others.make(OUR_BINS, await machines.add())
-      if (i === 0) expect(await peer.service(['state', 'import', '-f', backup])).toMatchObject({ code: 0 })
-      await others.join(peer)
-    }
-    await everyPin(cids, { peers: others.peers, asked: others.at(1) }, ({ live }) => live === 2, 90_000)
+    for (let i = 0; i < 3; i++) await others.add(OUR_BINS, await machines.add())
+    await others.settled()
+    await succeeds(others.at(0), 'backup', 'restore', backup)
+    await everyPin(cids, { peers: others.peers, asked: others.at(1) }, ({ live }) => live === 3, 90_000)
   })
 
   function at(index: number): Peer {

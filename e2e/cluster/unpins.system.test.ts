@@ -42,7 +42,7 @@ describe('an IPFS node eventually unpins', () => {
     await until(async () => (await statusOf(cids[0] ?? '')) === 'unpinned')
   })
 
-  it('pins that an import omits', async () => {
+  it('but not for pins that an import omits', async () => {
     const [kept = ''] = await pinMany(peer, 'import', 50)
     await until(async () => ipfs.pinned === 50)
     await peer.stop()
@@ -50,7 +50,10 @@ describe('an IPFS node eventually unpins', () => {
     const line = stdout.split('\n').find((each) => each.includes(kept)) ?? ''
     expect((await peer.service(['state', 'import', '-f'], line)).code).toBe(0)
     await peer.start('rest')
-    await until(async () => ipfs.pinned === 1, 10_000)
-    expect(await statusOf(kept)).toBe('pinned')
+    await until(async () => (await statusOf(kept)) === 'pinned')
+    // Any unpin from the start would precede this one.
+    await unpin(peer, kept)
+    await until(async () => (await statusOf(kept)) === 'unpinned' && ipfs.pinned < 50)
+    expect(ipfs.pinned).toBe(49)
   })
 })

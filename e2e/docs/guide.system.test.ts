@@ -38,6 +38,24 @@ const MIRRORED_NODE = `
   ipfs daemon > kubo.log 2>&1 &
   until grep -qs 'Daemon is ready' kubo.log || ! kill -0 $!; do sleep 0.1; done`
 
+/** Creates users, a policy, an alias with two versions, and encrypted and erasure-coded content. */
+const DRILL_CONTENT = `
+  ctl() { ipfs-cluster-ctl "$@"; }
+  for user in ops:admin primary:viewer alice:user; do
+    ctl user add \${user%:*} --role \${user#*:}
+    ctl token create --user \${user%:*} > \${user%:*}.token
+  done
+  head -c 2M /dev/urandom > coded
+  for name in private notes old page; do head -c 300K /dev/urandom > $name; done
+  sha256sum coded private notes page > SHA256SUMS
+  ctl policy set everywhere --rmin 3
+  ctl key new --key-file key.txt
+  ctl add -Q --name coded --erasure --data-shards 2 --parity-shards 1 coded > coded.cid
+  ctl add -Q --name private --policy everywhere --encrypt --key-file key.txt private > private.cid
+  ctl --token $(cat alice.token) add -Q --name notes notes > notes.cid
+  ctl --token $(cat alice.token) add --alias www --name first --wait old
+  ctl --token $(cat alice.token) add --alias www --name second --wait page`
+
 /** Timeout for one guide, in milliseconds. */
 const TIMEOUT = 240_000
 
@@ -48,17 +66,31 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
+  'how-to/backup': {
+    'Create a backup': fillCluster,
+    'Copy the content offsite': () => exposeApis('node1'),
+    'Restore from the trash': removePin,
+    'Restore from a backup': removePin,
+    'Recover from total loss': () => machines.run('node1', 'ipfs-cluster-ctl pin ls --name hello | grep hello'),
+    'Restore the pins and users': replaceAllMachines,
+    'Restore the content': () => machines.run('node1', 'export CLUSTER_TOKEN=$(cat ops.token)')
+  },
   'how-to/cluster-of-clusters': {
     'Create the parent peers': () => deploy('node4', asSinglePeer)
   },
   'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
-  'how-to/disaster-recovery': { 'Import the pinset': replaceAllMachines },
   'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
   'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
   'how-to/leave-a-pinning-service': {
     'Preview the import': async () => {
-      await machines.run('node4', 'echo logo > logo; ipfs-cluster-ctl add --name logo --wait logo')
+      await deploy('node4', asSinglePeer)
+      await exposeApis('node4')
+      await machines.write('node4', 'hello', (await machines.run('node1', 'cat hello.txt')).trimEnd())
+      await machines.run(
+        'node4',
+        'echo logo > logo; for name in hello logo; do ipfs-cluster-ctl add --name $name --wait $name; done'
+      )
       await machines.write('node1', 'service.token', 'secret')
     }
   },
@@ -66,18 +98,6 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Write the script': async () => {
       await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${MIRRORED_NODE}`)
       await machines.write('node1', 'kubo.token', 'secret')
-    }
-  },
-  'how-to/offsite-backup': {
-    'Create the backup': async () => {
-      await deploy('node4', asSinglePeer)
-      await Promise.all(['node1', 'node4'].map(exposeApis))
-      await machines.write('node4', 'primary.token', 'secret')
-    },
-    'Restore the content': async () => {
-      await Promise.all(NODES.map((name) => machines.destroy(name)))
-      await deploy('node1', asSinglePeer)
-      await machines.write('node1', 'backup.token', 'secret')
     }
   },
   'how-to/pinning-service': {
@@ -102,24 +122,6 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Remove the old member': () => machines.destroy('node3'),
     'Add the new member': () => install('node4')
   },
-  'how-to/restore': {
-    'Restore from the trash': () => removePin(),
-    'Import the backup': async () => {
-      // Restore the file of the cron job, which runs with a short search path.
-      await machines.run(
-        'node3',
-        "sed -E 's/^(\\S+ ){5}root //' /etc/cron.d/ipfs-cluster | env -i PATH=/usr/bin:/bin sh"
-      )
-      await machines.write('node1', 'pinset.json', await machines.run('node3', 'cat /var/backups/pinset.json'))
-      await removePin()
-    }
-  },
-  'how-to/restore-raft': {
-    'Stop all members': async () => {
-      await copy('pinset.json', 'pinset.json')
-      await removePin()
-    }
-  },
   'how-to/reverse-proxy': { 'Configure nginx': () => machines.run('node2', PROXY_HOST) },
   'how-to/tls': { 'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt') },
   'how-to/troubleshoot': {
@@ -140,6 +142,9 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   }
 }
 
+/** Checks of the result of a guide that its own commands do not make. */
+const CHECKS: Readonly<Record<string, () => Promise<void>>> = { 'how-to/backup': checkRecovery }
+
 needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
   describe.each(Object.entries(SCENARIOS))('about %s', (_, guides) => {
     beforeAll(async () => {
@@ -158,6 +163,7 @@ needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'ope
         }
         // A renamed heading must not silently disable a preparation.
         expect([...pending.keys()]).toEqual([])
+        await CHECKS[guide]?.()
       },
       TIMEOUT
     )
@@ -210,14 +216,40 @@ async function removePin(): Promise<void> {
   await machines.run('node1', "ipfs-cluster-ctl pin rm --wait $(ipfs-cluster-ctl pin ls --name hello | cut -d' ' -f1)")
 }
 
-/** Deploys a new cluster. Only the backup and the original of the pinned file survive. */
+/** Adds every kind of content and record that a backup has to bring back. */
+async function fillCluster(): Promise<void> {
+  await machines.run('node1', DRILL_CONTENT)
+  await machines.write('node4', 'primary.token', await machines.run('node1', 'cat primary.token'))
+}
+
+/** Deploys a new cluster that requires credentials. Only the backup, the key, the tokens and the offsite cluster survive. */
 async function replaceAllMachines(): Promise<void> {
-  const files = new Map<string, string>()
-  for (const path of ['pinset.json', 'hello.txt']) files.set(path, await machines.run('node1', `cat ${path}`))
-  await Promise.all(NODES.map((name) => machines.destroy(name)))
-  await Promise.all(NODES.map((name) => deploy(name, withOtherSecret)))
-  for (const name of NODES) await untilUp(name)
-  for (const [path, text] of files) await machines.write('node1', path, text)
+  const saved = await machines.run('node1', 'tar -cz backup.json key.txt *.token *.cid SHA256SUMS | base64')
+  await Promise.all([...NODES, 'node5'].map((name) => machines.destroy(name)))
+  const init = 'echo "$PASSWORD" | ipfs-cluster-service --config /var/lib/ipfs-cluster access init --password-file -'
+  const edit = (code: string): string =>
+    withOtherSecret(code).replace(/^systemctl/m, () => `PASSWORD=the-new-password\n${init}\nsystemctl`)
+  await Promise.all(NODES.map((name) => deploy(name, edit)))
+  await machines.write('node1', 'saved', saved)
+  await machines.run('node1', 'base64 -d saved | tar -xz; echo secret > offsite.token')
+  const overview = 'ipfs-cluster-ctl --basic-auth "admin:$PASSWORD" --force-http overview'
+  await until(async () => (await machines.run('node1', overview)).includes('3 of 3 peers up'))
+}
+
+/** Reads all content without the offsite cluster, so that only the new IPFS nodes can supply it. */
+async function checkRecovery(): Promise<void> {
+  await machines.destroy('node4')
+  await machines.run(
+    'node1',
+    `for name in coded private notes; do ipfs-cluster-ctl get --key-file key.txt -o $name $(cat $name.cid); done
+     ipfs-cluster-ctl get -o page @alice:www
+     sha256sum -c SHA256SUMS`
+  )
+  const asAlice = 'ipfs-cluster-ctl --token $(cat alice.token)'
+  expect(await machines.run('node1', `${asAlice} pin ls`)).toContain('| notes |')
+  expect(await machines.run('node1', `${asAlice} alias log www`)).toMatch(/second[^]*first/)
+  expect(await machines.run('node1', 'ipfs-cluster-ctl policy ls')).toContain('everywhere')
+  expect(await machines.run('node1', 'ipfs-cluster-ctl pin ls --meta policy=everywhere')).toContain('| private |')
 }
 
 /** Saves the modules of the plugin guide, and merges its settings into service.json. */

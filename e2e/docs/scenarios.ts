@@ -31,11 +31,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     DEPLOYMENT_GUIDE,
     ...howTo('upgrade', 'maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'troubleshoot')
   ],
-  backups: [
-    DEPLOYMENT_GUIDE,
-    ...howTo('backup', 'restore', 'disaster-recovery'),
-    ...howTo('offsite-backup', 'leave-a-pinning-service', 'mirror-a-node')
-  ],
+  backups: [DEPLOYMENT_GUIDE, ...howTo('leave-a-pinning-service', 'mirror-a-node', 'backup')],
   security: [
     DEPLOYMENT_GUIDE,
     ...howTo('private-network', 'revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'replace-an-identity'),
@@ -43,7 +39,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   ],
   followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster', 'pinning-ring')],
   topology: [DEPLOYMENT_GUIDE, ...howTo('placement-policies', 'multi-region', 'cluster-of-clusters', 'plugins', 'nat')],
-  Raft: howTo('raft', 'troubleshoot-raft', 'restore-raft', 'replace-a-raft-member', 'quorum-loss')
+  Raft: howTo('raft', 'troubleshoot-raft', 'replace-a-raft-member', 'quorum-loss')
 }
 
 function howTo(...names: readonly string[]): string[] {

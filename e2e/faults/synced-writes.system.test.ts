@@ -88,7 +88,9 @@ class TracedPeer {
   async send(line: string, content?: object, success = /^HTTP\/1.1 2/): Promise<Acknowledgment> {
     const [method, url = '', token] = line.split(' ')
     const payload =
-      content instanceof FormData || content === undefined ? new Response(content) : Response.json(content)
+      content instanceof FormData || content instanceof Blob || content === undefined
+        ? new Response(content)
+        : Response.json(content)
     const bytes = await payload.bytes()
     const target = new URL(url, this.peer.rest)
     const credentials = token === undefined ? AUTHORIZATION : { authorization: `Bearer ${token}` }
@@ -217,16 +219,26 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it('users and tokens', async () => {
-      const [user, name, imported] = [unique(), unique(), unique()]
+      const [user, name] = [unique(), unique()]
       await change(RECORDS, user, 'POST /users', { name: user })
       await change(RECORDS, 'viewer', `PATCH /users/${user}`, { role: 'viewer' })
       const { id } = JSON.parse(await change(RECORDS, name, 'POST /tokens', { user, name })) as { id: string }
       await change(RECORDS, id, `DELETE /tokens/${id}`)
       await send('POST /tokens', { user })
       await change(RECORDS, 'revoked-family:', `DELETE /users/${user}/tokens`)
-      const line = (await send('GET /records')).body.split('\n').find((each) => each.includes(`"user:${user}"`))
-      await change(RECORDS, imported, 'POST /records', JSON.parse(line!.replaceAll(user, imported)) as object)
       await change(RECORDS, user, `DELETE /users/${user}`)
+    })
+
+    it('entries of a restore', async () => {
+      const [user, name, otherUser, cid] = [unique(), unique(), unique(), await stored()]
+      await send('POST /users', { name: user })
+      await send(`POST /pins/${cid}?name=${name}`)
+      await waitFor(`/pins/${cid}`, '"pinned"')
+      const backup = (await send('GET /backup')).body.replaceAll(user, otherUser)
+      await send(`DELETE /pins/${cid}`)
+      await waitFor(`/allocations/${cid}`, '"code":404')
+      await change(log, name, `POST /backup/restore?cids=${cid}`, new Blob([backup]), /"restored"/)
+      await change(RECORDS, otherUser, `POST /backup/restore?users=${otherUser}`, new Blob([backup]), /"restored"/)
     })
 
     it('pin requests of a user', async () => {
