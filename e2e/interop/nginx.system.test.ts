@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { parseCid } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -35,7 +36,9 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   recoverAll: (client) => client.recoverAll(),
   pinBatch: (client) => client.pinBatch([]),
   backup: (client) => client.backup(),
-  backupRestore: (client) => client.restore(client.backup()),
+  backupRestore: (client) => client.restore(Readable.from([Buffer.from('{}\n')])),
+  trash: (client) => client.trash.list(),
+  untracked: (client) => client.untracked(),
   users: (client) => client.access.users(),
   tokens: (client) => client.access.tokens(),
   pinRequests: (client) => client.access.requests(),
