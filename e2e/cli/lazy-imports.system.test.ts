@@ -130,6 +130,8 @@ const SCENARIOS: Record<string, Scenario> = {
 
   async 'blocks in S3'(env, stack) {
     const garage = stack.use(await Garage.start())
+    const requests: string[] = []
+    garage.onRequest = (request) => void requests.push(request)
     const peer = await stack.use(new TestCluster({ env })).add(OUR_BINS, {
       ...EMBEDDED,
       env: {
@@ -142,7 +144,7 @@ const SCENARIOS: Record<string, Scenario> = {
       }
     })
     // The node starts only if it can take the lease of the bucket.
-    expect(garage.requests).toContainEqual(expect.stringContaining('prefix=node'))
+    expect(requests).toContainEqual(expect.stringContaining('prefix=node'))
     expect(await peer.stop()).toBe(0)
   }
 }

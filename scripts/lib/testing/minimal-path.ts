@@ -4,7 +4,7 @@ import { findProgram } from './prerequisites.ts'
 
 /** The shell, and the basic utilities that the launchers in `packages/*\/bin` and short test scripts use. Jest runs
  * Git for `--watch`. */
-const UTILITIES = ['sh', 'cat', 'head', 'mkfifo', 'readlink', 'rmdir', 'git']
+const UTILITIES = ['sh', 'cat', 'head', 'mkdir', 'mkfifo', 'readlink', 'rmdir', 'git']
 
 /** Without `/proc`, the harness finds processes with these. Both are part of macOS. */
 const PROCESS_TOOLS = process.platform === 'linux' ? [] : ['pgrep']

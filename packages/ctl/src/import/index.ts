@@ -40,8 +40,7 @@ export async function importPins(init: ImportInit): Promise<void> {
   const run: ImportRun = { ...init, inventory, listed: new FingerprintSet(), failed: new FingerprintSet() }
   await using work = new Spool()
   for await (const pin of distinctPins(run)) {
-    const shortfall = inventory.shortfall(pin.cid)
-    const mayRetry = shortfall === 'missing' || (shortfall === 'pending' && run.gateway !== undefined)
+    const mayRetry = inventory.shortfall(pin.cid) !== undefined
     if (mayRetry || !inventory.isUpToDate(pin)) await work.add(newPin(run, pin))
   }
   await transfer(run, inStrongestMode(run, work), work.size)

@@ -102,13 +102,13 @@ async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
   if (current !== undefined && isImported(current))
     await destination.change(current, { ...(origins?.length && { origins }), ...(gateway && { metadata: UPLOADED }) })
   else if (current !== undefined && gateway === undefined && lacksOrigins(current, wanted))
-    await destination.change(current, { origins })
+    await destination.change(current, { origins: [...(origins ?? []), ...(current.origins ?? [])] })
   await destination.recover(pin)
 }
 
-/** True if a pin has no address from which its peers could fetch the content, as after a restore, but the source has one. */
-function lacksOrigins(pin: Pin, wanted: Pin): boolean {
-  return !pin.origins?.length && Boolean(wanted.origins?.length)
+/** True if the source has addresses, but a pin has none of them, as after a restore. */
+function lacksOrigins({ origins: own }: Pin, { origins }: Pin): boolean {
+  return Boolean(origins?.length) && origins?.some((origin) => own?.includes(origin)) !== true
 }
 
 async function* counted({ report }: ImportRun, car: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -23,9 +23,10 @@ it('limits new tokens, sessions and keys, but neither revocations nor other user
   expect((await served.root.rest('POST /tokens', { user: user.name })).status).toBe(200)
 
   expect((await user.rest(`DELETE /tokens/${id}`)).status).toBe(200)
-  const { text } = await served.root.rest('GET /records')
+  const entries = async (): Promise<unknown[]> => (await served.root.rest('GET /backup')).lines.slice(1, -1)
+  const before = await entries()
   await user.rest(`DELETE /tokens/${id}`)
-  expect((await served.root.rest('GET /records')).text).toBe(text)
+  expect(await entries()).toEqual(before)
   now += 1000
   expect((await user.rest('POST /token')).status).toBe(200)
 })

@@ -13,7 +13,7 @@ it('accepts a token as the password of any name, and stores only its hash', asyn
   const { name, token } = await served.user()
   const { lines } = await served.session(`Basic ${btoa(`root:${token}`)}`).rest('GET /whoami')
   expect(lines).toMatchObject([{ name, role: 'user' }])
-  expect((await served.root.rest('GET /records')).text).not.toContain(token.slice(-48))
+  expect((await served.root.rest('GET /backup')).text).not.toContain(token.slice(-48))
   expect((await served.root.rest('GET /tokens')).text).not.toContain('hash')
 })
 
@@ -54,14 +54,15 @@ it('ends the sessions of a revoked token, and a backup does not restore it', asy
   const backup = (await served.root.rest('GET /records')).text
   expect(await statusOf(user, `DELETE /tokens/${user.id}`)).toBe(200)
   await served.root.rest('POST /tokens', { user: user.name })
-  expect((await served.root.rest('POST /records', backup)).lines).toMatchObject([{ added: 3 }])
+  const { lines } = await served.root.rest('POST /backup/restore', backup)
+  expect(lines).toContainEqual(expect.objectContaining({ subject: `token:${user.id}`, outcome: 'skipped' }))
   expect([await statusOf(user), await statusOf(session)]).toEqual([401, 401])
 })
 
 it.each(['{"key":"user:a","value":"{}"}', '{"key":"a/b","value":""}', '{"key":'])(
   'rejects the backup %s',
   async (text) => {
-    expect(await statusOf(served.root, 'POST /records', text)).toBe(400)
+    expect(await statusOf(served.root, 'POST /backup/restore', text)).toBe(400)
   }
 )
 
