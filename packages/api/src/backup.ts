@@ -56,6 +56,8 @@ export interface BackupFooter extends Infer<typeof BackupFooter> {}
 export const BackupFooter = struct('BackupFooter', {
   /** SHA-256 hash of all preceding lines, in hexadecimal. */
   sha256: field('sha256', text),
+  /** The peer, a space, and a random ID that changes when that peer loses its datastore. */
+  source: field('source', text),
   /** Number of pins, without shards. */
   pins: field('pins', unsigned),
   /** Number of records, without pin requests and sizes. */

@@ -12,6 +12,7 @@ import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { KnownMembers } from '../members/known-members.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
+import type { LedgerStore } from '../state/index.ts'
 import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
@@ -35,6 +36,7 @@ export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'ad
   events: EventBus<ClusterEvents>
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'versions' | 'caughtUp' | 'hasLoss'>
+  datastore: LedgerStore
   writer: PinWriter
   records: Records
   schedulingStates: SchedulingStates
@@ -154,7 +156,7 @@ export function createOperations(
   const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
   const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, removals })
   const isMember = (peer: PeerId): boolean => dependencies.known.has(peer) || peers.livePeers().includes(peer)
-  const backups = new Backups({ ...stores, peerId, consensus, ipfs, denials, owners, table, isMember })
+  const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, isMember })
   return {
     confirmations,
     childPins,

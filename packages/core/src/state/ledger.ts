@@ -9,6 +9,8 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
 const LEDGERS = {
   /** Added content whose pin has not arrived, by CID. */
   added: { sync: true },
+  /** The ID by which backups show that the datastore was replaced. */
+  backup: { sync: true },
   /** Pins with damage that is not repaired yet. */
   damaged: { sync: true },
   /** The pins that each peer lacked when it went down. */

@@ -1,7 +1,7 @@
 import { hash, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { parseCid, Time } from '@ipfs-cluster/api'
+import { parseCid, Policy, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
@@ -107,6 +107,18 @@ describe('a restore into the same cluster', () => {
     expect(histories.map(({ lines }) => lines[0].versions.length)).toEqual([2, 1])
   })
 
+  it('makes a direct pin recursive again, and revives a removed policy', async () => {
+    const cid = await add()
+    await live.cluster.policies.set(Policy.fromJSON({ name: 'gold', replicas: { min: 1, max: 1 } }))
+    const file = await backUp()
+    await ctl(`pin rm ${cid}`)
+    await ctl(`pin add --no-status --mode direct ${cid}`)
+    expect((await ctl('policy rm gold')).status).toBe(0)
+    await ctl(`backup restore ${file}`)
+    expect((await pinOf(cid))?.mode).toBe('recursive')
+    expect((await live.root.rest('GET /policies/gold')).lines[0].removed).toBeFalsy()
+  })
+
   it('restores expired pins only with --expired', async () => {
     const cid = await add(live.root, 'expire-at=2999-01-01T00:00:00Z')
     const file = await backUp()
@@ -193,6 +205,14 @@ describe('bad input', () => {
     const { status, stdout } = await ctl(`backup restore ${file}`)
     expect([status, stdout.match(/failed +line \d/g)?.length]).toEqual([2, invalid.length])
     expect(await pinOf(cid)).toBeDefined()
+  })
+
+  it('keeps a file that has more pins than a peer with a new datastore', async () => {
+    const cid = await add()
+    const file = await backUp()
+    await ctl(`pin rm ${cid}`)
+    await live.datastore.delete('/ts/backup/id')
+    expect(await ctl(`backup create ${file}`)).toMatchObject({ status: 2, stderr: expect.stringContaining('was kept') })
   })
 
   it('keeps the previous file if the peer is empty or refuses', async () => {

@@ -142,7 +142,10 @@ export class StoreGuard {
       : `${location} ${PROBLEMS[fault]}`
     const discard =
       name === 'records' ? `mv ${location} ${location}.old` : `ipfs-cluster-service -c ${this.#directory} state cleanup`
-    const alternative = fault === 'missing' ? '' : `, or "rm ${this.#file}" to use the directory as it is`
+    const alternative =
+      fault === 'missing'
+        ? ''
+        : `, or "rm ${this.#file}" to use the directory as it is, with its outdated expiries and removals`
     return new ClusterError(
       'ERR_STORE_LOST',
       `${problem}. Check the volume and the configuration. To accept the loss, run "${discard}"${alternative}`

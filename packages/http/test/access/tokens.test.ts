@@ -51,7 +51,7 @@ it.each([{ scop: 'read-only' }, { scope: 'readonly' }, { expires_in: 0 }, { expi
 it('ends the sessions of a revoked token, and a backup does not restore it', async () => {
   const user = await served.user()
   const session = sessionOf(await sessionOf(await user.rest('POST /token')).rest('POST /token'))
-  const backup = (await served.root.rest('GET /records')).text
+  const backup = (await served.root.rest('GET /backup')).text
   expect(await statusOf(user, `DELETE /tokens/${user.id}`)).toBe(200)
   await served.root.rest('POST /tokens', { user: user.name })
   const { lines } = await served.root.rest('POST /backup/restore', backup)

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import {
   BACKUP_FORMAT,
   BackupEntry,
@@ -18,8 +18,8 @@ import { SIZES } from '../../consensus/records/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { asRequested, isChildPin, isRequested, policyNameOf } from '../../state/index.ts'
-import type { PinState, StoredPin } from '../../state/index.ts'
+import { asRequested, isChildPin, isRequested, Ledger, policyNameOf } from '../../state/index.ts'
+import type { LedgerStore, PinState, StoredPin } from '../../state/index.ts'
 import type { Version } from '../aliases/history.ts'
 import type { AliasTable } from '../aliases/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
@@ -39,6 +39,7 @@ const NO_ENTRY: BackupEntry = BackupEntry.fromJSON({})
 
 export interface BackupsComponents extends RestoreComponents {
   peerId: PeerId
+  datastore: LedgerStore
   consensus: Pick<Consensus, 'caughtUp' | 'hasLoss'>
   state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listStored'>
   pinning: RestoreComponents['pinning'] & Pick<Pinning, 'checkWritable'>
@@ -49,7 +50,7 @@ export interface BackupsComponents extends RestoreComponents {
 }
 
 /** The counts of a running backup. */
-interface Run extends AbortOptions, Omit<BackupFooter, 'sha256'> {}
+interface Run extends AbortOptions, Omit<BackupFooter, 'sha256' | 'source'> {}
 
 /** Creates and restores backups of the pinset and the records. See `ClusterBackup` for the methods. */
 export class Backups {
@@ -75,7 +76,16 @@ export class Backups {
       hash.update(text)
       if (text !== '') yield text
     }
-    yield BackupFooter.toLine({ ...run, sha256: hash.digest('hex') })
+    yield BackupFooter.toLine({ ...run, sha256: hash.digest('hex'), source: `${peer} ${await this.#datastoreId()}` })
+  }
+
+  async #datastoreId(): Promise<string> {
+    const ledger = new Ledger(this.#components.datastore, 'backup')
+    const stored = await ledger.get('id')
+    const id = stored ?? randomUUID()
+    // A full disk must not prevent a backup.
+    if (stored === undefined) await ledger.put('id', id).catch(() => {})
+    return id
   }
 
   /** @param options - `notAfter` is the expiry of the credentials in Unix milliseconds, which no token may outlive */

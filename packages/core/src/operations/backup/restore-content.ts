@@ -1,5 +1,13 @@
-import { clientMetadata, Time, withControl } from '@ipfs-cluster/api'
-import type { BackupContent, PeerId, Pin, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, Time, withControl } from '@ipfs-cluster/api'
+import type {
+  BackupContent,
+  PeerId,
+  Pin,
+  PinChanges,
+  PinRequest,
+  RestoreOptions,
+  RestoreResult
+} from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
@@ -42,7 +50,7 @@ export interface ContentRestoreComponents {
   isMember: (peer: PeerId) => boolean
 }
 
-export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, 'expired' | 'dryRun'> {
+export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, 'cids' | 'expired' | 'dryRun'> {
   /** False if only the content of users is restored. */
   includesOperator: boolean
   /** True if the backup has a denial of the CID. */
@@ -89,10 +97,11 @@ export class ContentRestore {
 
   /** An alias that exists gets no further versions, because one of them could go live. */
   async restoreAlias(name: string, versions: readonly BackupContent[]): Promise<Outcome> {
-    const { table, requests } = this.#components
+    const { state, table, requests } = this.#components
     const { versions: existing, current } = table.history(name)
     const wanted: PinRequest[] = []
     const outcomes: Outcome[] = []
+    const unpinned: CID[] = []
     for (const content of versions) {
       const [version] = content.requests
       if (version === undefined) continue
@@ -100,7 +109,7 @@ export class ContentRestore {
       const isAhead =
         stored !== undefined && current !== undefined && existing.indexOf(stored) < existing.indexOf(current)
       if (stored === undefined ? existing.length > 0 : isAhead && stored.failure !== '') {
-        outcomes.push({ outcome: 'skipped', reason: 'the alias has other versions now, and stays as it is' })
+        if (version.failure === '' && !(await state.has(version.cid))) unpinned.push(version.cid)
         continue
       }
       const missing = await this.#missing(content.requests)
@@ -114,6 +123,12 @@ export class ContentRestore {
       if (stored === undefined || failure === '') wanted.push(...missing.requests.map((each) => ({ ...each, failure })))
     }
     await this.#write(wanted)
+    if (unpinned.length > 0) {
+      const reason = `the alias has other versions now. To keep the earlier ones, pin ${unpinned.map(cidToText).join(' ')}`
+      const isSelected = this.#init.cids?.some((cid) => unpinned.some((each) => each.toV1().equals(cid.toV1())))
+      if (isSelected === true) return { outcome: 'failed', reason }
+      outcomes.unshift({ outcome: 'skipped', reason })
+    }
     const reason = outcomes.find((each) => each.reason)?.reason ?? ''
     const isRestored = wanted.length > 0 || outcomes.some(({ outcome }) => outcome === 'restored')
     return { outcome: isRestored ? 'restored' : reason === '' ? 'present' : 'skipped', reason }
@@ -150,7 +165,9 @@ export class ContentRestore {
     const saved = pin !== undefined && this.#init.includesOperator ? retentionOf(pin).claim : -Infinity
     const hasExpired = saved > -Infinity && this.#hasPassed(saved)
     const claim = hasExpired ? (this.#init.expired === true ? Infinity : -Infinity) : saved
-    const lacksClaim = claim > -Infinity && (current === undefined || isRequested(current))
+    const isShallower =
+      current !== undefined && pin !== undefined && retentionOf(current).isDirect && !retentionOf(pin).isDirect
+    const lacksClaim = claim > -Infinity && (current === undefined || isRequested(current) || isShallower)
     const hasOwners = missing.requests.length > 0 || (await owners.exist(key))
     // The records of the backup lacked the owners of this pin, which is no evidence that it had none.
     const isOrphan =
@@ -172,7 +189,7 @@ export class ContentRestore {
       await this.#create(hasOwners ? sharedPin(owned, Infinity) : owned, shards)
     } else if (current !== undefined) {
       if (missing.requests.length > 0) await pinning.pinRequested(cid, { ...options, isAccepted: true })
-      if (lacksClaim && pin !== undefined) await this.#addClaim(pin, claim)
+      if (lacksClaim && pin !== undefined) await this.#addClaim(pin, claim, current)
     }
     if (size !== undefined && !(await records.has(SIZES, key))) await records.change([SIZES.put(key, { bytes: size })])
     return outcome
@@ -194,13 +211,14 @@ export class ContentRestore {
       throw new Error('another client has pinned it at the same time. Repeat the restore')
   }
 
-  /** Adds the claim of the operator to a pin that has none. A released pin keeps the rest of its grace period. */
-  async #addClaim({ cid, name, metadata }: Pin, claim: number): Promise<void> {
-    const { state, pinning } = this.#components
-    const end = Math.max(claim, (await state.get(cid, this.#options))?.expireAt.seconds ?? 0)
-    const expireAt = end === Infinity ? Time.ZERO : new Time(end)
-    const changes = { name, metadata: clientMetadata(metadata) ?? {}, expireAt }
-    await pinning.change(cid, changes, { ...this.#options, create: true })
+  /** Adds the claim of the operator to a requested or direct pin, which keeps any later expiry. */
+  async #addClaim({ cid, name, metadata }: Pin, claim: number, current: Pin): Promise<void> {
+    const end = Math.max(claim, retentionOf(current).claim, current.expireAt.seconds)
+    const changes: PinChanges = {
+      expireAt: end === Infinity ? Time.ZERO : new Time(end),
+      ...(isRequested(current) ? { name, metadata: clientMetadata(metadata) ?? {} } : { mode: 'recursive' })
+    }
+    await this.#components.pinning.change(cid, changes, { ...this.#options, create: true })
   }
 
   /** The child pins of a sharded pin, if members still hold enough of them. Otherwise, empty. */

@@ -13,6 +13,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
+import type { Put } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -185,15 +186,32 @@ export class Restore {
     const isPartial = this.#cids.size + this.#users.size > 0
     const isChosen = user !== undefined && this.#users.size > 0 && selects(this.#users, user)
     if (isPartial && !isChosen && !ALWAYS.includes(kind)) return undefined
-    const [account, created] = [kind === USERS && (await records.get(USERS, id)), USERS.decode(key, value)?.created]
-    if (account && account.created.seconds !== created?.seconds) this.#recreated.add(id)
-    if (await records.has(kind, id)) return { outcome: 'present' }
+    await this.#compareAccount(key, value)
+    // The record of a removed policy stays, so it does not count as present.
+    const revives = (current: Uint8Array | undefined): boolean =>
+      !isPartial && POLICIES.decode(key, current)?.removed === true && POLICIES.decode(key, value)?.removed === false
+    const policy = kind === POLICIES ? await records.get(POLICIES, id) : undefined
+    if ((await records.has(kind, id)) && !revives(policy && POLICIES.put(id, policy).value))
+      return isPartial && !isChosen ? undefined : { outcome: 'present' }
     const refusal = await this.#refusalOf(key, value, kind === USERS ? undefined : user)
     if (refusal !== undefined) return refusal
-    const resolve = (current: unknown): { type: 'put'; key: string; value: Uint8Array } | undefined =>
-      current === undefined ? { type: 'put', key, value } : undefined
+    const resolve = (current: Uint8Array | undefined): Put | undefined =>
+      current === undefined || revives(current) ? { type: 'put', key, value } : undefined
     if (this.#options.dryRun !== true) await records.change([{ type: 'conditional', key, size: value.length, resolve }])
-    return { outcome: 'restored' }
+    if (kind === REMOVED_USERS) return { outcome: 'restored', reason: 'the user stays removed' }
+    const denied = DENIALS.decode(key, value)?.cid
+    return { outcome: 'restored', reason: denied === undefined ? '' : `${cidToText(denied)} is denied` }
+  }
+
+  /** Notes a user whom the cluster has created independently of the backup, or after the removal in it. */
+  async #compareAccount(key: string, value: Uint8Array): Promise<void> {
+    const name = USERS.idOf(key) ?? REMOVED_USERS.idOf(key)
+    const account = name === undefined ? undefined : await this.#components.records.get(USERS, name)
+    if (account === undefined) return
+    const { seconds } = account.created
+    const [saved, removal] = [USERS.decode(key, value), REMOVED_USERS.decode(key, value)]
+    if (saved ? saved.created.seconds !== seconds : seconds > (removal?.at.seconds ?? 0))
+      this.#recreated.add(account.name)
   }
 
   /** @param user - the account to which the record gives access */
@@ -202,8 +220,12 @@ export class Restore {
     const skip = (reason: string): Outcome => ({ outcome: 'skipped', reason })
     if (WEBHOOKS.idOf(key) !== undefined && this.#options.webhooks !== true)
       return skip('webhooks are restored only with --webhooks')
-    if (user !== undefined && this.#recreated.has(user)) return skip('a new user has this name')
-    if (user !== undefined && (await records.has(REMOVED_USERS, user))) return skip('its user was removed')
+    if (this.#recreated.has(user ?? REMOVED_USERS.idOf(key) ?? '')) return skip('a new user has this name')
+    if (
+      user !== undefined &&
+      (this.#withdrawn.has(REMOVED_USERS.prefix + user) || (await records.has(REMOVED_USERS, user)))
+    )
+      return skip('its user was removed')
     const token = TOKENS.decode(key, value)
     if (token === undefined) return undefined
     const end = token.expires.isZero ? Infinity : token.expires.toMilliseconds()

@@ -16,9 +16,9 @@ Writes a backup to a file that only you can read. The backup lists the content,
 but does not contain it. It includes token hashes and the secrets of webhooks.
 
 The file is replaced only after the new backup is complete and verified. The
-command refuses a peer that has not synced or has lost data, and never replaces
-a backup by an empty one. If the new backup may be incomplete, the command
-writes it, prints the reasons, and exits with status 2.
+command refuses a peer that has not synced or has lost data, and keeps a file
+that has more pins than such a peer. It then exits with status 2. It also does
+so after it has written a backup that may be incomplete, and prints warnings.
 `
   static override args = { file: arg({ required: true, description: 'file to write, or - for standard output' }) }
 
@@ -58,15 +58,20 @@ writes it, prints the reasons, and exits with status 2.
   }
 }
 
-/** A peer that has lost its whole directory looks like a new cluster, so only the previous backup shows the loss. */
+/**
+ * After a total or an accepted loss, a peer looks like a new cluster, so only the previous backup shows the loss. A
+ * pinset may shrink, but not to nothing, not together with a new datastore, and not by half on another peer.
+ */
 function checkReplacement(file: string, before: BackupFooter | undefined, after: BackupFooter): void {
-  const lost = (['pins', 'records'] as const).find((kind) => after[kind] === 0 && (before?.[kind] ?? 0) > 0)
-  if (lost === undefined) return
-  throw new ExitError(
-    `error : the peer has no ${lost}, but ${file} has ${before?.[lost]}. The file was kept`,
-    EXIT.refused,
-    {
-      hints: ['If the peer has lost its data, restore that backup. Otherwise, move the file away.']
-    }
+  if (before === undefined) return
+  const isSamePeer = before.source.split(' ')[0] === after.source.split(' ')[0]
+  const share = before.source === after.source ? 0 : isSamePeer ? 1 : 0.5
+  const lost = (['pins', 'records'] as const).find(
+    (kind) => before[kind] > 0 && after[kind] < Math.max(1, kind === 'pins' ? share * before[kind] : 0)
   )
+  if (lost === undefined) return
+  const problem = `the peer has ${after[lost] || 'no'} ${lost}, but ${file} has ${before[lost]}`
+  throw new ExitError(`error : ${problem}. The file was kept`, EXIT.refused, {
+    hints: ['If the peer has lost its data, restore that backup. Otherwise, move the file away.']
+  })
 }

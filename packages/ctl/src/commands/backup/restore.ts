@@ -78,6 +78,9 @@ that are missing. If an entry fails, it continues and exits with status 2.
           line.clear()
           output.print(printer, result)
         }
+      } catch (error) {
+        if (counts.restored !== 0 && !dryRun) warnings.push('the restore is incomplete. Run the command again')
+        throw error
       } finally {
         line.clear()
         output.end()

@@ -62,6 +62,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "BackupEntry.versions": "The versions of an alias, newest first. Each has one request.",
   "BackupFooter": "The last line of a backup.",
   "BackupFooter.sha256": "SHA-256 hash of all preceding lines, in hexadecimal.",
+  "BackupFooter.source": "The peer, a space, and a random ID that changes when that peer loses its datastore.",
   "BackupFooter.pins": "Number of pins, without shards.",
   "BackupFooter.records": "Number of records, without pin requests and sizes.",
   "BackupFooter.warnings": "Reasons why the backup may be incomplete.",
