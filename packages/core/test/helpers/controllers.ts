@@ -75,11 +75,12 @@ export class TestRuntime extends ControllerRuntime {
 }
 
 /** The gate of a peer that is in sync with all members. */
-export function openGate(): Pick<RemovalGate, 'allows' | 'sync' | 'now' | 'whyNeverSynced'> {
+export function openGate(): Pick<RemovalGate, 'allows' | 'sync' | 'now' | 'whyNeverSynced' | 'whyOutdated'> {
   return {
     allows: async () => true,
     sync: async () => {},
     now: () => Date.now(),
-    whyNeverSynced: async () => undefined
+    whyNeverSynced: async () => undefined,
+    whyOutdated: async () => undefined
   }
 }

@@ -295,6 +295,7 @@ export class TestPeer {
     this.useCases = createUseCases(components, init)
     // The other members of these tests are only metrics, which cannot sync.
     Object.assign(this.useCases.removalGate, openGate())
+    Object.defineProperty(this.useCases.removalGate, 'whyNoMajority', { value: undefined })
     this.lifecycle = new Lifecycle(this.useCases, init)
     this.cluster = clusterFor(this.useCases, { checks: [] }, { api: 'library' })
     this.#components = [datastore, records, local, tracker, blockWriter, this.lifecycle]

@@ -18,8 +18,8 @@ let operations: readonly Operation[]
 
 beforeAll(async () => {
   served = await serve()
-  const { access, aliases, denylist, policies, trash, webhooks } = (await peer.start()).cluster
-  Object.assign(served.cluster, { access, aliases, denylist, policies, trash, webhooks })
+  const { access, aliases, backup, denylist, policies, trash, webhooks } = (await peer.start()).cluster
+  Object.assign(served.cluster, { access, aliases, backup, denylist, policies, trash, webhooks })
   api = await DescribedApi.read((request) => served.send(request))
   document = api.document
   operations = api.operations

@@ -2,6 +2,9 @@
 import {
   Alert,
   AliasEvent,
+  BackupEntry,
+  BackupFooter,
+  BackupHeader,
   CheckEvent,
   CodedPinEvent,
   objectSchema,
@@ -83,6 +86,11 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
     ]
   }
 })
+
+export const backupLine = named('BackupLine', (define) => ({
+  description: 'One line of a backup: the header first, the footer last, and entries between them',
+  anyOf: [BackupHeader, BackupEntry, BackupFooter].map((type) => type.schema(define))
+}))
 
 export const event = named('Event', (define) => ({
   description: 'The data of a server-sent event. Its schema depends on the event type',

@@ -1,10 +1,11 @@
-import { BackupEntry, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
+import { RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { bodyOf } from '../../routing/body.ts'
 import { flag } from '../../routing/route.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
+import * as schemas from '../openapi/schemas.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
@@ -38,7 +39,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     responses: [
       {
         status: 200,
-        type: BackupEntry,
+        type: schemas.backupLine,
         form: 'lines',
         doc: 'A stream of entries, between a header and a footer with their checksum. A failure resets the connection'
       }
@@ -66,7 +67,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
       webhooks: flag('webhooks', 'Also restores webhooks'),
       dryRun: flag('dry-run', 'Changes nothing')
     },
-    body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /backup`', type: BackupEntry },
+    body: { contentType: 'application/x-ndjson', doc: 'The response of `GET /backup`', type: schemas.backupLine },
     responses: [
       { status: 200, doc: 'A stream with the result of each selected entry', type: RestoreResult, form: 'lines' },
       { status: 204, doc: 'The backup has no entries' }
