@@ -24,6 +24,7 @@ const ENV = {
   CLUSTER_TRASHRETENTION: '24h',
   CLUSTER_REPLICATIONFACTORMIN: '2',
   CLUSTER_REPLICATIONFACTORMAX: '2',
+  CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s',
   // Shards need all three peers, so no metric may expire on a busy machine.
   CLUSTER_MONITORPINGINTERVAL: '15s',
   CLUSTER_DISK_METRICTTL: '30s',
@@ -127,6 +128,8 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
   // From here on, only the restored pins protect the blocks.
   await other.trash.empty('all')
   await other.repoGc()
+  // Sharded content is read from several IPFS nodes.
+  await until(async () => (await connectionCount(cluster.at(1))) >= peers.length - 1)
   await inParallel(contents, (content) => expectStored(peers, other, content))
 }
 
@@ -196,6 +199,12 @@ async function expectStored(
       ? [digestOf(Buffer.concat(await Array.fromAsync(client.content(cid.toString()))))]
       : await inParallel(holders, (peer) => readOffline(peer, cid))
   expect([name, ...new Set(digests)]).toEqual([name, digest])
+}
+
+async function connectionCount({ ipfsRpc }: Peer): Promise<number> {
+  const response = await fetch(`${ipfsRpc}/swarm/peers`, { method: 'POST' })
+  const { Peers } = (await response.json()) as { Peers: { Peer: string }[] | null }
+  return new Set(Peers?.map((connection) => connection.Peer)).size
 }
 
 /** @returns the digest of the response */
