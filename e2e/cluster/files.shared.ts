@@ -7,6 +7,7 @@ import { appendFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import type { TestCluster } from '../harness/cluster.ts'
+import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins, pin, pinMany, pinnedCids, unpin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
@@ -77,6 +78,8 @@ async function removeData({ make, store }: Context): Promise<void> {
   await until(async () => new Set(await ipfsPins(peer.ipfsRpc)).isSupersetOf(new Set(cids)))
   await peer.stop()
   rmSync(data, { recursive: true })
+  // docs/differences.md: a lone peer starts only after the operator has accepted the loss.
+  if (peer.bins === OUR_BINS) await state(peer, 'cleanup', '-f')
   await peer.start()
   await expectPins([peer], [await pinOne(peer)])
   expect(await ipfsPins(peer.ipfsRpc)).toEqual(expect.arrayContaining(cids))
@@ -90,6 +93,8 @@ async function restoreCopy({ make, store }: Context): Promise<void> {
   await startWithPins(peer, 'later')
   await peer.kill()
   replace(join(peer.directory, 'backup'), at(peer, store))
+  // docs/differences.md: this accepts an older directory.
+  if (peer.bins === OUR_BINS) rmSync(at(peer, 'stores.json'))
   await peer.start()
   await expectPins([peer], cids)
 }

@@ -7,7 +7,7 @@
  * never makes one look older. A directory with data but without a stamp was created by the Go release, or by a repair.
  */
 import { randomUUID } from 'node:crypto'
-import { readdir, readFile, rm } from 'node:fs/promises'
+import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { writeFileAtomic } from '@ipfs-cluster/config'
@@ -114,6 +114,8 @@ export class StoreGuard {
     if (Object.keys(this.#stamps).length > 0) await this.#save({ records })
     for (const [name, location] of this.#stores())
       if (name !== 'records') await rm(join(location, STAMP_FILE), { force: true })
+    // Go's scripts expect no Raft directory after a cleanup, and only the stamp has kept it.
+    if (this.#locations.raft !== undefined) await rmdir(this.#locations.raft).catch(() => {})
   }
 
   async #save(stamps: Stamps): Promise<void> {
