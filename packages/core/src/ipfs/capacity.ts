@@ -17,6 +17,9 @@ const CHECK_BYTES = 4 << 20
 /** Bytes that a probe writes: the largest usual block. */
 const PROBE_SIZE = 1 << 20
 
+/** Minimum milliseconds between two probes that failed writes trigger. A later suspicion waits for the periodic probe. */
+const PROBE_GAP = 1000
+
 /** Kubo's error for a pin whose fetched blocks it could not store. It does not name the cause. */
 const FETCH_FAILED = 'failed to fetch all nodes'
 
@@ -52,7 +55,8 @@ export interface CapacityInit {
 
 /**
  * Tracks whether the IPFS node can store further content, and enforces the storage limit of the peer. Kubo reports neither
- * the free space of its disk nor a full one, so a failed write marks the node as full until a test write succeeds.
+ * the free space of its disk nor a full one, so a test write (the probe) decides. The error of any other write only
+ * triggers a probe, because errors can quote content.
  */
 export class Capacity implements Startable {
   /** The connector with the limit: it reports no more space than is left, and starts no pin or add without any. */
@@ -63,12 +67,14 @@ export class Capacity implements Startable {
   readonly reclaimsTrash: boolean
   readonly #components: CapacityComponents
   readonly #limit: bigint | undefined
-  readonly #probeInterval: number
   readonly #task: RepeatingTask
   #repoSize = 0n
   #stat: { readonly at: number; readonly done: Promise<unknown> } | undefined
-  /** Reason of the last failed write; undefined after a successful probe. */
+  /** Reason why the last probe has failed; undefined after a successful one. */
   #writeError: string | undefined
+  /** True if a write may have failed for lack of space since the last probe began. */
+  #isSuspect = false
+  #probing: Promise<void> | undefined
   #probedAt = -Infinity
   #wasFull = false
 
@@ -80,12 +86,11 @@ export class Capacity implements Startable {
     this.reclaimsTrash = reportsDiskSpace
     this.#components = components
     this.#limit = storage > 0 ? BigInt(storage) : undefined
-    this.#probeInterval = probeInterval
     this.#task = new RepeatingTask({
       name: 'ipfs-capacity',
       interval: probeInterval,
       run: async (signal) => {
-        if (this.#writeError !== undefined) await this.#probe({ signal })
+        if (this.#isSuspect || this.#writeError !== undefined) await this.#probe({ signal })
       },
       onError: (err) => components.log.debug(`could not probe the IPFS node for disk space: ${messageOf(err)}`)
     })
@@ -185,34 +190,29 @@ export class Capacity implements Startable {
     try {
       await call
     } catch (err) {
-      const isSuspect = err instanceof KuboError && err.kuboMessage.endsWith(FETCH_FAILED)
-      if (isSuspect && performance.now() - this.#probedAt > this.#probeInterval) await this.#probe({}).catch(() => {})
-      this.#onError(err)
+      if (mayBeFull(err)) await this.#investigate().catch(() => {})
       throw err
     }
   }
 
-  #onError(err: unknown): void {
-    // The blocks of an add come from elsewhere, and so may its error.
-    if (!(err instanceof ClusterError) || err.code !== 'ERR_IPFS' || !isOutOfSpace(err.message)) return
-    this.#writeError = plainReason(err.message)
-    this.#report()
+  async #investigate(): Promise<void> {
+    this.#isSuspect = true
+    const isDue = this.#writeError === undefined && performance.now() - this.#probedAt > PROBE_GAP
+    await (isDue ? this.#probe({}) : this.#probing)
   }
 
-  /** Writes a block and removes it again. */
-  async #probe(options: AbortOptions): Promise<void> {
+  #probe(options: AbortOptions): Promise<void> {
+    return (this.#probing ??= this.#writeTestBlock(options).finally(() => (this.#probing = undefined)))
+  }
+
+  async #writeTestBlock(options: AbortOptions): Promise<void> {
     const { ipfs } = this.#components
     this.#probedAt = performance.now()
-    const block = rawBlock(randomBytes(Math.min(PROBE_SIZE, Math.ceil(Number(this.#limit ?? Infinity) / 10))))
-    try {
-      await ipfs.putBlocks([block], options)
-    } catch (err) {
-      this.#onError(err)
-      throw err
-    }
-    this.#writeError = undefined
+    this.#isSuspect = false
+    const block = testBlock(Math.min(PROBE_SIZE, Math.ceil(Number(this.#limit ?? Infinity) / 10)))
+    this.#writeError = await whyFull(ipfs.putBlocks([block], options))
     this.#report()
-    await ipfs.removeBlocks([block.cid], options)
+    if (this.#writeError === undefined) await ipfs.removeBlocks([block.cid], options)
   }
 
   #report(): void {
@@ -223,5 +223,32 @@ export class Capacity implements Startable {
     if (reason === undefined) log.info('the IPFS node has free space again')
     else log.warn(`the IPFS node is full, so this peer is not accepting new pins: ${reason}`)
     this.#components.onChange(this.#wasFull)
+  }
+}
+
+function mayBeFull(err: unknown): boolean {
+  if (err instanceof KuboError && err.kuboMessage.endsWith(FETCH_FAILED)) return true
+  // The blocks of an add come from elsewhere, and so may its error.
+  return err instanceof ClusterError && err.code === 'ERR_IPFS' && isOutOfSpace(err.message)
+}
+
+/** A block that no node has, and that no client has chosen. */
+export function testBlock(bytes: number): Block {
+  return rawBlock(randomBytes(bytes))
+}
+
+/**
+ * Interprets the write of a {@link testBlock}.
+ *
+ * @returns the reason if it has failed for lack of space
+ * @throws any other error of the write
+ */
+export async function whyFull(write: Promise<void>): Promise<string | undefined> {
+  try {
+    await write
+    return undefined
+  } catch (err) {
+    if (isOutOfSpace(messageOf(err))) return plainReason(messageOf(err))
+    throw err
   }
 }

@@ -40,7 +40,7 @@ export function isNodeUnreachable(error: unknown): boolean {
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
 }
 
-/** True if the message of an error means that the disk of an IPFS node is full, or its storage limit is reached. */
+/** True if a message mentions a full disk or a storage limit. Errors can quote content, so confirm it with a test write. */
 export function isOutOfSpace(message: string): boolean {
   return /no space left on device|disk quota exceeded/i.test(message)
 }

@@ -134,6 +134,14 @@ describe('a storage limit', () => {
 })
 
 describe('a full disk', () => {
+  it('is not concluded from an error that quotes content, however often it occurs', async () => {
+    const { node, ipfs, changes } = setUp()
+    jest.spyOn(performance, 'now').mockReturnValue(0)
+    const quoting = new KuboError('pin/add', 500, 'cannot repeat map key "no space left on device"')
+    for (let i = 0; i < 5; i++) await failPin(node, ipfs, quoting)
+    expect([changes, node.writes, node.stored.size]).toEqual([[], 1, 0])
+  })
+
   it('leaves no free space from the failed write until a probe succeeds', async () => {
     const { node, capacity, ipfs, changes } = setUp({ probeInterval: 1 })
     node.size = 5
@@ -157,8 +165,9 @@ describe('a full disk', () => {
     [false, new Error('the client has no space left on device')]
   ])('is %s after "%s"', async (isFull, error) => {
     const { node, capacity, ipfs } = setUp()
+    node.writeError = NO_SPACE
     await failPin(node, ipfs, error)
-    expect([capacity.fullReason !== undefined, node.writes]).toEqual([isFull, 0])
+    expect([capacity.fullReason !== undefined, node.writes]).toEqual([isFull, Number(isFull)])
   })
 
   it.each([true, false])(

@@ -638,8 +638,19 @@ describe('while the IPFS node is down', () => {
     ipfs.immediate = false
     pin(1)
     await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
+    jest.spyOn(ipfs, 'pinStatus').mockRejectedValueOnce(new ClusterError('ERR_IPFS_UNAVAILABLE', 'connection refused'))
     ipfs.finish('pin', testCid(1), new KuboError('pin/add?arg=x', 200, 'context canceled'))
     await until('it is tried again', () => ipfs.calls.filter((call) => call.startsWith('pin ')).length === 2)
+  })
+
+  it('fails only the pin if its error mentions a cancellation, but the node responds', async () => {
+    ipfs.immediate = false
+    const ready = jest.spyOn(ipfs, 'ready')
+    pin(1)
+    await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
+    ipfs.finish('pin', testCid(1), new KuboError('pin/add?arg=x', 200, 'unknown type: context canceled'))
+    await statusBecomes(1, 'pin_error')
+    expect(ready).not.toHaveBeenCalled()
   })
 })
 

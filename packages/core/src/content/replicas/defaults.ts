@@ -26,3 +26,6 @@ export const MAX_DIRECT_CHECKS = 1000
 
 /** Time for which a Go peer counts as full after one of its pins failed for lack of disk space. */
 export const FULL_TIME = 10 * 60_000
+
+/** Size of a test write to a Go peer, and the minimum milliseconds between two. Go peers have no call that removes it. */
+export const GO_PROBE = { bytes: 64 * 1024, interval: 60_000 }

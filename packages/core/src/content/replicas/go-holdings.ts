@@ -25,7 +25,10 @@ export async function goRepoSize(source: HoldingsSource, options: AbortOptions):
   }
 }
 
-/** Derives the holdings of a Go peer from the status of all its pins. The peer scans its pinset for that. */
+/**
+ * Derives the holdings of a Go peer from the status of all its pins. The peer scans its pinset for that. `isFull` is only
+ * a suspicion, because it comes from the text of errors.
+ */
 export async function listGoHoldings(
   source: HoldingsSource,
   state: Pick<PinState, 'get'>,

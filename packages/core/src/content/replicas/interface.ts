@@ -1,6 +1,7 @@
 import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
 import type { Holders } from './holders.ts'
 
@@ -50,6 +51,7 @@ export interface HoldingsSource {
   list(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly MemberEntry[]>
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
+  putBlocks(blocks: Iterable<Block>, options?: AbortOptions): Promise<void>
 }
 
 /** What the IPFS nodes of the cluster hold. */

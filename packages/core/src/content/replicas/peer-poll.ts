@@ -2,8 +2,9 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { testBlock, whyFull } from '../../ipfs/capacity.ts'
 import type { PinState } from '../../state/index.ts'
-import { FAST_LISTING, FULL_TIME, LISTING_PAUSE_FACTOR, POLL_TIMEOUT } from './defaults.ts'
+import { FAST_LISTING, FULL_TIME, GO_PROBE, LISTING_PAUSE_FACTOR, POLL_TIMEOUT } from './defaults.ts'
 import { goRepoSize, listGoHoldings } from './go-holdings.ts'
 import { noHoldings } from './holdings-message.ts'
 import type { HoldingsSource, PeerHoldings } from './interface.ts'
@@ -46,6 +47,7 @@ export class PeerPoll {
   #listsAt = 0
   #listing: Promise<void> | undefined
   #fullAt = -Infinity
+  #probedAt = -Infinity
 
   constructor(components: PeerPollComponents) {
     this.#components = components
@@ -102,7 +104,7 @@ export class PeerPoll {
     try {
       const holdings = await listGoHoldings(source, this.#components.state, { signal })
       // Its failed pins are moved away, which leaves no sign that the disk is still full.
-      if (holdings.isFull) this.#fullAt = startedAt
+      if (holdings.isFull && (await this.#confirmFull(source))) this.#fullAt = startedAt
       this.#listed = { holdings: { ...holdings, isFull: startedAt - this.#fullAt < FULL_TIME }, stamp, repoSize }
     } catch (err) {
       this.#listed = this.#onFailure(err)
@@ -112,6 +114,15 @@ export class PeerPoll {
     this.#listsAt = took < FAST_LISTING ? 0 : now + took * LISTING_PAUSE_FACTOR * this.#components.pollers()
     this.#listing = undefined
     if (!signal.aborted) this.#components.onReport(this.#listed)
+  }
+
+  /** The errors of pins can quote content, so only a test write shows that a Go peer is full. */
+  async #confirmFull(source: HoldingsSource): Promise<boolean> {
+    if (performance.now() - this.#probedAt < GO_PROBE.interval) return false
+    this.#probedAt = performance.now()
+    const blocks = [testBlock(GO_PROBE.bytes)]
+    const write = withDeadline(POLL_TIMEOUT, this.#stopped.signal, (signal) => source.putBlocks(blocks, { signal }))
+    return (await whyFull(write).catch(() => undefined)) !== undefined
   }
 
   #onFailure(err: unknown): undefined {

@@ -4,7 +4,7 @@ import type { PeerId, Pin, TrackerStatus } from '@ipfs-cluster/api'
 import { BurstLog, messageOf, WorkerStats } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventBus, Logger, QueueStatus } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { isNodeUnreachable } from '../../ipfs/index.ts'
+import { isNodeUnreachable, KuboError } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import { cidOfKey, keyOfCid } from '../../state/cid-key.ts'
@@ -253,9 +253,20 @@ export class OperationRunner {
     const call = this.#stats.record(() => this.#call(operation, abort.signal), abort.signal)
     const done = call.then(
       (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
-      (err: unknown) => this.#settled(operation, { error: messageOf(err), isOutage: isNodeUnreachable(err) })
+      async (err: unknown) => {
+        const isOutage =
+          isNodeUnreachable(err) && (!(err instanceof KuboError) || (await this.#isDown(operation, abort.signal)))
+        this.#settled(operation, { error: messageOf(err), isOutage })
+      }
     )
     this.#calls.set(operation, { abort, done, stall: undefined })
+  }
+
+  /** An outage pauses all pins, and the text of an error can come from content. */
+  #isDown({ key }: Operation, signal: AbortSignal): Promise<boolean> {
+    return this.#components.ipfs
+      .pinStatus({ cid: cidOfKey(key), maxDepth: -1 }, { signal })
+      .then(() => false, isNodeUnreachable)
   }
 
   #settled(operation: Operation, failure?: { error: string; isOutage?: boolean; isRetained?: boolean }): void {

@@ -46,7 +46,13 @@ async function start(init: Partial<HoldingsWatchInit> = {}): Promise<void> {
   const unexpected = (): never => {
     throw new Error('only Go peers get this call')
   }
-  const healthy = { holdings: () => holdings(), list: unexpected, status: unexpected, repoStat: unexpected }
+  const healthy = {
+    holdings: () => holdings(),
+    list: unexpected,
+    status: unexpected,
+    repoStat: unexpected,
+    putBlocks: unexpected
+  }
   watch = new HoldingsWatch(
     {
       log: nullLogger.forComponent('replicas'),
@@ -335,9 +341,19 @@ describe('a Go peer', () => {
     expect(await refreshed()).toEqual(nodeUp({ missing: keys(1) }))
   })
 
-  it('is full for a while after a pin has failed for lack of disk space', async () => {
+  it('is not full if only the error of a pin mentions disk space, and is probed at most once a minute', async () => {
+    pin(0)
+    goPeer([['pin_error', 'cannot repeat map key "no space left on device"']])
+    const putBlocks = (sources[B]!.putBlocks = jest.fn(async () => {}))
+    await start()
+    for (let i = 0; i < 3; i++) await watch.refresh()
+    expect([watch.fullPeers(), putBlocks.mock.calls.length]).toEqual([[], 1])
+  })
+
+  it('is full for a while after a pin and a test write have failed for lack of disk space', async () => {
     pin(0)
     goPeer([['pin_error', 'write /data/blocks: no space left on device']])
+    sources[B]!.putBlocks = () => Promise.reject(new Error('write /data/blocks: no space left on device'))
     await start()
     await watch.refresh()
     goPeer([['remote']])
