@@ -24,3 +24,12 @@ export function formatByteSize(bytes: number): string {
   }
   return `${bytes}B`
 }
+
+/** Formats bytes for a message, such as `1.25 MB` or `64 MiB`. Binary units appear only where they are exact. */
+export function readableSize(bytes: number): string {
+  const exact = /^(\d{1,3})(.iB)$/.exec(formatByteSize(bytes))
+  if (exact !== null) return `${exact[1]} ${exact[2]}`
+  const rounded = Number(bytes.toPrecision(3))
+  const power = Math.min(Math.floor(Math.log10(Math.max(1, rounded)) / 3), PREFIXES.length - 1)
+  return power === 0 ? `${bytes} bytes` : `${rounded / 1000 ** power} ${PREFIXES[power]?.replace('K', 'k')}B`
+}

@@ -206,8 +206,10 @@ export const ERRORS = {
   ERR_FORBIDDEN: { status: 403, next: 'Use credentials that permit this change, or ask an administrator.' },
   /** The request exceeds a quota of the user. */
   ERR_QUOTA: { status: 403, next: 'Show your quotas with `ipfs-cluster-ctl whoami`.' },
-  /** The client has sent too many requests in a short time. */
-  ERR_RATE_LIMIT: { status: 429, next: 'Wait, and then retry at a lower rate.' },
+  /** The client has sent too many requests in a short time, or its requests take too much memory. */
+  ERR_RATE_LIMIT: { status: 429, next: 'Wait, and then retry with fewer or smaller requests.' },
+  /** The requests of all clients together take too much memory. */
+  ERR_OVERLOADED: { status: 503, next: 'Retry later, or use another peer.' },
   /** The peer rejects tokens, because it may have missed a revocation. */
   ERR_RECORDS_INCOMPLETE: {
     status: 503,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { formatByteSize, parseByteSize } from '../src/index.ts'
+import { formatByteSize, parseByteSize, readableSize } from '../src/index.ts'
 
 describe('byte sizes', () => {
   it.each([
@@ -27,4 +27,15 @@ describe('byte sizes', () => {
     const round = fc.tuple(fc.nat(8000), units).map(([number, unit]) => number * unit)
     fc.assert(fc.property(fc.oneof(fc.maxSafeNat(), round), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes))
   })
+})
+
+it.each([
+  [0, '0 bytes'],
+  [999, '999 bytes'],
+  [1000, '1 kB'],
+  [999_999, '1 MB'],
+  [5_242_881, '5.24 MB'],
+  [85 << 20, '85 MiB']
+])('formats %d bytes for a message as %s', (bytes, text) => {
+  expect(readableSize(bytes)).toBe(text)
 })

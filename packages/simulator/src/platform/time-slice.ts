@@ -7,3 +7,7 @@ export async function timeSliced<T>(step: () => T): Promise<T> {
 }
 
 export async function yieldIfDue(): Promise<void> {}
+
+export function withTimeShare<T>(handle: () => T): T {
+  return handle()
+}

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { timeSliced, yieldIfDue } from '../../src/index.ts'
+import { timeSliced, withTimeShare, yieldIfDue } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -32,4 +32,30 @@ it('a short computation does not wait a whole slice for each endless one', async
   state.isDone = true
   await Promise.all(endless)
   expect(now).toBeLessThan(250)
+})
+
+it('a short request passes the long steps of others, which leave most of the time to I/O', async () => {
+  const events: [name: string, at: number][] = []
+  const long = (): void => {
+    events.push(['long', performance.now()])
+    for (const start = performance.now(); performance.now() - start < 20;);
+  }
+  const others = Array.from({ length: 4 }, () => withTimeShare(() => timeSliced(long, { estimate: 100 })))
+  await others[0]
+  await withTimeShare(async () => {
+    for (let step = 0; step < 5; step++) await yieldIfDue()
+    events.push(['short', 0])
+  })
+  await Promise.all(others)
+  expect(events.findIndex(([name]) => name === 'short')).toBe(1)
+  expect(events[2]![1] - events[0]![1]).toBeGreaterThanOrEqual(99)
+})
+
+it('skips a long step whose request has ended', async () => {
+  const [step, abort] = [jest.fn(), new AbortController()]
+  const result = timeSliced(step, { estimate: 100, signal: abort.signal })
+  abort.abort()
+  await expect(result).rejects.toMatchObject({ name: 'AbortError' })
+  await timeSliced(() => {}, { estimate: 100 })
+  expect(step).not.toHaveBeenCalled()
 })
