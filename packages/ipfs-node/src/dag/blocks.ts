@@ -4,6 +4,7 @@ import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-clus
 import type { DenylistFiles } from '@ipfs-cluster/denylist'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
 import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
 import {
@@ -30,9 +31,10 @@ export interface BlocksComponents {
   makeSpace?: (bytes: number) => Promise<boolean>
 }
 
-/** Blocks that {@link Blocks.getCached} keeps, and the maximum size of one, in bytes. */
-const MAX_CACHED = 8
-const MAX_CACHED_SIZE = 2 << 20
+/** Blocks that {@link Blocks.getCached} keeps, and their maximum size together and of each, in bytes. */
+const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
+/** Concurrent reads from the disk. Each takes twice the memory of its block, which no request is charged for yet. */
+const MAX_DISK_READS = 32
 /** Milliseconds for other nodes to send a block that the bucket does not return. */
 const FALLBACK_TIMEOUT = 15_000
 /** Retries of a refused write for which no blocks were removed. Concurrent writes can take the space that it was given. */
@@ -49,7 +51,8 @@ export class Blocks implements DagBlocks {
   readonly #makeSpace: BlocksComponents['makeSpace']
   readonly #denylist: DenylistFiles | undefined
   readonly #swarm: BlocksComponents['swarm']
-  readonly #cache = new LRUCache<string, Uint8Array>({ max: MAX_CACHED })
+  readonly #cache = new LRUCache<string, Uint8Array>({ ...CACHE, sizeCalculation: (bytes) => bytes.length + 1 })
+  readonly #diskReads = pLimit(MAX_DISK_READS)
 
   /** @param watermark - percentage of the capacity above which garbage is collected */
   constructor(components: BlocksComponents, watermark: number = DEFAULT_GC_WATERMARK) {
@@ -72,7 +75,12 @@ export class Blocks implements DagBlocks {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
-    const stored = await this.store.get(cid.multihash.bytes).catch((err: unknown) => this.#fallBack(cid, err, options))
+    const read = async (): Promise<Uint8Array | undefined> => {
+      options.signal?.throwIfAborted()
+      return this.store.get(cid.multihash.bytes).catch((err: unknown) => this.#fallBack(cid, err, options))
+    }
+    // A bucket needs more concurrency, because of its latency.
+    const stored = await (this.store.segments.remote === undefined ? this.#diskReads(read) : read())
     if (options.lease !== undefined) return stored ?? this.#fetchAndPut(cid, options)
     this.#countRead(cid, stored !== undefined, options)
     return stored ?? this.#fetchAndCache(cid, options)
@@ -91,7 +99,7 @@ export class Blocks implements DagBlocks {
       return cached
     }
     const bytes = await this.get(cid, options)
-    if (bytes.length <= MAX_CACHED_SIZE) this.#cache.set(key, bytes)
+    this.#cache.set(key, bytes)
     return bytes
   }
 

@@ -1,3 +1,4 @@
+import { DAG_PB } from '@ipfs-cluster/dag'
 import { parsePath, resolve } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ContentPath, ReadOptions, Resolved } from '@ipfs-cluster/dag/read'
 import type { Denylist } from '@ipfs-cluster/denylist'
@@ -62,10 +63,10 @@ export class Content {
   readonly #start: ContentPath
   readonly #origins: readonly Origin[]
 
-  private constructor({ node, request, signal, readAhead }: RequestContext, route: Route, init: ContentInit) {
+  private constructor({ node, request, signal, memory }: RequestContext, route: Route, init: ContentInit) {
     this.route = route
     this.blocks = observed(init.blocks, (cid) => assertAllowed(node.denylist, { namespace: 'ipfs', cid }, []))
-    this.read = { signal, readAhead, offline: isOnlyIfCached(request.headers) }
+    this.read = { signal, memory, offline: isOnlyIfCached(request.headers) }
     this.cacheControl = init.cacheControl
     this.#denylist = node.denylist
     this.#start = init.start
@@ -97,7 +98,10 @@ export class Content {
     }
     const recording = observed(this.blocks, (cid) => proof.push(cid))
     const { cid, remainder } = await resolve(recording, path, { ...this.read, onLink })
-    return { cid, remainder, segments, roots, proof, bytes: await this.blocks.get(cid, this.read) }
+    // Many visitors of one file then share its root, which is not read and hashed again for each.
+    const bytes = await this.blocks[cid.code === DAG_PB ? 'getCached' : 'get'](cid, this.read)
+    this.read.memory?.charge(bytes.length)
+    return { cid, remainder, segments, roots, proof, bytes }
   }
 
   /** Like {@link open}. @returns undefined if the path does not exist */

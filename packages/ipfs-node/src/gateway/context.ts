@@ -1,4 +1,5 @@
 import type { Denylist } from '@ipfs-cluster/denylist'
+import type { Account } from '@ipfs-cluster/runtime'
 import type { NodeComponents } from '../components.ts'
 import type { AdmissionRequest, ContentRoot, GatewayInit } from './interface.ts'
 import type { GatewayRequest } from './request.ts'
@@ -24,6 +25,6 @@ export interface RequestContext {
   request: GatewayRequest
   /** Aborted when the response ends or stalls. */
   signal: AbortSignal
-  /** Blocks to read at once; undefined for the default. */
-  readAhead: number | undefined
+  /** Is charged for the bytes that the request keeps in memory. */
+  memory: Account
 }

@@ -36,7 +36,7 @@ async function readRules(content: Content): Promise<Rule[]> {
   if (entry === undefined) return []
   const cached = parsed.get(entry.cid.toString())
   if (cached !== undefined) return cached
-  const file = await nodeOf(entry)
+  const file = await nodeOf(entry, content)
   if (file.type !== 'file') throw invalidRedirects(`it is a ${file.type}, not a file`)
   if (file.size > MAX_REDIRECTS_SIZE)
     throw invalidRedirects(`redirects file size cannot exceed ${MAX_REDIRECTS_SIZE} bytes`)

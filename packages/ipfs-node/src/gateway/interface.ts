@@ -33,11 +33,12 @@ export interface GatewayOptions {
    */
   stallTimeout?: number | undefined
   /**
-   * Maximum number of concurrent requests. Further ones fail with status 429.
+   * Bytes of memory for all requests. One client can use half. Beyond that, the slowest downloads are ended, and requests
+   * fail with status 429 or 503.
    *
-   * @default 1024
+   * @default 256 MiB
    */
-  maxRequests?: number | undefined
+  maxMemory?: number | undefined
 }
 
 /** Format that a client requests with `?format=` or `Accept`. */

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { isOverBudget, memoryBudget, networkOf, responseAccount } from '@ipfs-cluster/runtime'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
 import { BlockNotFoundError, BucketError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'
@@ -14,27 +15,25 @@ import type { Reply } from './reply.ts'
 import { isOnlyIfCached, parseRequest } from './request.ts'
 
 const MAX_HEADER_SIZE = 32 * 1024
-const MAX_REQUESTS = 1024
-/** Concurrent requests that read blocks ahead. Further ones do not, so that slow clients take little memory. */
-const MAX_READING_AHEAD = 32
+/** Bytes of memory for all requests. One client can use half. */
+const MAX_MEMORY = 256 << 20
+/** Bytes of memory for a request, apart from its blocks. */
+const REQUEST_BYTES = 64 << 10
+const RETRY_LATER = { 'Retry-After': '5' }
 const NAME_STATUSES = { missing: 404, failed: 502, busy: 503, timeout: 504 }
 /** Shared by all requests, as creating an error takes long. */
 const CLOSED = new Error('the client has disconnected')
 
 /** Read-only [HTTP gateway](https://specs.ipfs.tech/http-gateways/). See docs/reference/gateway.md. */
 export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): Server {
-  const { maxRequests = MAX_REQUESTS, stallTimeout = GATEWAY_TIMEOUT_MS, subdomainHosts = [] } = init
-  let active = 0
+  const { maxMemory = MAX_MEMORY, stallTimeout = GATEWAY_TIMEOUT_MS, subdomainHosts = [] } = init
+  const budget = memoryBudget(maxMemory, maxMemory / 2)
   const server = httpServer(async (request, response) => {
-    const { signal, onProgress } = watch(response, stallTimeout)
+    const { signal, onProgress, abort } = watch(response, stallTimeout)
     try {
-      if (active >= maxRequests) {
-        throw new GatewayError(429, 'the gateway is busy: try again later', { headers: { 'Retry-After': '5' } })
-      }
-      active++
-      signal.addEventListener('abort', () => active--)
-      const readAhead = active > MAX_READING_AHEAD ? 1 : undefined
-      const reply = await handleRequest({ node, init, request: parseRequest(request), signal, readAhead })
+      const memory = responseAccount(budget, clientOf(request), response, abort)
+      memory.charge(REQUEST_BYTES)
+      const reply = await handleRequest({ node, init, request: parseRequest(request), signal, memory })
       await sendReply(response, reply, { signal, onProgress })
     } catch (err) {
       // Once the status is sent, only an aborted connection shows that the body is incomplete.
@@ -46,8 +45,17 @@ export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): 
   return server
 }
 
+/** A client can forge the header of a reverse proxy, but gains no more by that than by having many addresses. */
+function clientOf({ socket, headers }: IncomingMessage): string {
+  const forwarded = String(headers['x-forwarded-for']).split(',').at(-1)?.trim()
+  return `${networkOf(socket.remoteAddress)} ${networkOf(forwarded)}`
+}
+
 /** Aborts a signal when the response ends, or after `timeout` milliseconds without progress. */
-function watch(response: ServerResponse, timeout: number): { signal: AbortSignal; onProgress: () => void } {
+function watch(
+  response: ServerResponse,
+  timeout: number
+): { signal: AbortSignal; onProgress: () => void; abort: (reason: Error) => void } {
   const controller = new AbortController()
   // Each block that is read ahead adds one.
   setMaxListeners(0, controller.signal)
@@ -59,7 +67,11 @@ function watch(response: ServerResponse, timeout: number): { signal: AbortSignal
     clearTimeout(timer)
     controller.abort(CLOSED)
   })
-  return { signal: controller.signal, onProgress: () => void timer.refresh() }
+  return {
+    signal: controller.signal,
+    onProgress: () => void timer.refresh(),
+    abort: (reason) => controller.abort(reason)
+  }
 }
 
 /** Accepts `CONNECT` from clients that use the gateway as their proxy. Every tunnel leads to this server. */
@@ -82,7 +94,8 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
   const headers = {
     'Content-Type': 'text/plain; charset=utf-8',
     'Cache-Control': 'no-store',
-    ...(err instanceof GatewayError && err.headers)
+    ...(err instanceof GatewayError && err.headers),
+    ...(isOverBudget(err) && RETRY_LATER)
   }
   // The public must not learn the name of the bucket.
   const message = err instanceof BucketError ? 'the storage of this node is unavailable' : messageOf(err)
@@ -90,7 +103,7 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
 }
 
 function statusOf({ headers }: IncomingMessage, err: unknown): number {
-  if (err instanceof GatewayError) return err.status
+  if (err instanceof GatewayError || isOverBudget(err)) return err.status
   if (err instanceof DeniedError) return 410
   if (err instanceof BucketError) return 503
   if (err instanceof NameError) return NAME_STATUSES[err.reason]

@@ -1,6 +1,5 @@
-import { listDirectory, parseNode, readFile, readStart, writeTar } from '@ipfs-cluster/dag/read'
+import { decoding, listDirectory, parseNode, readFile, readStart, writeTar } from '@ipfs-cluster/dag/read'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
-import { timeSliced } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { BlockNotFoundError } from '../errors.ts'
 import { contentType, typeByName } from './content-type.ts'
@@ -24,14 +23,14 @@ interface File {
 }
 
 /** @throws KuboError if the block is not UnixFS */
-export function nodeOf({ cid, bytes }: Entry): Promise<UnixfsNode> {
-  return timeSliced(() => parseNode(cid, bytes))
+export function nodeOf({ cid, bytes }: Entry, { read: { signal } }: Content): Promise<UnixfsNode> {
+  return decoding(cid, bytes, parseNode, { signal })
 }
 
 /** Reply with a file, the target of a symbolic link, or the index or listing of a directory. */
 export async function unixfsReply(request: GatewayRequest, content: Content, entry: Entry): Promise<Reply> {
   const { cid, segments } = entry
-  const node = await nodeOf(entry)
+  const node = await nodeOf(entry, content)
   if (node.type === 'file') return fileReply(request, content, { node, name: segments.at(-1), cid })
   if (node.type === 'symlink') {
     return bytesReply(request, `"${cid.toString()}"`, Buffer.from(node.target), { 'Content-Type': 'inode/symlink' })
@@ -39,7 +38,7 @@ export async function unixfsReply(request: GatewayRequest, content: Content, ent
   // Relative links of the page need the slash.
   if (!request.pathname.endsWith('/')) return redirect(301, `${request.pathname}/${request.search}`)
   const found = await content.find([...segments, INDEX])
-  const index = found && (await nodeOf(found))
+  const index = found && (await nodeOf(found, content))
   if (index?.type === 'file') return fileReply(request, content, { node: index, name: INDEX, cid })
   const headers = {
     ...HTML_HEADERS,
@@ -52,7 +51,7 @@ export async function unixfsReply(request: GatewayRequest, content: Content, ent
 
 export async function tarReply(request: GatewayRequest, content: Content, entry: Entry): Promise<Reply> {
   const name = entry.cid.toString()
-  const archive = writeTar(content.blocks, await nodeOf(entry), name, {
+  const archive = writeTar(content.blocks, await nodeOf(entry, content), name, {
     ...content.read,
     allowRelativeNames: true,
     onEntry: (path) => content.assertAllowed([...entry.segments, ...path.split('/').slice(1)])

@@ -3,7 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import type { TcpAddress } from '@ipfs-cluster/p2p/multiaddr'
-import { PipelineQueue } from '@ipfs-cluster/runtime'
+import { limitConnections, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
@@ -24,12 +24,14 @@ export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 
     keepAliveTimeout: KEEP_ALIVE_MS
   }
   const pipeline = new PipelineQueue()
-  return createServer(options, (request, response) => {
+  const server = createServer(options, (request, response) => {
     pipeline
       .waitForTurn(request, response)
-      .then(() => handle(request, response))
+      .then(() => withTimeShare(() => handle(request, response)))
       .catch(() => response.destroy())
   })
+  limitConnections(server)
+  return server
 }
 
 /**

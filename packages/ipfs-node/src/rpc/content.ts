@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Commands of the RPC API that read content (`cat`, `get`, `ls` and `dag/export`) over any source of blocks. Proxies use
+ * Commands of the RPC API that read content ({@link READ_COMMANDS}) over any source of blocks. Proxies use
  * them to restrict access, and for content that their IPFS node does not have.
  *
  * @example
@@ -9,8 +9,11 @@
  * if (paths?.some(isMine)) await answerContent((path) => blocksBelow(path), { request, response })
  */
 import type { BlockReader, DagBlocks } from '@ipfs-cluster/dag/read'
-import { dagExport } from './commands/dag.ts'
-import { cat, get, ls } from './commands/files.ts'
+import { blockGet, blockStat } from './commands/block.ts'
+import { dagExport, dagGet, dagResolve, dagStat } from './commands/dag.ts'
+import { cat, filesStat, get, ls } from './commands/files.ts'
+import { refs } from './commands/refs.ts'
+import { resolveContent } from './commands/resolve.ts'
 import { GLOBAL_OPTIONS } from './context.ts'
 import type { ReadContext } from './context.ts'
 import { Options } from './options.ts'
@@ -20,10 +23,23 @@ import { findCommand, runCommand } from './run-command.ts'
 export { cidEncoder, parseTimeout } from './context.ts'
 export type { RpcExchange } from './run-command.ts'
 
-const COMMANDS: Commands<ReadContext> = { cat, get, 'dag/export': dagExport }
+const DOWNLOADS: Commands<ReadContext> = { cat, get, 'dag/export': dagExport }
 
-/** Lower than the limit of a node, because a proxy also serves clients that are not administrators. */
-const MAX_LISTING = 16 << 20
+const COMMANDS: Commands<ReadContext> = {
+  ...DOWNLOADS,
+  'block/get': blockGet,
+  'block/stat': blockStat,
+  'dag/get': dagGet,
+  'dag/resolve': dagResolve,
+  'dag/stat': dagStat,
+  'files/stat': filesStat,
+  ls,
+  refs,
+  resolve: resolveContent
+}
+
+/** Paths below `/api/v0/` of all commands that only read below the paths in their arguments. */
+export const READ_COMMANDS: readonly string[] = Object.keys(COMMANDS)
 
 /**
  * Content paths of a request for `cat`, `get` or `dag/export`.
@@ -33,7 +49,7 @@ const MAX_LISTING = 16 << 20
  */
 export function contentPaths(target: string): readonly string[] | undefined {
   const url = new URL(target, 'http://localhost')
-  const command = findCommand(COMMANDS, url)
+  const command = findCommand(DOWNLOADS, url)
   if (command === undefined) return undefined
   try {
     const options = new Options(url.searchParams, { ...GLOBAL_OPTIONS, ...command.options })
@@ -46,15 +62,15 @@ export function contentPaths(target: string): readonly string[] | undefined {
 }
 
 /**
- * Responds to a request for `cat`, `get`, `ls` or `dag/export`.
+ * Responds to a request for one of {@link READ_COMMANDS}.
  *
  * @param blocksOf - returns the source of the blocks of a path
  * @returns size of the response body, in bytes
  */
 export async function answerContent(blocksOf: (path: string) => BlockReader, exchange: RpcExchange): Promise<number> {
   return runCommand<ReadContext>(
-    { ...COMMANDS, ls },
-    (context) => ({ ...context, maxListing: MAX_LISTING, blocksOf: (path) => dagBlocks(blocksOf(path)) }),
+    COMMANDS,
+    (context) => ({ ...context, blocksOf: (path) => dagBlocks(blocksOf(path)) }),
     exchange
   )
 }

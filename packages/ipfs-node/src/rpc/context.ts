@@ -26,8 +26,6 @@ export interface RequestContext {
 export interface ReadContext extends RequestContext {
   /** Returns the source of the blocks of a path. */
   blocksOf: (path: string) => DagBlocks
-  /** Bytes of memory for a directory listing that is not streamed. @default 128 MiB */
-  maxListing?: number
 }
 
 /** Context of all other commands. */

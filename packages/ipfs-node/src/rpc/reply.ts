@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import { isOverBudget } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drained, write } from '../http/write.ts'
 
@@ -46,7 +47,7 @@ export class Reply {
 
   /** Responds with bytes. @param options.length - size of the content in bytes, for the progress bars of clients */
   async stream(
-    source: AsyncIterable<Uint8Array>,
+    source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     options: { contentType?: string; length?: number } = {}
   ): Promise<void> {
     await this.#send(source, {
@@ -61,16 +62,16 @@ export class Reply {
     await this.#send(source, { 'Content-Type': 'application/json' })
   }
 
-  async #send(source: AsyncIterable<Uint8Array>, headers: Record<string, string>): Promise<void> {
-    const iterator = source[Symbol.asyncIterator]()
-    // Waits for the first bytes before sending the status, so that a missing block results in the status 500.
-    const first = await iterator.next()
-    this.#head(200, headers)
-    try {
-      for (let next = first; next.done !== true; next = await iterator.next()) await this.#write(next.value)
-    } finally {
-      await iterator.return?.()
+  async #send(
+    source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+    headers: Record<string, string>
+  ): Promise<void> {
+    for await (const chunk of source) {
+      // The status waits for the first bytes, so that a missing block results in the status 500.
+      this.#head(200, headers)
+      await this.#write(chunk)
     }
+    this.#head(200, headers)
   }
 
   /** Ends the response. If nothing was written, it has no lines. */
@@ -86,7 +87,7 @@ export class Reply {
     if (this.#response.destroyed) return
     if (!this.#response.headersSent) {
       const code = err instanceof KuboError ? err.rpcCode : 0
-      this.#head(code === 1 ? 400 : 500, { 'Content-Type': 'application/json' })
+      this.#head(statusOf(err), { 'Content-Type': 'application/json' })
       await this.#write(`${JSON.stringify({ Message: message, Code: code, Type: 'error' })}\n`)
     } else {
       await this.#flushLines()
@@ -127,4 +128,9 @@ export class Reply {
     this.#lines = ''
     if (lines !== '') await this.#write(lines)
   }
+}
+
+function statusOf(err: unknown): number {
+  if (isOverBudget(err)) return err.status
+  return err instanceof KuboError && err.rpcCode === 1 ? 400 : 500
 }

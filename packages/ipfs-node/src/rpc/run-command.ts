@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { unescape } from 'node:querystring'
+import type { Account } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drainBody } from '../http/drain-body.ts'
 import { refuse } from '../http/write.ts'
@@ -21,6 +22,8 @@ export interface RpcExchange {
   response: ServerResponse
   /** Aborts the command. */
   signal?: AbortSignal
+  /** Is charged for the bytes that the command keeps in memory. */
+  memory?: Account | undefined
 }
 
 /**
@@ -61,7 +64,7 @@ export function findCommand<C>(commands: Commands<C>, url: URL): Command<C> | un
 async function respond<C extends RequestContext>(
   commands: Commands<C>,
   extend: (context: RequestContext) => C,
-  { request, response, signal }: RpcExchange,
+  { request, response, signal, memory }: RpcExchange,
   body: AsyncIterable<Uint8Array>,
   reply: Reply
 ): Promise<void> {
@@ -76,7 +79,7 @@ async function respond<C extends RequestContext>(
   const end = signal === undefined ? disconnected.signal : AbortSignal.any([disconnected.signal, signal])
   let context: RequestContext
   try {
-    context = makeContext(command, { request, body }, url.searchParams, reply, end)
+    context = makeContext(command, { request, body, memory }, url.searchParams, reply, end)
   } catch (err) {
     refuse(response, 400, messageOf(err))
     return
@@ -91,7 +94,7 @@ async function respond<C extends RequestContext>(
 
 function makeContext(
   command: Omit<Command, 'run'>,
-  { request, body }: { request: IncomingMessage; body: AsyncIterable<Uint8Array> },
+  { request, body, memory }: Pick<RpcExchange, 'request' | 'memory'> & { body: AsyncIterable<Uint8Array> },
   query: URLSearchParams,
   reply: Reply,
   end: AbortSignal
@@ -112,7 +115,7 @@ function makeContext(
     files: () => (boundary === undefined ? noFiles() : readParts(body, boundary)),
     reply,
     signal,
-    read: { signal, offline: options.bool('offline') === true },
+    read: { signal, memory, offline: options.bool('offline') === true },
     encode: cidEncoder(options)
   }
 }

@@ -1,4 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
+import type { Budget } from '@ipfs-cluster/runtime'
 import type { NodeComponents } from '../components.ts'
 import { allowedBlocks } from '../dag/allowed-blocks.ts'
 import { KUBO_VERSION } from '../defaults.ts'
@@ -13,8 +15,10 @@ import { PREFIX, runCommand } from './run-command.ts'
 /** [RPC API of Kubo](https://docs.ipfs.tech/reference/kubo/rpc/). It gives full control of the node. */
 export function rpcServer(node: NodeComponents): Server {
   let origins: ReadonlySet<string> = new Set()
+  // The peer reads for its users here, so all clients count as one.
+  const budget = memoryBudget(shareOfHeap(1 / 2))
   const server = httpServer(async (request, response) => {
-    if (request.url?.startsWith(PREFIX) === true) await handle(node, request, response, origins)
+    if (request.url?.startsWith(PREFIX) === true) await handle(node, request, response, { origins, budget })
     else refuse(response, 404, '404 page not found')
   })
   return server.once('listening', () => (origins = localOrigins(portOf(server))))
@@ -24,7 +28,7 @@ async function handle(
   node: NodeComponents,
   request: IncomingMessage,
   response: ServerResponse,
-  origins: ReadonlySet<string>
+  { origins, budget }: { origins: ReadonlySet<string>; budget: Budget }
 ): Promise<void> {
   response.setHeader('Server', `kubo/${KUBO_VERSION}`)
   const { origin } = request.headers
@@ -44,7 +48,9 @@ async function handle(
       node,
       blocksOf: () => allowedBlocks(node.blocks, node.denylist)
     })
-    await runCommand(COMMANDS, extend, { request, response })
+    const evicted = new AbortController()
+    const memory = responseAccount(budget, '', response, (reason) => evicted.abort(reason))
+    await runCommand(COMMANDS, extend, { request, response, signal: evicted.signal, memory })
     return
   }
   if (request.method === 'POST') refuse(response, 403, '403 - Forbidden')

@@ -13,6 +13,7 @@ const dag = new DagBuilder()
 const leaf = dag.raw('a'.repeat(SIZE))
 const missing = new DagBuilder().raw('b'.repeat(SIZE))
 const fileOf = (...parts: CID[]): CID => dag.file(parts.map((cid) => [cid, SIZE]))
+const large = fileOf(...Array.from({ length: 2000 }, () => leaf))
 const exponential = Array.from({ length: 40 }).reduce<CID>((below) => dag.directory({ a: below, b: below }), leaf)
 
 /** Waits for missing blocks, like a node whose peers do not have them. */
@@ -53,16 +54,36 @@ describe('the gateway', () => {
     expect((await get(ipfs(exponential, '?format=car'))).bytes.length).toBeLessThan(2 * SIZE)
   })
 
-  it('limits concurrent requests', async () => {
-    const { get, open } = await startGateway(dag, { maxRequests: 1 })
-    const endless = await open(ipfs(exponential, '?format=tar'))
-    expect(await get(ipfs(leaf))).toMatchObject({ status: 429, headers: { 'retry-after': '5' } })
-    endless.destroy()
-    await until(async () => (await get(ipfs(leaf))).status === 200)
+  it('refuses a request that exceeds the memory of a client, and names the limit', async () => {
+    const { get } = await startGateway(dag, { maxMemory: 256 << 10 })
+    expect(await get(ipfs(leaf))).toMatchObject({
+      status: 429,
+      headers: { 'retry-after': '5' },
+      text: expect.stringContaining('128 KiB of memory')
+    })
   })
 
-  it('handles pipelined requests in turn, so that one connection cannot take all slots', async () => {
-    const { port } = await startGateway(dag, { maxRequests: 2 })
+  it.each([
+    ['a file', () => ipfs(large)],
+    ['an archive', () => ipfs(dag.directory({ a: large, b: exponential }), '?format=tar')],
+    ['a CAR', () => ipfs(exponential, '?format=car&car-dups=y')]
+  ])('ends idle downloads of %s to serve a client that reads', async (_, path) => {
+    let first: AbortSignal | undefined
+    const { get, open } = await startGateway(dag, {
+      maxMemory: 6 << 20,
+      admit: (_, { signal }) => ((first ??= signal), {})
+    })
+    const idle = []
+    // A download counts as idle only once it has filled the buffers of its socket.
+    do idle.push((await open(path()).catch(() => undefined))?.on('error', () => {}))
+    while (first?.aborted !== true)
+    await until(async () => (await get(ipfs(fileOf(leaf, leaf)))).bytes.length === 2 * SIZE)
+    await expect(joined(idle[0]!)).rejects.toMatchObject({ code: 'ECONNRESET' })
+    for (const each of idle) each?.destroy()
+  })
+
+  it('handles pipelined requests in turn, so that one connection cannot take all memory', async () => {
+    const { port } = await startGateway(dag, { maxMemory: 512 << 10 })
     const request = `HEAD ${ipfs(leaf)} HTTP/1.1\r\nHost: localhost\r\n`
     const socket = connect(port, '127.0.0.1')
     socket.write(`${`${request}\r\n`.repeat(4)}${request}Connection: close\r\n\r\n`)
@@ -70,9 +91,13 @@ describe('the gateway', () => {
   })
 
   it('disconnects a client that does not read', async () => {
-    const { get, open } = await startGateway(dag, { maxRequests: 1, stallTimeout: 300 })
+    let signal: AbortSignal | undefined
+    const { open } = await startGateway(dag, {
+      stallTimeout: 300,
+      admit: (_, options) => ((signal = options.signal), {})
+    })
     const endless = await open(ipfs(exponential, '?format=car&car-dups=y'))
-    await until(async () => (await get(ipfs(leaf))).status === 200)
+    await until(async () => signal?.aborted === true)
     await expect(joined(endless)).rejects.toMatchObject({ code: 'ECONNRESET' })
   })
 })

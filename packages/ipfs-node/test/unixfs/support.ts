@@ -21,6 +21,7 @@ export class DagBuilder {
 
   constructor() {
     const store: Partial<BlockStore> = {
+      segments: {} as BlockStore['segments'],
       recent: new RecentBlocks(1000),
       has: async (multihash) => this.#bytes.has(keyOf(multihash)),
       get: async (multihash) => this.#bytes.get(keyOf(multihash))

@@ -19,8 +19,8 @@ export const PROGRESS_INTERVAL = 256 * 1024
 /** Maximum length of the target of a symlink. */
 export const MAX_SYMLINK_BYTES = 64 * 1024
 
-/** Milliseconds of building nodes before the event loop gets a turn. */
-export const MAX_BLOCKING_TIME = 10
+/** Approximate bytes of memory for a root of an add, until it is pinned. */
+export const ROOT_BYTES = 1024
 
 /** Maximum size of a block that IPFS nodes exchange, in bytes. */
 export const MAX_BLOCK_BYTES = 2 * 1024 * 1024

@@ -1,13 +1,34 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import type { Hold } from '@ipfs-cluster/runtime'
+import { CID } from 'multiformats/cid'
 import { outputName } from './entry-path.ts'
 import { sortByName } from './unixfs/directory.ts'
 import type { FileMetadata } from './metadata.ts'
-import type { DagNode } from './unixfs/nodes.ts'
+import type { DagNode, NamedNode } from './unixfs/nodes.ts'
+
+/** Approximate bytes of memory, without names: for an entry, for a directory, and for a link while its directory is built. */
+const COSTS = { entry: 128, directory: 512, link: 1024 }
+
+/** The size and the CID of a node, as Latin-1. As objects, they would take five times the memory. */
+type PackedNode = string
 
 /** A directory that is not complete. Holds its subdirectories, and of files and symlinks their links only. */
-export class Directory {
-  readonly children = new Map<string, DagNode | Directory>()
+class Directory {
+  readonly children = new Map<string, PackedNode | Directory>()
   metadata: FileMetadata = {}
+}
+
+/** The entries below one root. Its methods also throw the errors of {@link Hold}. */
+export class DirectoryTree {
+  readonly root = new Directory()
+  readonly #memory: Hold
+  /** The most children of one directory. Directories are built one at a time. */
+  #widest = 0
+
+  /** @param memory - grows with each entry */
+  constructor(memory: Hold) {
+    this.#memory = memory
+  }
 
   /**
    * Returns the subdirectory at a path. Creates it and its parents if necessary.
@@ -15,12 +36,16 @@ export class Directory {
    * @throws ClusterError `ERR_BAD_REQUEST` if one of them is a file
    */
   directory(path: readonly string[]): Directory {
-    return path.reduce<Directory>((directory, name) => {
-      const child = directory.children.get(name) ?? new Directory()
+    let [directory, pathLength] = [this.root, 0]
+    for (const name of path) {
+      // The output of each directory has its whole path.
+      pathLength += name.length + 1
+      const child =
+        directory.children.get(name) ?? this.#add(directory, name, new Directory(), COSTS.directory + pathLength)
       if (!(child instanceof Directory)) throw pathConflict(path)
-      directory.children.set(name, child)
-      return child
-    }, this)
+      directory = child
+    }
+    return directory
   }
 
   /**
@@ -32,24 +57,49 @@ export class Directory {
     const directory = this.directory(path.slice(0, -1))
     const name = path.at(-1) ?? ''
     if (directory.children.get(name) instanceof Directory) throw pathConflict(path)
-    directory.children.set(name, node)
+    this.#add(directory, name, pack(node), node.cid.byteLength)
   }
+
+  #add<T extends PackedNode | Directory>({ children }: Directory, name: string, child: T, bytes: number): T {
+    const isWidest = children.size === this.#widest
+    this.#memory.grow(COSTS.entry + 2 * name.length + bytes + (isWidest ? COSTS.link : 0))
+    if (isWidest) this.#widest++
+    // A substring would keep the whole path in memory.
+    children.set(Buffer.from(name, 'utf16le').toString('utf16le'), child)
+    return child
+  }
+}
+
+function pack({ cid, size }: DagNode): PackedNode {
+  const bytes = Buffer.allocUnsafe(8 + cid.byteLength)
+  bytes.writeDoubleBE(size)
+  bytes.set(cid.bytes, 8)
+  return bytes.toString('latin1')
+}
+
+function unpack(node: PackedNode): DagNode {
+  const bytes = Buffer.from(node, 'latin1')
+  return { cid: CID.decode(bytes.subarray(8)), size: bytes.readDoubleBE(), fileSize: 0 }
 }
 
 /** A directory whose children are all built. */
 export interface CompleteDirectory {
   /** Name in the outputs. */
   readonly path: string
-  readonly children: ReadonlyMap<string, DagNode>
+  /** Sorted by name. Can be read once. */
+  readonly children: Iterable<NamedNode>
   readonly metadata: FileMetadata
 }
 
 /** A directory whose children are being built. */
-interface OpenDirectory extends CompleteDirectory {
+interface OpenDirectory {
+  readonly path: string
   readonly name: string
-  /** Children that are not built yet, sorted by name. */
-  readonly rest: Iterator<[string, DagNode | Directory]>
-  readonly children: Map<string, DagNode>
+  readonly directory: Directory
+  /** Names of the children, sorted. */
+  readonly names: readonly string[]
+  /** The names that are not visited yet. */
+  readonly rest: Iterator<string>
 }
 
 /**
@@ -61,7 +111,7 @@ interface OpenDirectory extends CompleteDirectory {
  * @returns the node of the root
  */
 export function* directoriesBottomUp(
-  root: Directory,
+  { root }: DirectoryTree,
   path: string,
   emptyDirs: boolean
 ): Generator<CompleteDirectory, DagNode, DagNode> {
@@ -74,27 +124,34 @@ export function* directoriesBottomUp(
       current = inner
       continue
     }
-    const node = yield current
+    const node = yield { path: current.path, children: nodesOf(current), metadata: current.directory.metadata }
     const parent = above.pop()
     if (parent === undefined) return node
-    parent.children.set(current.name, node)
+    parent.directory.children.set(current.name, pack(node))
     current = parent
   }
 }
 
 function opened(directory: Directory, name: string, path: string): OpenDirectory {
-  const rest = sortByName([...directory.children], ([name]) => name).values()
-  return { path, name, rest, children: new Map(), metadata: directory.metadata }
+  const names = sortByName([...directory.children.keys()], (each) => each)
+  return { path, name, directory, names, rest: names.values() }
 }
 
-/** Returns the next subdirectory, and copies the nodes before it to `children`. */
-function nextDirectory({ path, rest, children }: OpenDirectory, emptyDirs: boolean): OpenDirectory | undefined {
+function nextDirectory({ path, rest, directory }: OpenDirectory, emptyDirs: boolean): OpenDirectory | undefined {
   for (let next = rest.next(); next.done !== true; next = rest.next()) {
-    const [name, child] = next.value
-    if (!(child instanceof Directory)) children.set(name, child)
-    else if (emptyDirs || child.children.size > 0) return opened(child, name, outputName(path, [name]))
+    const child = directory.children.get(next.value)
+    if (child instanceof Directory && (emptyDirs || child.children.size > 0))
+      return opened(child, next.value, outputName(path, [next.value]))
   }
   return undefined
+}
+
+/** Skips the subdirectories that were not built. */
+function* nodesOf({ names, directory }: OpenDirectory): Generator<NamedNode> {
+  for (const name of names) {
+    const child = directory.children.get(name)
+    if (typeof child === 'string') yield { name, ...unpack(child) }
+  }
 }
 
 function pathConflict(path: readonly string[]): ClusterError {

@@ -39,6 +39,11 @@ export class FingerprintSet {
     return this.#size
   }
 
+  /** Bytes of memory. */
+  get byteLength(): number {
+    return this.#slots.byteLength
+  }
+
   /**
    * Adds an entry.
    *

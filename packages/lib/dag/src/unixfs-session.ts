@@ -1,10 +1,11 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
-import { withSignal } from '@ipfs-cluster/runtime'
+import { Hold, withSignal, yieldIfDue } from '@ipfs-cluster/runtime'
+import type { Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { MAX_BLOCKING_TIME, MAX_SYMLINK_BYTES, PROGRESS_INTERVAL } from './defaults.ts'
+import { MAX_SYMLINK_BYTES, PROGRESS_INTERVAL, ROOT_BYTES } from './defaults.ts'
 import { outputName, splitEntryPath } from './entry-path.ts'
-import { Directory, directoriesBottomUp } from './directory.ts'
+import { directoriesBottomUp, DirectoryTree } from './directory.ts'
 import { encodeMetadata } from './metadata.ts'
 import { piecesOf } from './pieces.ts'
 import { directoryBlocks } from './unixfs/directory.ts'
@@ -16,7 +17,7 @@ import type { EntryPath } from './entry-path.ts'
 import type { AddEntry, BlockTarget } from './interface.ts'
 import type { FileMetadata } from './metadata.ts'
 import type { ImportProfile } from './profile.ts'
-import type { DagNode } from './unixfs/nodes.ts'
+import type { DagNode, NamedNode } from './unixfs/nodes.ts'
 
 export interface UnixfsSessionInit {
   target: BlockTarget
@@ -26,6 +27,8 @@ export interface UnixfsSessionInit {
   progress: boolean
   signal: AbortSignal
   profile: ImportProfile
+  /** Is charged for the bytes that the entries take until their root is complete. @default no limit */
+  memory?: Account | undefined
 }
 
 /** Builds the UnixFS DAGs of one add and passes their blocks to its target. */
@@ -34,13 +37,13 @@ export class UnixfsSession {
   readonly #init: UnixfsSessionInit
   readonly #nodes: NodeBuilder
   /** The current root, if it is a directory. */
-  #open: { name: string; directory: Directory } | undefined
+  #open: { name: string; tree: DirectoryTree; hold: Hold } | undefined
   readonly #roots: CID[] = []
 
   constructor(init: UnixfsSessionInit) {
     this.#init = init
     this.#nodes = new NodeBuilder(init.profile)
-    if (init.wrap) this.#open = { name: '', directory: new Directory() }
+    if (init.wrap) this.#openRoot('')
   }
 
   get roots(): readonly CID[] {
@@ -49,10 +52,11 @@ export class UnixfsSession {
 
   /** Adds an entry. One outside of the open directory completes that directory first. */
   async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
+    await yieldIfDue()
     const path = splitEntryPath(entry.path, this.#init.wrap)
     const isInDirectory = this.#init.wrap || path.below.length > 0 || entry.kind === 'directory'
     if (this.#open !== undefined && (!isInDirectory || this.#open.name !== path.root)) yield* this.finish()
-    if (isInDirectory) this.#open ??= { name: path.root, directory: new Directory() }
+    if (isInDirectory && this.#open === undefined) this.#openRoot(path.root)
     if (entry.kind === 'directory') {
       this.#addDirectory(path, entry)
       return
@@ -66,13 +70,19 @@ export class UnixfsSession {
   /** Completes the open directory, if any. */
   async *finish(): AsyncGenerator<AddedOutput, void, undefined> {
     if (this.#open === undefined) return
-    const { name, directory } = this.#open
+    const { name, tree } = this.#open
+    using _hold = this.#open.hold
     this.#open = undefined
-    this.#addRoot(yield* this.#directory(directory, name))
+    this.#addRoot(yield* this.#directory(tree, name))
+  }
+
+  #openRoot(name: string): void {
+    const hold = new Hold(this.#init.memory)
+    this.#open = { name, tree: new DirectoryTree(hold), hold }
   }
 
   #addDirectory({ below }: EntryPath, { mode, mtime }: AddEntry): void {
-    if (this.#open !== undefined) this.#open.directory.directory(below).metadata = { mode, mtime }
+    if (this.#open !== undefined) this.#open.tree.directory(below).metadata = { mode, mtime }
   }
 
   /** As in Kubo, fixed values win over the preserve options. */
@@ -88,6 +98,7 @@ export class UnixfsSession {
   }
 
   #addRoot({ cid }: DagNode): void {
+    this.#init.memory?.charge(ROOT_BYTES)
     this.#roots.push(cid)
     this.#init.target.markRoot(cid)
   }
@@ -96,7 +107,7 @@ export class UnixfsSession {
     // In a directory, an entry without a name is named by its CID.
     const below = path.below.length > 0 ? path.below : [cidToText(node.cid)]
     if (this.#open === undefined) this.#addRoot(node)
-    else this.#open.directory.put(below, node)
+    else this.#open.tree.put(below, node)
   }
 
   async *#build(entry: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
@@ -146,13 +157,15 @@ export class UnixfsSession {
     return withoutData(node)
   }
 
-  async *#directory(root: Directory, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
+  async *#directory(root: DirectoryTree, path: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
     const { profile } = this.#init
     const directories = directoriesBottomUp(root, path, profile.emptyDirs)
     let next = directories.next()
     while (next.done !== true) {
       const metadata = this.#metadata(next.value.metadata, 'directory')
-      const node = await this.#store(directoryBlocks(this.#nodes, next.value.children, profile, metadata))
+      const links: NamedNode[] = []
+      for (const link of next.value.children) if (links.push(link) % 1024 === 0) await yieldIfDue()
+      const node = await this.#store(directoryBlocks(this.#nodes, links, profile, metadata))
       yield this.#output(next.value.path, node)
       next = directories.next(node)
     }
@@ -164,15 +177,12 @@ export class UnixfsSession {
    * nodes of a directory with 100,000 files take seconds to build.
    */
   async #store<T>(blocks: Generator<Block, T, undefined>): Promise<T> {
-    let since = performance.now()
     for (;;) {
       const next = blocks.next()
       if (next.done === true) return next.value
       const wait = this.#init.target.put(next.value)
       if (wait !== undefined) await wait
-      if (performance.now() - since < MAX_BLOCKING_TIME) continue
-      await new Promise(setImmediate)
-      since = performance.now()
+      await yieldIfDue()
     }
   }
 

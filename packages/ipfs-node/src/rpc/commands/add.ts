@@ -1,6 +1,6 @@
 import { addParamsFromQuery, IMPORT_PARAMETERS } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
-import { importProfile, SHA2_256, UnixfsSession } from '@ipfs-cluster/dag'
+import { importProfile, ROOT_BYTES, SHA2_256, UnixfsSession } from '@ipfs-cluster/dag'
 import type { AddEntry, ImportProfile } from '@ipfs-cluster/dag'
 import { KuboError } from '../../errors.ts'
 import type { Lease } from '../../pins/leases.ts'
@@ -85,6 +85,7 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
     wrap,
     progress,
     signal: context.signal,
+    memory: context.read.memory,
     target: {
       allocations: [],
       put: (block) => (onlyHash ? undefined : writes.add(blocks.put(block.cid, block.data, lease))),
@@ -99,6 +100,7 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
   }
   const [root] = session.roots
   if (last === undefined || root === undefined) return
+  context.read.memory?.charge(-ROOT_BYTES)
   await writes.end()
   // Clients may rely on the root as soon as they receive it, so it is reported once it is durable.
   if (!onlyHash) await blocks.store.flush()

@@ -6,10 +6,11 @@ import { digest, hashCode } from '../../dag/hashes.ts'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import { describePin } from '../../pins/pin-lookup.ts'
-import type { Command } from '../context.ts'
+import type { Command, ReadContext } from '../context.ts'
 import { BufferPool } from '../buffer-pool.ts'
 import { typeOfPart } from '../multipart.ts'
 import type { Options } from '../options.ts'
+import type { Reply } from '../reply.ts'
 import { WriteWindow } from '../write-window.ts'
 
 /** Parameters of the CID of a block. */
@@ -55,30 +56,40 @@ export const blockPut: Command = {
   }
 }
 
-/** `block/get`. Kubo does not have `uncached`, with which the cluster peer samples replicas. It implies `offline`. */
-export const blockGet: Command = {
+/** `block/get` */
+export const blockGet: Command<ReadContext> = {
   args: { name: 'cid', min: 1, max: 1 },
-  options: { uncached: 'bool' },
-  async run({ node: { blocks }, args: [path = ''], options, read, reply }) {
-    const uncached = options.bool('uncached') === true
-    const cid = await resolveBlock(blocks, path, uncached ? { ...read, offline: true } : read)
-    const bytes = await (uncached ? blocks.getUncached(cid) : blocks.get(cid, read))
-    await reply.stream(
-      (async function* () {
-        yield bytes
-      })(),
-      { contentType: 'application/vnd.ipld.raw' }
-    )
+  async run({ blocksOf, args: [path = ''], read, reply }) {
+    const blocks = blocksOf(path)
+    const bytes = await blocks.get(await resolveBlock(blocks, path, read), read)
+    read.memory?.charge(bytes.length)
+    await sendBlock(reply, bytes)
   }
 }
 
+/** `block/get` with `uncached`, with which the cluster peer samples replicas. Kubo lacks it. It implies `offline`. */
+export const storedBlockGet: Command = {
+  ...blockGet,
+  options: { uncached: 'bool' },
+  async run(context) {
+    const { node, args, options, read, reply } = context
+    if (options.bool('uncached') !== true) return blockGet.run(context)
+    const cid = await resolveBlock(node.blocks, args[0] ?? '', { ...read, offline: true })
+    await sendBlock(reply, await node.blocks.getUncached(cid))
+  }
+}
+
+function sendBlock(reply: Reply, bytes: Uint8Array): Promise<void> {
+  return reply.stream([bytes], { contentType: 'application/vnd.ipld.raw' })
+}
+
 /** `block/stat` */
-export const blockStat: Command = {
+export const blockStat: Command<ReadContext> = {
   args: { name: 'cid', min: 1, max: 1 },
-  async run({ node: { blocks }, args: [path = ''], read, reply, encode }) {
+  async run({ blocksOf, args: [path = ''], read, reply, encode }) {
+    const blocks = blocksOf(path)
     const cid = await resolveBlock(blocks, path, read)
-    await blocks.ensure(cid, read)
-    await reply.once({ Key: encode(cid), Size: (await blocks.head(cid, 0))?.size ?? 0 })
+    await reply.once({ Key: encode(cid), Size: await blocks.ensure(cid, read) })
   }
 }
 

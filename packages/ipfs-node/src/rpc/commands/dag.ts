@@ -2,6 +2,7 @@ import { FingerprintSet } from '@ipfs-cluster/dag'
 import {
   codecByName,
   decode,
+  decoding,
   parsePath,
   readCar,
   resolve,
@@ -11,14 +12,19 @@ import {
   writeCar
 } from '@ipfs-cluster/dag/read'
 import type { BlockLease } from '@ipfs-cluster/dag/read'
-import { timeSliced } from '@ipfs-cluster/runtime'
+import { Hold, timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
 import { KuboError, messageOf, skipMissing } from '../../errors.ts'
+import { Mutex } from '../../store/mutex.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
+
+/** Bytes of a block above which only one is decoded at a time. A value can take 80 times the memory of its block. */
+const LARGE_VALUE = 16 << 10
+const largeValues = new Mutex()
 
 const link = (cid: CID): { '/': string } => ({ '/': cid.toString() })
 
@@ -51,28 +57,30 @@ export const dagPut: Command = {
 }
 
 /** `dag/get` */
-export const dagGet: Command = {
+export const dagGet: Command<ReadContext> = {
   args: { name: 'ref', min: 1, max: 1 },
   options: { 'output-codec': 'string' },
-  async run({ node: { blocks }, args: [path = ''], options, read, reply }) {
+  async run({ blocksOf, args: [path = ''], options, read, reply }) {
+    const blocks = blocksOf(path)
     const codec = codecByName(options.string('output-codec') ?? 'dag-json')
     const { cid, remainder } = await resolve(blocks, path, read)
     const bytes = await blocks.get(cid, read)
-    const value = await timeSliced(() => valueAt(decode(cid, bytes), cid, remainder))
-    const encoded = await (codec.name === 'dag-json' ? encodeDagJson(value) : timeSliced(() => codec.encode(value)))
-    await reply.stream(
-      (async function* () {
-        yield encoded
-      })()
-    )
+    read.memory?.charge(bytes.length)
+    const encoded = await (async () => {
+      using _lock = bytes.length > LARGE_VALUE ? await largeValues.lock() : undefined
+      const value = valueAt(await decoding(cid, bytes, decode, read), cid, remainder)
+      return await (codec.name === 'dag-json' ? encodeDagJson(value) : timeSliced(() => codec.encode(value)))
+    })()
+    read.memory?.charge(encoded.length)
+    await reply.stream([encoded])
   }
 }
 
 /** `dag/resolve` */
-export const dagResolve: Command = {
+export const dagResolve: Command<ReadContext> = {
   args: { name: 'ref', min: 1, max: 1 },
-  async run({ node: { blocks }, args: [path = ''], read, reply }) {
-    const { cid, remainder } = await resolve(blocks, path, read)
+  async run({ blocksOf, args: [path = ''], read, reply }) {
+    const { cid, remainder } = await resolve(blocksOf(path), path, read)
     await reply.once({ Cid: link(cid), RemPath: remainder.join('/') })
   }
 }
@@ -121,19 +129,22 @@ export const dagExport: Command<ReadContext> = {
 }
 
 /** `dag/stat`: counts the blocks and bytes of DAGs. */
-export const dagStat: Command = {
+export const dagStat: Command<ReadContext> = {
   args: { name: 'root', min: 1 },
   options: { progress: 'bool', p: '=progress' },
-  async run({ node: { blocks }, args, read, reply, encode }) {
+  async run({ blocksOf, args, read, reply, encode }) {
     const all = new FingerprintSet()
+    using hold = new Hold(read.memory)
     const totals = { UniqueBlocks: 0, TotalSize: 0, redundant: 0 }
     const stats: { Cid: string; Size: number; NumBlocks: number }[] = []
     for (const path of args) {
       parsePath(path)
+      const blocks = blocksOf(path)
       const root = await resolveBlock(blocks, path, read)
       const stat = { Cid: encode(root), Size: 0, NumBlocks: 0 }
-      for await (const cid of walkDepthFirst(blocks, root, read)) {
-        const size = (await blocks.head(cid, 0))?.size ?? 0
+      let size = 0
+      for await (const cid of walkDepthFirst(blocks, root, { ...read, onBlock: (_, bytes) => (size = bytes) })) {
+        hold.resize(all.byteLength)
         stat.Size += size
         stat.NumBlocks++
         totals.redundant += size

@@ -65,6 +65,7 @@ export const get: Command<ReadContext> = {
     }
     const blocks = blocksOf(path)
     const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
+    read.memory?.charge(root.blockSize)
     const length = await sizeOf(root)
     const name = path.replace(/\/+$/, '').split('/').at(-1) ?? ''
     const archive = options.bool('archive') === true || !compress
@@ -89,7 +90,7 @@ export const ls: Command<ReadContext> = {
     l: '=long'
   },
   async run(context) {
-    const { args, options, reply, maxListing = MAX_LISTING } = context
+    const { args, options, reply, read } = context
     const stream = options.bool('stream') === true
     const objects: { Hash: string; Links: LsLink[] }[] = []
     let collected = 0
@@ -101,8 +102,10 @@ export const ls: Command<ReadContext> = {
           continue
         }
         links.push(link)
-        collected += LINK_SIZE + link.Name.length + link.Target.length
-        if (collected > maxListing) throw new KuboError('too many entries for one response: use stream=true')
+        const size = LINK_SIZE + link.Name.length + link.Target.length
+        if ((collected += size) > MAX_LISTING) throw new KuboError('too many entries for one response: use stream=true')
+        // The response copies the entry as text, and as bytes.
+        read.memory?.charge(2 * size)
       }
       links.sort((a, b) => (a.Name < b.Name ? -1 : a.Name > b.Name ? 1 : 0))
       objects.push({ Hash: path, Links: links })
@@ -112,10 +115,11 @@ export const ls: Command<ReadContext> = {
 }
 
 /** `files/stat` of a content path. This node has no MFS. */
-export const filesStat: Command = {
+export const filesStat: Command<ReadContext> = {
   args: { name: 'path', min: 1, max: 1 },
   options: { hash: 'bool', size: 'bool', 'with-local': 'bool', format: 'string' },
-  async run({ node: { blocks }, args: [path = ''], read, reply, encode }) {
+  async run({ blocksOf, args: [path = ''], read, reply, encode }) {
+    const blocks = blocksOf(path)
     if (!path.startsWith('/ipfs/'))
       throw new KuboError('this node does not support the mutable file system (MFS): use a path such as /ipfs/CID')
     const { cid } = await resolve(blocks, parsePath(path), read)
@@ -165,6 +169,7 @@ async function openFile({ blocksOf, read }: ReadContext, path: string): Promise<
   const node = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
   if (node.type === 'directory') throw new KuboError('this dag node is a directory')
   if (node.type === 'symlink') throw new KuboError('operation not supported')
+  read.memory?.charge(node.blockSize)
   return { blocks, node }
 }
 
@@ -186,7 +191,7 @@ async function* lsLinks(context: ReadContext, path: string): AsyncGenerator<LsLi
   const { blocksOf, read } = context
   const blocks = blocksOf(path)
   const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
-  const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : listLinks(root)
+  const entries = root.type === 'directory' ? listDirectory(blocks, root, read) : listLinks(root, read)
   for await (const entry of entries) yield lsLink(context, blocks, entry)
 }
 

@@ -1,6 +1,6 @@
 import type { Command } from '../context.ts'
 import { add } from './add.ts'
-import { blockGet, blockPut, blockRm, blockStat } from './block.ts'
+import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
 import { clusterMembers, clusterNetwork } from './cluster.ts'
 import { dagExport, dagGet, dagImport, dagPut, dagResolve, dagStat } from './dag.ts'
 import { cat, filesStat, get, ls } from './files.ts'
@@ -27,10 +27,10 @@ import { nameResolve, resolve } from './resolve.ts'
 export const COMMANDS: Readonly<Record<string, Command>> = {
   add,
   'bitswap/stat': bitswapStat,
-  'block/get': blockGet,
+  'block/get': withDenied(storedBlockGet),
   'block/put': blockPut,
   'block/rm': blockRm,
-  'block/stat': blockStat,
+  'block/stat': withDenied(blockStat),
   cat,
   'cluster/members': clusterMembers,
   'cluster/network': clusterNetwork,
@@ -38,12 +38,12 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'config/replace': configReplace,
   'config/show': configShow,
   'dag/export': dagExport,
-  'dag/get': dagGet,
+  'dag/get': withDenied(dagGet),
   'dag/import': dagImport,
   'dag/put': dagPut,
-  'dag/resolve': dagResolve,
-  'dag/stat': dagStat,
-  'files/stat': filesStat,
+  'dag/resolve': withDenied(dagResolve),
+  'dag/stat': withDenied(dagStat),
+  'files/stat': withDenied(filesStat),
   get,
   id,
   ls,
@@ -53,14 +53,14 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'pin/rm': pinRm,
   'pin/update': pinUpdate,
   'pin/verify': pinVerify,
-  refs,
+  refs: withDenied(refs),
   'refs/local': refsLocal,
   'repo/gc': repoGc,
   'repo/ls': refsLocal,
   'repo/stat': repoStat,
   'repo/verify': repoVerify,
   'repo/version': repoVersion,
-  resolve,
+  resolve: withDenied(resolve),
   'stats/bitswap': bitswapStat,
   'stats/repo': repoStat,
   'swarm/addrs': swarmAddrs,
@@ -70,4 +70,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'swarm/disconnect': swarmDisconnect,
   'swarm/peers': swarmPeers,
   version
+}
+
+/** Lets a command ignore the denylist. The peer and its operator need these to repair, measure and find denied content. */
+function withDenied(command: Command): Command {
+  return { ...command, run: (context) => command.run({ ...context, blocksOf: () => context.node.blocks }) }
 }

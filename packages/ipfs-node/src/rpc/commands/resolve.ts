@@ -2,22 +2,28 @@ import { resolve as resolvePath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { base36 } from 'multiformats/bases/base36'
 import { KuboError } from '../../errors.ts'
-import type { Command, RpcContext } from '../context.ts'
+import type { Command, ReadContext, RpcContext } from '../context.ts'
 
 const ONLINE_ONLY = "this action must be run in online mode, try running 'ipfs daemon' first"
 
-/** `resolve`: resolves a content path. */
-export const resolve: Command = {
+/** `resolve` for a path that starts with a CID. */
+export const resolveContent: Command<ReadContext> = {
   args: { name: 'name', min: 1, max: 1 },
   options: { recursive: 'bool', r: '=recursive', dhtrc: 'int', dhtt: 'string' },
-  async run(context) {
-    const { node, args, read, reply, options } = context
-    const [given = ''] = args
-    const path = isName(given) ? await resolveName(context, given) : given
-    const { cid, remainder } = await resolvePath(node.blocks, path, read)
+  async run({ blocksOf, args: [path = ''], read, reply, options, encode }) {
+    const { cid, remainder } = await resolvePath(blocksOf(path), path, read)
     // Encoded like the CID in the request, unless it has the option `cid-base`.
-    const text = options.has('cid-base') ? context.encode(cid) : sameForm(path, cid)
+    const text = options.has('cid-base') ? encode(cid) : sameForm(path, cid)
     await reply.once({ Path: ['', 'ipfs', text, ...remainder].join('/') })
+  }
+}
+
+/** `resolve`: resolves any content path. */
+export const resolve: Command = {
+  ...resolveContent,
+  async run(context) {
+    const [given = ''] = context.args
+    await resolveContent.run({ ...context, args: [isName(given) ? await resolveName(context, given) : given] })
   }
 }
 

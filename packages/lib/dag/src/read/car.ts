@@ -4,6 +4,7 @@ import { encodeCarHeader, encodeSectionHeader } from '../car/encode-car.ts'
 import { parseCar } from '../car/parse-car.ts'
 import type { Car } from '../car/parse-car.ts'
 import { KuboError } from './errors.ts'
+import { HeldBlock } from './held-block.ts'
 import type { DagBlocks, ReadOptions } from './interface.ts'
 import { walkDepthFirst } from './walk.ts'
 
@@ -33,7 +34,8 @@ async function* blocksOf(source: Car['blocks']): Car['blocks'] {
 export async function* writeCar(blocks: DagBlocks, root: CID, options: ReadOptions = {}): AsyncGenerator<Uint8Array> {
   yield encodeCarHeader([root])
   for await (const cid of walkDepthFirst(blocks, root, options)) {
-    const bytes = await blocks.get(cid, options)
+    using block = new HeldBlock(blocks, cid, options)
+    const bytes = await block.bytes
     yield encodeSectionHeader(cid.bytes, bytes.length)
     yield bytes
   }

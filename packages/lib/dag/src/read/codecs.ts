@@ -1,9 +1,9 @@
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { BytesBuilder, Hold, messageOf, timeSliced } from '@ipfs-cluster/runtime'
 import { varint } from 'multiformats'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
 import { encode as varintOf } from 'uint8-varint'
@@ -11,6 +11,7 @@ import { decodeBlock } from '../links.ts'
 import { IDENTITY } from '../multicodec.ts'
 import { decodeCbor, decodeDagCbor } from './cbor.ts'
 import { KuboError } from './errors.ts'
+import type { ReadOptions } from './interface.ts'
 import { DAG_JOSE, GIT_RAW, gitLinks, joseLinks } from './foreign-links.ts'
 
 /** Codec of the IPLD data model. */
@@ -86,8 +87,18 @@ export interface BlockLink {
  */
 export function linksOf(cid: CID, bytes: Uint8Array): IterableIterator<BlockLink, void> {
   if (cid.code === dagPb.code) return pbLinks(cid, bytes)
-  const links = canLink(cid.code) ? decodeChecked(cid, bytes, codecByCode(cid.code).links).links : []
-  return links.map((link) => ({ name: '', cid: link, size: 0 })).values()
+  if (!canLink(cid.code)) return [].values()
+  // Callers pause during the iteration, and the links of one block can take 150 MB as objects.
+  const cids = new BytesBuilder()
+  for (const link of decodeChecked(cid, bytes, codecByCode(cid.code).links).links) cids.bytes(link.bytes)
+  return packedLinks(cids.finish())
+}
+
+function* packedLinks(cids: Uint8Array): Generator<BlockLink, void, undefined> {
+  for (let rest = cids, cid; rest.length > 0;) {
+    ;[cid, rest] = CID.decodeFirst(rest)
+    yield { name: '', cid, size: 0 }
+  }
 }
 
 /**
@@ -199,6 +210,21 @@ function undecodable(cid: CID, err: unknown): KuboError {
 /** @throws KuboError if the block is malformed */
 export function decodePb(cid: CID, bytes: Uint8Array): dagPb.PBNode {
   return decode(cid, bytes) as dagPb.PBNode
+}
+
+/** Bytes of a block that take a millisecond to decode, if its author has chosen the worst content. */
+const DECODED_PER_MS = 5000
+
+/** Runs a step that decodes a block, in its turn. See `timeSliced`. */
+export async function decoding<T>(
+  cid: CID,
+  bytes: Uint8Array,
+  step: (cid: CID, bytes: Uint8Array) => T,
+  { signal, memory }: ReadOptions = {}
+): Promise<T> {
+  const isCheap = cid.code === raw.code || (cid.code === dagPb.code && isPbLeaf(bytes, bytes.length))
+  using _waiting = new Hold(memory, isCheap ? 0 : bytes.length)
+  return await timeSliced(() => step(cid, bytes), { estimate: isCheap ? 0 : bytes.length / DECODED_PER_MS, signal })
 }
 
 /** Bytes that {@link isPbLeaf} needs. */

@@ -1,4 +1,4 @@
-import { yieldIfDue } from '@ipfs-cluster/runtime'
+import { Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import type { BlockLink } from './codecs.ts'
 import { FingerprintSet } from '../fingerprint-set.ts'
@@ -23,12 +23,21 @@ export async function* listDirectory(
   directory: Directory,
   options: ReadOptions = {}
 ): AsyncGenerator<DirectoryEntry> {
-  if (directory.fanout === undefined) yield* listLinks(directory)
-  else yield* listShard(blocks, { shard: directory, depth: 1, seen: new FingerprintSet() }, options)
+  if (directory.fanout === undefined) return yield* listLinks(directory, options)
+  const seen = new FingerprintSet()
+  using hold = new Hold(options.memory)
+  for await (const entry of listShard(blocks, { shard: directory, depth: 1, seen }, options)) {
+    hold.resize(seen.byteLength)
+    yield entry
+  }
 }
 
 /** Links of a node, decoded without blocking the event loop. */
-export async function* listLinks({ links }: UnixfsNode): AsyncGenerator<BlockLink> {
+export async function* listLinks(
+  { links, blockSize }: UnixfsNode,
+  { memory }: ReadOptions = {}
+): AsyncGenerator<BlockLink, void> {
+  using _hold = new Hold(memory, blockSize)
   for (const link of links) {
     await yieldIfDue()
     yield link
@@ -48,7 +57,7 @@ async function* listShard(
   if (!seen.add(shard.cid.bytes)) throw malformed('appears twice')
   const prefix = (fanout - 1).toString(16).length
   let count = 0
-  for await (const link of listLinks(shard)) {
+  for await (const link of listLinks(shard, options)) {
     if (++count > fanout) throw malformed(`has more than ${fanout} links`)
     if (link.name.length > prefix) {
       yield { ...link, name: link.name.slice(prefix) }

@@ -1,16 +1,18 @@
-import { timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
+import { Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { BlockReader, ReadOptions } from './interface.ts'
+import { decoding } from './codecs.ts'
+import type { BlockLink } from './codecs.ts'
 import { KuboError } from './errors.ts'
+import { HeldBlock, readAheadOf } from './held-block.ts'
+import type { BlockReader, ReadOptions } from './interface.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
 
-/** Default of {@link ReadOptions.readAhead}. */
-export const READ_AHEAD = 8
 /** Maximum number of blocks in memory that were read ahead at different depths of a file, which can be of any depth. */
-const MAX_AHEAD = 4 * READ_AHEAD
-/** Maximum number of queued links. A file of two levels with blocks of the maximum size has 80,000. */
-const MAX_PIECES = 100_000
+const MAX_AHEAD = 32
+/** Maximum bytes of memory for the nodes above the current block, and the approximate overhead of each. */
+const MAX_PATH_BYTES = 16 << 20
+const FRAME_BYTES = 4096
 /** Bytes needed to detect the content type of a file. */
 const START_SIZE = 512
 
@@ -36,7 +38,6 @@ interface Piece {
   cid: CID
   start: number
   end: number
-  bytes?: Promise<Uint8Array> | undefined
 }
 
 /**
@@ -53,36 +54,23 @@ export async function* readFile(
   if (root.type === 'symlink') throw new KuboError('this dag node is not a regular file')
   const from = options.offset ?? 0
   const to = Math.min(root.size, from + (options.length ?? root.size))
-  /** Stack of the pieces to read. */
-  const pieces: Piece[] = []
-  const ahead = new Set<Piece>()
-  let file = root
-  let start = 0
-  for (;;) {
-    const data = file.data.subarray(Math.max(0, from - start), Math.max(0, to - start))
-    if (data.length > 0) yield data
-    for (const piece of (await piecesIn(file, start, from, to)).reverse()) pieces.push(piece)
-    if (pieces.length > MAX_PIECES) throw new KuboError(`the file has blocks with more than ${MAX_PIECES} links`)
-    for (const piece of pieces.slice(-(options.readAhead ?? READ_AHEAD)).reverse()) {
-      ahead.add(piece)
-      piece.bytes ??= blocks.get(piece.cid, options)
-      // Errors are handled when the piece is due.
-      piece.bytes.catch(() => {})
-    }
-    for (const piece of ahead) {
-      if (ahead.size <= MAX_AHEAD) break
-      ahead.delete(piece)
-      piece.bytes = undefined
-    }
-    const piece = pieces.pop()
-    if (piece === undefined) return
-    ahead.delete(piece)
-    const bytes = await (piece.bytes ?? blocks.get(piece.cid, options))
-    // The piece is in the old generation by now, and would keep its block until the next full garbage collection.
-    piece.bytes = undefined
-    file = await timeSliced(() => parsePiece(piece, bytes))
-    start = piece.start
+  using pieces = new PieceStack(blocks, options)
+  yield* dataOf(root, 0, from, to)
+  await pieces.push(new Frame(root, 0, from, to))
+  for (let next = await pieces.pop(); next !== undefined; next = await pieces.pop()) {
+    const { piece } = next
+    using block = next.block
+    const bytes = await block.bytes
+    const file = await decoding(piece.cid, bytes, () => parsePiece(piece, bytes), options)
+    yield* dataOf(file, piece.start, from, to)
+    if (file.partSizes.length > 0) await pieces.push(new Frame(file, piece.start, from, to))
   }
+}
+
+/** The bytes of the range that a node has itself. @param start - position of the node in the file */
+function dataOf({ data }: FileNode, start: number, from: number, to: number): Uint8Array[] {
+  const part = data.subarray(Math.max(0, from - start), Math.max(0, to - start))
+  return part.length > 0 ? [part] : []
 }
 
 /** Reads the first bytes of a file, enough to detect its content type. */
@@ -91,24 +79,104 @@ export async function readStart(blocks: BlockReader, file: UnixfsNode, options: 
   return new Uint8Array(0)
 }
 
-/** Children of a node that overlap the range. */
-async function piecesIn(
-  { data, links, partSizes }: FileNode,
-  fileStart: number,
-  from: number,
-  to: number
-): Promise<Piece[]> {
-  const pieces: Piece[] = []
-  let start = fileStart + data.length
-  let index = 0
-  for (const { cid } of links) {
-    await yieldIfDue()
-    const size = partSizes[index++] ?? 0
-    const end = start + size
-    if (size > 0 && end > from && start < to) pieces.push({ cid, start, end })
-    start = end
+/** The remaining children of a node that overlap the range. A node can have 200,000, so they are decoded on demand. */
+class Frame {
+  /** Bytes of memory. */
+  readonly cost: number
+  /** The next children, in order. */
+  readonly next: Piece[] = []
+  readonly #links: Iterator<BlockLink>
+  readonly #sizes: readonly number[]
+  readonly #from: number
+  readonly #to: number
+  #index = 0
+  #start: number
+
+  constructor({ data, links, partSizes, blockSize }: FileNode, start: number, from: number, to: number) {
+    this.cost = FRAME_BYTES + blockSize + 8 * partSizes.length
+    this.#links = links[Symbol.iterator]()
+    this.#sizes = partSizes
+    this.#start = start + data.length
+    this.#from = from
+    this.#to = to
   }
-  return pieces
+
+  /** Decodes children until {@link next} has this many, or all. */
+  async fill(count: number): Promise<void> {
+    while (this.next.length < count && this.#start < this.#to) {
+      await yieldIfDue()
+      const link = this.#links.next()
+      if (link.done === true) return
+      const start = this.#start
+      const end = (this.#start += this.#sizes[this.#index++] ?? 0)
+      if (end > start && end > this.#from) this.next.push({ cid: link.value.cid, start, end })
+    }
+  }
+}
+
+/** The pieces that are not read yet, in depth-first order. The blocks of the next ones are read ahead. */
+class PieceStack implements Disposable {
+  readonly #blocks: BlockReader
+  readonly #options: ReadOptions
+  /** Each has at least one piece. */
+  readonly #frames: Frame[] = []
+  /** Oldest first. */
+  readonly #ahead = new Map<Piece, HeldBlock>()
+  readonly #hold: Hold
+  #cost = 0
+
+  constructor(blocks: BlockReader, options: ReadOptions) {
+    this.#blocks = blocks
+    this.#options = options
+    this.#hold = new Hold(options.memory)
+  }
+
+  async push(frame: Frame): Promise<void> {
+    if (this.#cost + frame.cost > MAX_PATH_BYTES) throw new KuboError('the file is too deep: request a range of it')
+    this.#frames.push(frame)
+    this.#hold.resize((this.#cost += frame.cost))
+    await this.#dropIfDone(frame)
+  }
+
+  async pop(): Promise<{ piece: Piece; block: HeldBlock } | undefined> {
+    await this.#readAhead()
+    const frame = this.#frames.at(-1)
+    const piece = frame?.next.shift()
+    const block = piece && this.#ahead.get(piece)
+    if (frame === undefined || piece === undefined || block === undefined) return undefined
+    this.#ahead.delete(piece)
+    // Before the children are pushed, so that a linked list takes constant memory.
+    await this.#dropIfDone(frame)
+    return { piece, block }
+  }
+
+  [Symbol.dispose](): void {
+    for (const held of [this.#hold, ...this.#ahead.values()]) held[Symbol.dispose]()
+  }
+
+  async #dropIfDone(top: Frame): Promise<void> {
+    await top.fill(1)
+    if (top.next.length > 0) return
+    this.#frames.pop()
+    this.#hold.resize((this.#cost -= top.cost))
+  }
+
+  async #readAhead(): Promise<void> {
+    const count = readAheadOf(this.#options)
+    const due: Piece[] = []
+    for (const frame of this.#frames.slice(-count).reverse()) {
+      await frame.fill(count - due.length)
+      due.push(...frame.next.slice(0, count - due.length))
+    }
+    for (const piece of due)
+      if (!this.#ahead.has(piece)) this.#ahead.set(piece, new HeldBlock(this.#blocks, piece.cid, this.#options))
+    for (const [piece, block] of this.#ahead) {
+      if (this.#ahead.size <= MAX_AHEAD) break
+      if (due.includes(piece)) continue
+      this.#ahead.delete(piece)
+      block[Symbol.dispose]()
+    }
+  }
 }
 
 function parsePiece({ cid, start, end }: Piece, bytes: Uint8Array): FileNode {

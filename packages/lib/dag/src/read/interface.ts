@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
 export interface ReadOptions extends AbortOptions {
@@ -16,6 +16,12 @@ export interface ReadOptions extends AbortOptions {
    * @default 8
    */
   readAhead?: number | undefined
+  /**
+   * Is charged for the bytes that the read keeps in memory. While they are scarce, no blocks are read ahead.
+   *
+   * @default no limit
+   */
+  memory?: Account | undefined
 }
 
 /** Source of the blocks of files, directories and paths. */

@@ -1,8 +1,7 @@
-import { timeSliced } from '@ipfs-cluster/runtime'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from './interface.ts'
-import { linksOf, pbData, pbLinkCount } from './codecs.ts'
+import { decoding, linksOf, pbData, pbLinkCount } from './codecs.ts'
 import type { BlockLink } from './codecs.ts'
 import { DAG_PB, RAW } from '../multicodec.ts'
 import { fanoutOf } from './path.ts'
@@ -26,7 +25,7 @@ export type UnixfsNode = {
 /** Reads a UnixFS node. @throws KuboError if the block is not UnixFS */
 export async function unixfsNode(blocks: BlockReader, cid: CID, options: ReadOptions = {}): Promise<UnixfsNode> {
   const bytes = await blocks.get(cid, options)
-  return timeSliced(() => parseNode(cid, bytes))
+  return decoding(cid, bytes, parseNode, options)
 }
 
 /** Decodes a UnixFS node. @throws KuboError if the block is not UnixFS */

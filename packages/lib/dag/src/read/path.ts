@@ -5,7 +5,7 @@ import { CID } from 'multiformats/cid'
 import { hashOf, slotName } from '../unixfs/hamt.ts'
 import { KuboError, NoLinkError } from './errors.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
-import { decode, pbData, pbLink } from './codecs.ts'
+import { decode, decoding, pbData, pbLink } from './codecs.ts'
 import { DAG_PB, RAW } from '../multicodec.ts'
 
 const DEFAULT_FANOUT = 256n
@@ -104,7 +104,7 @@ async function follow(blocks: BlockReader, cid: CID, segments: string[], options
   const bytes = await (blocks.getCached?.(cid, options) ?? blocks.get(cid, options))
   if (cid.code === DAG_PB)
     return { cid: await followPb(blocks, cid, bytes, name, options), remainder: segments.slice(1) }
-  let value = await timeSliced(() => decode(cid, bytes))
+  let value = await decoding(cid, bytes, decode, options)
   for (let i = 0; i < segments.length; i++) {
     value = valueAt(value, cid, segments.slice(i, i + 1))
     const link = CID.asCID(value)

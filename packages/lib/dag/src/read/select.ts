@@ -1,11 +1,11 @@
-import { BytesBuilder, timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
+import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB } from '../multicodec.ts'
-import { linksOf } from './codecs.ts'
+import { decoding, linksOf } from './codecs.ts'
 import type { BlockLink } from './codecs.ts'
 import { KuboError } from './errors.ts'
-import { READ_AHEAD } from './file.ts'
+import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import { parseNode } from './node.ts'
 import type { UnixfsNode } from './node.ts'
@@ -13,6 +13,8 @@ import type { UnixfsNode } from './node.ts'
 /** Maximum bytes of memory for links that are not visited yet, and the approximate overhead of each list of them. */
 const MAX_QUEUED_BYTES = 16 << 20
 const FRAME_BYTES = 256
+/** More than the links of an ordinary block. A client that stops reading must not cost the time for 200,000. */
+const PACKED_AT_ONCE = 2048
 /** Maximum number of blocks among which duplicates are detected. They take 100 MiB. */
 const MAX_UNIQUE_BLOCKS = 5_000_000
 
@@ -36,13 +38,15 @@ export interface Selection {
 interface Links {
   /** Concatenated CIDs: as objects, they would take twenty times the memory. */
   cids: Uint8Array
+  /** Further links of a wide block, which are packed when they are due, and the bytes of that block. */
+  rest?: { links: Iterator<BlockLink>; bytes: number } | undefined
   /** Absent if all blocks below the links are selected. */
   range?: EntityRange | undefined
 }
 
 interface Frame extends Links {
   cost: number
-  ahead: { cid: CID; bytes: Promise<Uint8Array> }[]
+  ahead: { cid: CID; block: HeldBlock }[]
 }
 
 /**
@@ -60,17 +64,21 @@ export async function* selectBlocks(
   // A node at the edge of the range can occur again, with other blocks below it selected.
   const partial = new FingerprintSet()
   const stack = new LinkStack(blocks, complete, options)
+  using hold = new Hold(options.memory)
   stack.push({ cids: root.bytes, range })
   for (let next = await stack.pop(); next !== undefined; next = await stack.pop()) {
-    const { cid, bytes } = next
+    const { cid } = next
+    using block = next.block
+    const bytes = await block.bytes
     if (!partial.has(cid.bytes)) yield { cid, bytes }
     if (scope === 'block') return
     if (!duplicates) (next.range === undefined ? complete : partial).add(cid.bytes)
     if (complete.size + partial.size > MAX_UNIQUE_BLOCKS) {
       throw new KuboError(`the DAG has more than ${MAX_UNIQUE_BLOCKS} blocks: allow duplicates, or request a part`)
     }
-    if (scope === 'all') stack.push(await pack(await timeSliced(() => linksOf(cid, bytes))))
-    else for (const links of (await entityLinks(cid, bytes, next.range)).reverse()) stack.push(links)
+    if (scope === 'all') stack.push(await pack(await decoding(cid, bytes, linksOf, options), bytes.length))
+    else for (const links of (await entityLinks(cid, bytes, next.range, options)).reverse()) stack.push(links)
+    hold.resize(stack.cost + complete.byteLength + partial.byteLength)
   }
 }
 
@@ -89,15 +97,20 @@ class LinkStack {
     this.#options = options
   }
 
+  /** Bytes of memory for the links. */
+  get cost(): number {
+    return this.#cost
+  }
+
   push(links: Links): void {
     if (links.cids.length === 0) return
-    const cost = links.cids.length + FRAME_BYTES
+    const cost = links.cids.length + (links.rest?.bytes ?? 0) + FRAME_BYTES
     this.#cost += cost
     if (this.#cost > MAX_QUEUED_BYTES) throw new KuboError('the DAG is too deep: request a part of it')
     this.#frames.push({ ...links, cost, ahead: [] })
   }
 
-  async pop(): Promise<{ cid: CID; bytes: Uint8Array; range: EntityRange | undefined } | undefined> {
+  async pop(): Promise<{ cid: CID; block: HeldBlock; range: EntityRange | undefined } | undefined> {
     for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
       await this.#readAhead(frame)
       const next = frame.ahead.shift()
@@ -108,36 +121,48 @@ class LinkStack {
       }
       if (next === undefined) continue
       this.#ahead--
-      if (!this.#skipped.has(next.cid.bytes)) return { cid: next.cid, bytes: await next.bytes, range: frame.range }
+      if (!this.#skipped.has(next.cid.bytes)) return { ...next, range: frame.range }
+      next.block[Symbol.dispose]()
     }
     return undefined
   }
 
   async #readAhead(frame: Frame): Promise<void> {
-    const { readAhead = READ_AHEAD, signal } = this.#options
+    const { signal } = this.#options
+    const readAhead = readAheadOf(this.#options)
     while (frame.cids.length > 0 && frame.ahead.length < (this.#ahead < 4 * readAhead ? readAhead : 1)) {
       await yieldIfDue()
       signal?.throwIfAborted()
       const [cid, rest] = CID.decodeFirst(frame.cids)
       frame.cids = rest
+      if (rest.length === 0 && frame.rest !== undefined)
+        Object.assign(frame, await pack(frame.rest.links, frame.rest.bytes))
       if (this.#skipped.has(cid.bytes)) continue
-      const bytes = this.#blocks.get(cid, this.#options)
-      // Errors are handled when the block is due.
-      bytes.catch(() => {})
-      frame.ahead.push({ cid, bytes })
+      frame.ahead.push({ cid, block: new HeldBlock(this.#blocks, cid, this.#options) })
       this.#ahead++
     }
   }
 }
 
-async function entityLinks(cid: CID, bytes: Uint8Array, range: EntityRange | undefined): Promise<Links[]> {
+async function entityLinks(
+  cid: CID,
+  bytes: Uint8Array,
+  range: EntityRange | undefined,
+  options: ReadOptions
+): Promise<Links[]> {
   if (cid.code !== DAG_PB) return []
   // A block that is not UnixFS is an entity by itself.
-  const node = await timeSliced(() => parseNode(cid, bytes)).catch(() => undefined)
-  if (node?.type === 'file') return range === undefined ? [await pack(node.links)] : linksInRange(node, range)
+  const node = await decoding(cid, bytes, parseNode, options).catch(ignoreMalformed)
+  if (node?.type === 'file')
+    return range === undefined ? [await pack(node.links[Symbol.iterator](), bytes.length)] : linksInRange(node, range)
   if (node?.type !== 'directory' || node.fanout === undefined) return []
   const prefix = (node.fanout - 1).toString(16).length
-  return [await pack(node.links, ({ name }) => name.length <= prefix)]
+  return [
+    await pack(
+      Iterator.from(node.links).filter(({ name }) => name.length <= prefix),
+      bytes.length
+    )
+  ]
 }
 
 /** @returns the links at the start of the range, inside it, and at its end */
@@ -164,11 +189,18 @@ async function linksInRange(file: UnixfsNode & { type: 'file' }, range: EntityRa
   return [...first, { cids: inside.finish() }, ...last]
 }
 
-async function pack(links: Iterable<BlockLink>, isSelected = (_link: BlockLink): boolean => true): Promise<Links> {
+/** @param bytes - size of the block */
+async function pack(links: Iterator<BlockLink>, bytes: number): Promise<Links> {
   const cids = new BytesBuilder()
-  for (const link of links) {
+  for (let count = 0; count < PACKED_AT_ONCE; count++) {
     await yieldIfDue()
-    if (isSelected(link)) cids.bytes(link.cid.bytes)
+    const next = links.next()
+    if (next.done === true) return { cids: cids.finish(), rest: undefined }
+    cids.bytes(next.value.cid.bytes)
   }
-  return { cids: cids.finish() }
+  return { cids: cids.finish(), rest: { links, bytes } }
+}
+
+function ignoreMalformed(err: unknown): undefined {
+  if (!(err instanceof KuboError)) throw err
 }

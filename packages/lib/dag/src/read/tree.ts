@@ -1,8 +1,9 @@
-import { timeSliced } from '@ipfs-cluster/runtime'
+import { decoding } from './codecs.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import { KuboError } from './errors.ts'
 import type { DirectoryEntry } from './directory.ts'
 import { listDirectory } from './directory.ts'
+import { HeldBlock } from './held-block.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
 
@@ -26,7 +27,7 @@ export interface TreeOptions extends ReadOptions {
 interface OpenDirectory {
   path: string
   entries: AsyncIterator<DirectoryEntry>
-  ahead: (DirectoryEntry & { bytes: Promise<Uint8Array> })[]
+  ahead: (DirectoryEntry & { block: HeldBlock })[]
 }
 
 /**
@@ -48,13 +49,10 @@ export async function* walkTree(
   }
   enter(name, root)
   for (let directory = stack.at(-1); directory !== undefined; directory = stack.at(-1)) {
-    while (directory.ahead.length === 0 || canReadAhead(directory, stack)) {
+    while (directory.ahead.length === 0 || (options.memory?.isScarce !== true && canReadAhead(directory, stack))) {
       const next = await directory.entries.next()
       if (next.done === true) break
-      const bytes = blocks.get(next.value.cid, options)
-      // Errors are handled when the entry is due.
-      bytes.catch(() => {})
-      directory.ahead.push({ ...next.value, bytes })
+      directory.ahead.push({ ...next.value, block: new HeldBlock(blocks, next.value.cid, options) })
     }
     const entry = directory.ahead.shift()
     if (entry === undefined) {
@@ -64,8 +62,9 @@ export async function* walkTree(
     const path = entryPath(name, directory.path, entry.name, options)
     options.onEntry?.(path)
     blocks.checkPath?.(root.cid, path.slice(name.length + 1))
-    const bytes = await entry.bytes
-    const node = await timeSliced(() => parseNode(entry.cid, bytes))
+    using block = entry.block
+    const bytes = await block.bytes
+    const node = await decoding(entry.cid, bytes, parseNode, options)
     yield { path, node }
     enter(path, node)
   }

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { BytesBuilder, timeSliced, yieldIfDue } from '@ipfs-cluster/runtime'
+import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockLease, DagBlocks, ReadOptions } from './interface.ts'
 import { CidStack } from './cid-stack.ts'
-import { canLink, isPbLeaf, linksOf, PB_HEAD } from './codecs.ts'
+import { canLink, decoding, isPbLeaf, linksOf, PB_HEAD } from './codecs.ts'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB, IDENTITY } from '../multicodec.ts'
 
@@ -101,6 +101,7 @@ export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: Wal
   const seen = options.seen ?? new FingerprintSet()
   const stack = new CidStack()
   stack.push(root.bytes)
+  using hold = new Hold(options.memory)
   let visited = 0
   for (let cid = stack.pop(); cid !== undefined; cid = stack.pop()) {
     if (!seen.add(cid.bytes)) continue
@@ -112,6 +113,7 @@ export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: Wal
       options.onMissing(cid, err)
       continue
     }
+    hold.resize(stack.byteLength + (seen instanceof FingerprintSet ? seen.byteLength : 0))
     yield cid
   }
 }
@@ -127,7 +129,7 @@ async function visitBlock(
   options.lease?.protect(cid.multihash.bytes)
   const { bytes, size } = await readLinking(blocks, cid, options)
   const links = new BytesBuilder()
-  for (const link of bytes === undefined ? [] : await timeSliced(() => linksOf(cid, bytes))) {
+  for (const link of bytes === undefined ? [] : await decoding(cid, bytes, linksOf, options)) {
     if (isWanted(link.cid)) links.bytes(link.cid.bytes)
     await yieldIfDue()
     options.signal?.throwIfAborted()

@@ -2,21 +2,22 @@ import { varint } from 'multiformats'
 import { hamtBlocks } from './hamt.ts'
 import { withoutData } from './nodes.ts'
 import type { ImportProfile } from '../profile.ts'
-import type { DagBlocks, DagNode, NamedNode, NodeBuilder } from './nodes.ts'
+import type { DagBlocks, NamedNode, NodeBuilder } from './nodes.ts'
 
 /**
  * Builds a directory, as a HAMT if it has too many children or they take too many bytes. Same rules as in Kubo.
+ *
+ * @param links - in the order of {@link sortByName}
  */
 export function* directoryBlocks(
   nodes: NodeBuilder,
-  children: ReadonlyMap<string, DagNode>,
+  links: NamedNode[],
   profile: ImportProfile,
   metadata: readonly number[]
 ): DagBlocks {
-  const links = Array.from(children, ([name, { cid, size, fileSize }]): NamedNode => ({ name, cid, size, fileSize }))
   const root = needsHamt(links, profile, metadata.length)
     ? yield* hamtBlocks(nodes, links, profile.maxHamtFanout)
-    : nodes.directory(sortByName(links, ({ name }) => name))
+    : nodes.directory(links)
   const node = nodes.withMetadata(root, metadata)
   yield node
   return withoutData(node)
