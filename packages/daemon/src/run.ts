@@ -24,6 +24,7 @@ import { ipfsNodeProcess } from './ipfs-node.ts'
 import type { IpfsNodeProcess } from './ipfs-node.ts'
 import { IdleCollector } from './idle-collector.ts'
 import { AuditWriter } from './log/audit-writer.ts'
+import { AUDIT } from './log/levels.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import { NodeLink, registerGatewayMetrics } from './node-link.ts'
@@ -109,7 +110,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
     config.access &&
     new AuditWriter({
       path: absolute(config.access.auditLog, directory.path),
-      log: logger.forComponent('audit'),
+      log: logger.forComponent(AUDIT),
       dropped
     })
   const peer = await during('starting cluster', () =>

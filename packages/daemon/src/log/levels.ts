@@ -20,6 +20,9 @@ const VERBOSE_COMPONENTS: Readonly<Record<string, Level>> = {
 /** Stands for all components. */
 export const ALL = 'all'
 
+/** The component of the audit log. Its level is fixed, because the audited roles can change log levels. */
+export const AUDIT = 'audit'
+
 /** The log level of each component. */
 export class LogLevels {
   #all: Level
@@ -31,7 +34,7 @@ export class LogLevels {
   }
 
   of(component: string): Level {
-    return this.#byComponent.get(component) ?? this.#all
+    return component === AUDIT ? 'info' : (this.#byComponent.get(component) ?? this.#all)
   }
 
   passes(component: string, level: Level): boolean {

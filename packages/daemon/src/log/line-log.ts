@@ -1,7 +1,7 @@
 import { ClusterError, LogLine } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ComponentLogger, Logger, PeerLog, Tracer } from '@ipfs-cluster/runtime'
-import { ALL, levelNamed, LEVELS } from './levels.ts'
+import { ALL, AUDIT, levelNamed, LEVELS } from './levels.ts'
 import type { Level, LogLevels } from './levels.ts'
 import { RecentLines } from './recent-lines.ts'
 import { textLine } from './text-line.ts'
@@ -70,6 +70,11 @@ export class LineLog implements ComponentLogger, PeerLog {
     if (component !== ALL && !this.#components.has(component))
       throw unknown('component', component, [ALL, ...Object.keys(this.levels())])
     if (level === undefined) throw unknown('log level', text, LEVELS)
+    if (component === AUDIT && level !== this.#levels.of(AUDIT))
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        'the level of the audit log is fixed. To move its events out of this log, set access.audit_log'
+      )
     return level
   }
 

@@ -96,6 +96,16 @@ describe('the levels of a running peer', () => {
     expect(messagesOf(writes)).toEqual(['a', 'd'])
   })
 
+  it('cannot hide the audit log', async () => {
+    const { log, writes } = open()
+    const audit = log.forComponent('audit')
+    log.setLevels({ all: 'fatal' })
+    expect(() => log.setLevels({ audit: 'error' })).toThrow('the level of the audit log is fixed')
+    audit.info('a')
+    await endOfTurn()
+    expect(messagesOf(writes)).toEqual(['a'])
+  })
+
   it.each([
     [{ raft: 'debug', nothing: 'info' }, 'unknown component "nothing": use one of all, crdt, raft'],
     [{ raft: 'debug', crdt: 'loud' }, 'unknown log level "loud": use one of debug, info, warn, error'],
