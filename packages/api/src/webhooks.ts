@@ -1,3 +1,4 @@
+import { CREATOR_FIELDS } from './access/users.ts'
 import { absentable, boolean, list, text, unsigned, word } from './json/codec.ts'
 import { peerId, time } from './json/kinds.ts'
 import { field, optional, struct } from './json/struct.ts'
@@ -30,7 +31,8 @@ const identity = {
   /** Types of events that are sent. */
   events: field('events', events),
   /** Time when the webhook was added. */
-  created: field('created', time)
+  created: field('created', time),
+  ...CREATOR_FIELDS
 }
 
 /** A webhook with its secret. */

@@ -1,6 +1,7 @@
 import {
   cidToText,
   CreatedToken,
+  Creation,
   encodeQuery,
   OidcLogin,
   OidcProvider,
@@ -76,10 +77,16 @@ export class AccessClient {
   /**
    * Removes a user and invalidates their tokens. The name stays reserved.
    *
-   * @param options - `unpin` also removes the pin requests of the user
+   * @param options - `unpin` also removes the pin requests of the user. `revoke` revokes the tokens, webhooks and public
+   * keys in the result
+   * @returns the objects that the user has created for others
    */
-  async removeUser(name: string, options: AbortOptions & { unpin?: boolean } = {}): Promise<void> {
-    await this.#requester.document('DELETE', `${userPath(name)}?unpin=${options.unpin === true}`, nothing, options)
+  async removeUser(
+    name: string,
+    options: AbortOptions & { unpin?: boolean; revoke?: boolean } = {}
+  ): Promise<Creation[]> {
+    const path = `${userPath(name)}?unpin=${options.unpin === true}&revoke=${options.revoke === true}`
+    return Array.fromAsync(this.#requester.stream('DELETE', path, Creation, options))
   }
 
   /** Returns the age recipients that a user has published. An administrator can replace them. */

@@ -11,7 +11,9 @@ export const PERMISSIONS = {
   identity: ROLES,
   'account:read': ROLES,
   'account:write': ROLES,
+  'status:read': ROLES,
   'pins:read': ROLES,
+  'pins:add': ['user', 'operator', 'admin'],
   'pins:write': ['user', 'operator', 'admin'],
   'content:read': ['user', 'operator', 'admin'],
   'content:add': ['user', 'operator', 'admin'],
@@ -25,10 +27,62 @@ export const PERMISSIONS = {
 } as const satisfies Record<string, readonly Role[]>
 export type Permission = keyof typeof PERMISSIONS
 
+/**
+ * The permission for each kind of change, whichever API receives it. Routes refer to this table to refuse a request early,
+ * and the peer checks it again for each change that the request makes.
+ */
+export const ACTIONS = {
+  add: 'content:add',
+  pin: 'pins:add',
+  'change-pin': 'pins:write',
+  unpin: 'pins:write',
+  restore: 'pins:write',
+  recover: 'pins:write',
+  'remove-alias': 'pins:write',
+  'set-alias': 'aliases:write',
+  'roll-back-alias': 'aliases:write',
+  'create-session': 'account:read',
+  'create-token': 'account:write',
+  'revoke-token': 'account:write',
+  'set-public-keys': 'account:write',
+  convert: 'cluster:write',
+  measure: 'cluster:write',
+  verify: 'cluster:write',
+  'check-shards': 'cluster:write',
+  'repair-shards': 'cluster:write',
+  maintenance: 'cluster:write',
+  cordon: 'cluster:write',
+  drain: 'cluster:write',
+  uncordon: 'cluster:write',
+  release: 'cluster:write',
+  'start-rebalance': 'cluster:write',
+  'stop-rebalance': 'cluster:write',
+  'set-policy': 'cluster:write',
+  'remove-policy': 'cluster:write',
+  'set-default-policy': 'cluster:write',
+  deny: 'cluster:write',
+  'remove-denial': 'cluster:write',
+  'repo-gc': 'cluster:write',
+  'empty-trash': 'cluster:write',
+  'set-log-levels': 'cluster:write',
+  'add-peer': 'admin:write',
+  'remove-peer': 'admin:write',
+  'add-webhook': 'admin:write',
+  'remove-webhook': 'admin:write',
+  'test-webhook': 'admin:write',
+  'add-user': 'admin:write',
+  'change-user': 'admin:write',
+  'remove-user': 'admin:write',
+  'revoke-user-tokens': 'admin:write',
+  'restore-backup': 'admin:write',
+  // Skipping missing records can skip a revocation.
+  'give-up-sync': 'admin:write'
+} as const satisfies Record<string, Permission>
+
 /** The permissions of the scopes for automated uploads. These scopes require the role `user`. */
 export const UPLOAD_SCOPES: { readonly [S in Scope]?: readonly Permission[] } = {
   'add-only': ['content:add'],
-  deploy: ['content:add', 'aliases:read', 'aliases:write']
+  deploy: ['content:add', 'pins:add', 'status:read', 'aliases:read', 'aliases:write']
 }
 
 /** Start of every token of a user, which secret scanners can search for. */

@@ -3,6 +3,10 @@ import { absentable, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, multiaddr, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
+import type { PinOptions } from '../pins/pin.ts'
+
+/** Bytes of memory for a metadata entry or an origin, apart from its text. */
+const LABEL_OVERHEAD = 64
 
 /** The request of a user to keep a CID pinned. The content stays pinned until its last request is removed. */
 export interface PinRequest extends Infer<typeof PinRequest> {}
@@ -63,3 +67,13 @@ export const SizeRecord = struct('SizeRecord', {
   /** Total size of the distinct blocks, in bytes. */
   bytes: field('bytes', unsigned)
 })
+
+/** Approximate bytes that the name, metadata and origins of a pin request take, on disk and in memory. */
+export function labelsSize({
+  name,
+  metadata,
+  origins
+}: Partial<Pick<PinOptions, 'name' | 'metadata' | 'origins'>>): number {
+  const entries = Object.keys(metadata ?? {}).length + (origins?.length ?? 0)
+  return new TextEncoder().encode(JSON.stringify([name, metadata, origins])).length + LABEL_OVERHEAD * entries
+}

@@ -1,4 +1,4 @@
-import { absentable, boolean, choice, integer, list, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, choice, integer, list, text, unsigned, word } from '../json/codec.ts'
 import { time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -6,6 +6,37 @@ import { ROLES, SCOPES } from './permissions.ts'
 
 const role = choice('a role', ROLES)
 const scope = choice('a scope', SCOPES)
+
+/** The fields that record who has created an object that gives access. */
+export const CREATOR_FIELDS = {
+  /** Name of the user or administrator who created it. Omitted if the API required no credentials. */
+  createdBy: optional('created_by', absentable(text)),
+  /** The others who issued the credentials of that user, directly or through further tokens. Each could have used them. */
+  createdVia: optional('created_via', absentable(list(text)))
+}
+
+/** The creator of an object. */
+export interface Creator {
+  createdBy?: string | undefined
+  createdVia?: string[] | undefined
+}
+
+/** All who could have created an object. */
+export function creatorsOf({ createdBy, createdVia = [] }: Creator): string[] {
+  return createdBy === undefined ? createdVia : [...createdVia, createdBy]
+}
+
+/** An object that a removed user has created, or could have created with a token that they issued. */
+export interface Creation extends Infer<typeof Creation> {}
+export const Creation = struct('Creation', {
+  /** Type of the object. `user` also stands for a user whose role was changed. */
+  kind: field('kind', word('token', 'user', 'keys', 'webhook')),
+  /** ID of a token or a webhook, or the name of a user. */
+  id: field('id', text),
+  /** Description, such as the user and the name of a token. */
+  description: field('description', text),
+  ...CREATOR_FIELDS
+})
 
 /** A user. The quotas apply to the role `user`, and 0 means unlimited. */
 export interface User extends Infer<typeof User> {}
@@ -25,14 +56,16 @@ export const User = struct('User', {
   /** Other placement policies that the user can select. */
   allowedPolicies: optional('allowed_policies', absentable(list(text))),
   /** Time when the user was created. */
-  created: field('created', time)
+  created: field('created', time),
+  ...CREATOR_FIELDS
 })
 
 /** The latest role that was assigned to an existing user. */
 export interface RoleRecord extends Infer<typeof RoleRecord> {}
 export const RoleRecord = struct('RoleRecord', {
   /** Role of the user. */
-  role: field('role', role)
+  role: field('role', role),
+  ...CREATOR_FIELDS
 })
 
 /** Settings of a user. An omitted setting keeps its value. For a new user, it has its default. */
@@ -66,10 +99,13 @@ export const Usage = struct('Usage', {
   /** Total size of the distinct CIDs in bytes, without those in progress. Replicas do not count. */
   bytes: field('bytes', integer),
   /**
-   * Size of the content whose last request the user has removed within `access.unpin_after`. The amount above the quota
-   * on bytes counts toward that quota. Omitted if there is none.
+   * Size of the content whose last request the user has removed within `access.unpin_after`, and of what their failed
+   * uploads and fetches have recently left on this peer. The amount above the quota on bytes counts toward that quota.
+   * Omitted if there is none.
    */
   removedBytes: optional('removed_bytes', absentable(integer)),
+  /** Like `removed_bytes`, for the number of pins. */
+  removedPins: optional('removed_pins', absentable(integer)),
   /** Number of pin requests, including failed requests. */
   pins: field('pins', integer),
   /** Number of CIDs whose size is unknown, because no peer has reported the complete content yet. */
@@ -88,6 +124,10 @@ export const PublicKeys = struct('PublicKeys', {
   /** Recipients in the format of age, such as `age1…`. */
   keys: field('keys', list(text))
 })
+
+/** Public keys as peers store them. */
+export interface StoredKeys extends Infer<typeof StoredKeys> {}
+export const StoredKeys = struct('StoredKeys', { ...PublicKeys.fields, ...CREATOR_FIELDS })
 
 /** Settings of a new token. */
 export interface TokenSettings extends Infer<typeof TokenSettings> {}
@@ -122,7 +162,8 @@ const TOKEN_FIELDS = {
   /** For a session token from `POST /token`, the ID of the token that logged in. Revoking that token ends the session. */
   parent: optional('parent', text),
   /** If another token of the same user has created this one, the ID of the first token in that chain. */
-  family: optional('family', text)
+  family: optional('family', text),
+  ...CREATOR_FIELDS
 }
 
 /** A token without its secret. */

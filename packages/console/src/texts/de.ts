@@ -549,6 +549,7 @@ export const de: Texts = {
     allowedPolicies: 'Weitere erlaubte Richtlinien, durch Kommas getrennt',
     removeMeaning: 'Alle Tokens des Benutzers werden ungültig. Der Name bleibt reserviert.',
     unpin: (number) => `Auch die Inhalte des Benutzers entfernen (${pins(number)})`,
+    revokeCreated: 'Auch die Tokens, Schlüssel und Webhooks widerrufen, die der Benutzer für andere erstellt hat',
     removed: 'Benutzer entfernt.',
     promotion: {
       operator: 'Ein Operator kann jeden Pin und jeden Peer entfernen.',

@@ -553,6 +553,7 @@ export const en = {
     allowedPolicies: 'Other allowed policies, separated by commas',
     removeMeaning: 'All tokens of the user stop working, and the name stays reserved.',
     unpin: (number: number) => `Also unpin the content of the user (${pins(number)})`,
+    revokeCreated: 'Also revoke the tokens, public keys and webhooks that the user has created for others',
     removed: 'User removed.',
     promotion: {
       operator: 'An operator can remove every pin and every peer.',

@@ -1,5 +1,6 @@
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import type { Records } from '../consensus/records/index.ts'
+import { Creations } from './creations.ts'
 import { Denials } from './denylist/index.ts'
 import type { DenialsInit } from './denylist/index.ts'
 import { Identities } from './identities.ts'
@@ -12,6 +13,7 @@ export interface AccessParts {
   readonly users: Users
   readonly tokens: Tokens
   readonly identities: Identities
+  readonly creations: Creations
   readonly rates: UserRates
   readonly denials: Denials
 }
@@ -23,5 +25,12 @@ export function createAccess(
   const users = new Users(records, init.reservedUserNames)
   const tokens = new Tokens(records, users)
   const denials = new Denials({ records, log: logger.forComponent('cluster') }, init.denylists)
-  return { users, tokens, identities: new Identities(records, users, tokens), rates: new UserRates(), denials }
+  return {
+    users,
+    tokens,
+    identities: new Identities(records, users, tokens),
+    creations: new Creations(records, users, tokens),
+    rates: new UserRates(),
+    denials
+  }
 }

@@ -2,16 +2,15 @@ import { hash } from 'node:crypto'
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { CreatedToken } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
-import { IDENTITIES, REMOVED_USERS, USERS } from '../consensus/records/index.ts'
+import { IDENTITIES, IDENTITY_SUFFIX_LENGTH, REMOVED_USERS, USERS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { ClusterAccess, IdentityGrant } from './interface.ts'
 import { MAX_NAME_LENGTH } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
 
-/** Characters of the two components of the name of a personal account. */
+/** Characters of the label that starts the name of a personal account. */
 const LABEL_LENGTH = 48
-const SUFFIX_LENGTH = 8
 
 type Changes = Pick<ClusterAccess, 'addUser' | 'changeUser' | 'createToken'>
 
@@ -58,7 +57,7 @@ export class Identities {
       .replaceAll(/[^a-z0-9._@-]+/g, '-')
       .replace(/^[._@-]+/, '')
     // People can edit the label, and a partitioned peer cannot check that a name is free. The suffix keeps them apart.
-    const user = `${prefix.slice(0, LABEL_LENGTH) || 'user'}+${id.slice(0, SUFFIX_LENGTH)}`
+    const user = `${prefix.slice(0, LABEL_LENGTH) || 'user'}+${id.slice(0, IDENTITY_SUFFIX_LENGTH)}`
     if (await this.#records.has(USERS, user)) throw refusal(user, 'does not belong to this identity')
     await this.#records.change([IDENTITIES.put(id, { issuer, subject, user })])
     return user

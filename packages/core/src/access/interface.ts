@@ -1,5 +1,6 @@
 import type {
   CreatedToken,
+  Creation,
   PinRequest,
   Role,
   Scope,
@@ -49,9 +50,11 @@ export interface ClusterAccess {
   /**
    * Invalidates all tokens of a user. The name stays reserved.
    *
-   * @param options - `unpin` also removes the pin requests, which is possible for a user that was removed earlier
+   * @param options - `unpin` also removes the pin requests, and `revoke` revokes the tokens, webhooks and public keys
+   * in the result. Both are possible for a user that was removed earlier
+   * @returns the objects that the user has created for others
    */
-  removeUser(name: string, options?: AbortOptions & { unpin?: boolean }): Promise<void>
+  removeUser(name: string, options?: AbortOptions & { unpin?: boolean; revoke?: boolean }): Promise<Creation[]>
   /** Public keys for client-side encryption. Every user can read them. */
   publicKeys(name: string): Promise<string[]>
   setPublicKeys(name: string, keys: readonly string[]): Promise<void>

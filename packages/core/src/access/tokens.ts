@@ -1,9 +1,9 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { ClusterError, quote, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
-import type { CreatedToken, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
+import { ClusterError, creatorsOf, quote, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
+import type { CreatedToken, Creator, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../consensus/records/index.ts'
+import { REVOKED_CREATORS, REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Users } from './users.ts'
 
@@ -29,7 +29,7 @@ export type Login =
   | { readonly reason: string; readonly isGuess: boolean }
 
 /** Limits that a new token inherits from the credentials that create it. */
-export interface TokenOrigin {
+export interface TokenOrigin extends Creator {
   /** Unix milliseconds. @default no limit */
   readonly notAfter?: number | undefined
   /** See `TokenInfo.parent`. @default none */
@@ -79,11 +79,16 @@ export class Tokens {
     return tokens.sort((a, b) => a.created.toMilliseconds() - b.created.toMilliseconds())
   }
 
+  /** Like {@link list}, without expired and revoked tokens. */
+  async listValid(user: string): Promise<TokenInfo[]> {
+    return (await this.list(user)).filter((token) => !token.revoked && !hasExpired(token))
+  }
+
   /** @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_BAD_REQUEST`, `ERR_FORBIDDEN`, `ERR_QUOTA` */
   async create(
     user: string,
     settings: TokenSettings,
-    { notAfter = Infinity, parent = '', creator }: TokenOrigin = {}
+    { notAfter = Infinity, parent = '', creator, createdBy, createdVia }: TokenOrigin = {}
   ): Promise<CreatedToken> {
     const { name = '', scope = 'full', maxBytes = 0, expiresIn } = settings
     const problem = settingsProblem(settings, (await this.#users.get(user)).role)
@@ -99,7 +104,19 @@ export class Tokens {
     const token = `${TOKEN_PREFIX}${id}_${randomBytes(24).toString('hex')}`
     const expires = end === Infinity ? Time.ZERO : Time.fromDate(new Date(end))
     const family = creator?.user === user ? familyOf(creator) : ''
-    const info = { id, user, name, scope, maxBytes, created: Time.fromDate(new Date()), expires, parent, family }
+    const info = {
+      id,
+      user,
+      name,
+      scope,
+      maxBytes,
+      created: Time.fromDate(new Date()),
+      expires,
+      parent,
+      family,
+      createdBy,
+      createdVia
+    }
     await this.#creations.run(user, () => this.#store({ ...info, hash: hash('sha256', token) }))
     return { ...info, token }
   }
@@ -169,7 +186,10 @@ export class Tokens {
     const revocations = await Promise.all([
       isRevoked(token.id),
       isRevoked(token.parent),
-      this.#records.has(REVOKED_FAMILIES, familyOf(token))
+      this.#records.has(REVOKED_FAMILIES, familyOf(token)),
+      ...creatorsOf(token)
+        .filter((name) => name !== token.user)
+        .map((name) => this.#records.has(REVOKED_CREATORS, name))
     ])
     return { ...token, revoked: revocations.includes(true) }
   }

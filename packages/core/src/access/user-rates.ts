@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, labelsSize } from '@ipfs-cluster/api'
 import { RateLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { AdmissionCheck, Change } from './admission/index.ts'
@@ -14,7 +14,10 @@ const RATES = {
 type Activity = keyof typeof RATES
 
 const ACCOUNT_CHANGES = new Set<Change['kind']>(['create-token', 'create-session', 'set-public-keys'])
-const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin', 'restore'])
+const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin', 'restore', 'recover'])
+
+/** Bytes of labels that count as one more change, because the history of the records keeps each version. */
+const BYTES_PER_CHANGE = 1024
 
 /** Limits the work of each user that no quota covers: the history of the records, and the blocks along paths. */
 export class UserRates {
@@ -22,7 +25,8 @@ export class UserRates {
 
   /** Revocations always pass. An upload calls {@link consume} itself, because it can have many roots. */
   readonly check: AdmissionCheck = (change, { role, user = '', token }, options) => {
-    if (role === 'user' && REQUEST_CHANGES.has(change.kind)) return this.consume('requests', user, 1, options)
+    if (role === 'user' && REQUEST_CHANGES.has(change.kind))
+      return this.consume('requests', user, change.kind === 'pin' ? changesFor(change.options) : 1, options)
     const isOwnAccount = 'user' in change && change.user === token?.user
     return isOwnAccount && ACCOUNT_CHANGES.has(change.kind) ? this.consume('account', user, 1, options) : undefined
   }
@@ -40,4 +44,9 @@ export class UserRates {
     }
     if (delay > 0) await sleep(delay, undefined, { signal })
   }
+}
+
+/** The units of `requests` for writing a pin request. Oversized labels cost no more, because they are refused. */
+export function changesFor(labels: Parameters<typeof labelsSize>[0]): number {
+  return Math.min(1 + Math.floor(labelsSize(labels) / BYTES_PER_CHANGE), 16)
 }

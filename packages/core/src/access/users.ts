@@ -1,9 +1,17 @@
-import { ClusterError, quote, Time } from '@ipfs-cluster/api'
-import type { User, UserInfo, UserSettings } from '@ipfs-cluster/api'
+import { ClusterError, creatorsOf, quote, Time } from '@ipfs-cluster/api'
+import type { Creator, User, UserInfo, UserSettings } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { ASSIGNED_ROLES, POLICIES, PUBLIC_KEYS, REMOVED_USERS, USER_NAME, USERS } from '../consensus/records/index.ts'
+import {
+  ASSIGNED_ROLES,
+  POLICIES,
+  PUBLIC_KEYS,
+  REMOVED_USERS,
+  REVOKED_CREATORS,
+  USER_NAME,
+  USERS
+} from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import { unknownPolicy } from '../allocation/policies/index.ts'
 
@@ -34,7 +42,7 @@ export class Users {
       this.#records.get(ASSIGNED_ROLES, name),
       this.#records.has(REMOVED_USERS, name)
     ])
-    return isRemoved || user === undefined ? undefined : { ...user, ...assigned }
+    return isRemoved || user === undefined ? undefined : { ...user, role: (assigned ?? user).role }
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */
@@ -54,21 +62,27 @@ export class Users {
   }
 
   /** @throws ClusterError `ERR_BAD_REQUEST` if the name is invalid, reserved or in use */
-  add(name: string, settings: UserSettings): Promise<UserInfo> {
+  add(name: string, settings: UserSettings, creator: Creator = {}): Promise<UserInfo> {
     return this.#changes.run(name, async () => {
       const problem = await this.#nameProblem(name)
       if (problem !== undefined)
         throw new ClusterError('ERR_BAD_REQUEST', `cannot add the user ${quote(name)}: ${problem}`)
       // A truncated backup can leave a role without its user.
-      return this.#put({ name, ...DEFAULTS, created: Time.now().truncate() }, settings, [ASSIGNED_ROLES.delete(name)])
+      return this.#put({ name, ...DEFAULTS, ...creator, created: Time.now().truncate() }, settings, [
+        ASSIGNED_ROLES.delete(name)
+      ])
     })
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */
-  change(name: string, settings: UserSettings): Promise<UserInfo> {
+  change(name: string, settings: UserSettings, creator: Creator = {}): Promise<UserInfo> {
     return this.#changes.run(name, async () => {
       const { role } = settings
-      return this.#put(await this.get(name), settings, role === undefined ? [] : [ASSIGNED_ROLES.put(name, { role })])
+      return this.#put(
+        await this.get(name),
+        settings,
+        role === undefined ? [] : [ASSIGNED_ROLES.put(name, { role, ...creator })]
+      )
     })
   }
 
@@ -80,10 +94,13 @@ export class Users {
 
   async publicKeys(name: string): Promise<string[]> {
     await this.get(name)
-    return (await this.#records.get(PUBLIC_KEYS, name))?.keys ?? []
+    const stored = await this.#records.get(PUBLIC_KEYS, name)
+    // A revocation cannot delete keys that were set concurrently on another peer.
+    for (const creator of creatorsOf(stored ?? {})) if (await this.#records.has(REVOKED_CREATORS, creator)) return []
+    return stored?.keys ?? []
   }
 
-  async setPublicKeys(name: string, keys: readonly string[]): Promise<void> {
+  async setPublicKeys(name: string, keys: readonly string[], creator: Creator = {}): Promise<void> {
     await this.get(name)
     // The message does not repeat the key, because it can be a private key that was sent by mistake.
     if (keys.length > MAX_PUBLIC_KEYS || !keys.every((key) => PUBLIC_KEY.test(key))) {
@@ -92,7 +109,7 @@ export class Users {
         `invalid public keys: send up to ${MAX_PUBLIC_KEYS} keys that start with "age1"`
       )
     }
-    await this.#records.change([PUBLIC_KEYS.put(name, { keys: [...new Set(keys)] })])
+    await this.#records.change([PUBLIC_KEYS.put(name, { keys: [...new Set(keys)], ...creator })])
   }
 
   async #nameProblem(name: string): Promise<string | undefined> {

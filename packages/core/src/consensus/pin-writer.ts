@@ -3,6 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
 import type { CID } from 'multiformats/cid'
 import { isSamePin } from '../state/codec/pin.ts'
+import { checkStorable, whyUnstorable } from '../state/codec/storable.ts'
 import { restamped } from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
@@ -20,6 +21,7 @@ export interface Outcome<P extends Pin | undefined> {
 /**
  * The only code that changes the pinset; lint forbids other callers of the consensus. `put` and `remove` are
  * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its result.
+ * A pin that could not be read back is refused with `ERR_BAD_REQUEST`.
  */
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
@@ -29,7 +31,8 @@ export class PinWriter {
   }
 
   /** Adds a pin for a client, in place of any other for its CID. */
-  put(pin: Pin, options?: PutOptions): Promise<void> {
+  async put(pin: Pin, options?: PutOptions): Promise<void> {
+    checkStorable(pin)
     return this.#consensus.logPin(pin, options)
   }
 
@@ -62,6 +65,8 @@ export class PinWriter {
       if (pin === undefined) return { pin, isWritten: false }
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
+      // A Go peer can have written such a pin, which must still be repaired and moved.
+      if (before === undefined || whyUnstorable(before) === undefined) checkStorable(pin)
       if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted }))
         return { pin, isWritten: true }
     }

@@ -6,6 +6,7 @@ import { contentOf, incompleteContent, LostBlocks, ShardRebuilder } from './shar
 import type {
   CodedContentComponents,
   LostBlock,
+  OpenOptions,
   RebuildOptions,
   ShardFinder,
   ShardsComponents
@@ -16,9 +17,9 @@ export interface ClusterContent {
   /**
    * Opens the DAG below a CID for one reader.
    *
-   * @param options - the signal ends the read-ahead
+   * @param options - the signal ends the read-ahead, and `memory` is charged for it
    */
-  open(root: CID, options?: AbortOptions): ContentSource
+  open(root: CID, options?: OpenOptions): ContentSource
   /**
    * Like {@link open}, for erasure-coded pins with lost shards, which IPFS nodes would search forever. Undefined for
    * all other content, which IPFS nodes can fetch themselves.
@@ -44,7 +45,7 @@ export class Content implements ClusterContent {
     this.#rebuilder = new ShardRebuilder(components, finder)
   }
 
-  open(root: CID, options?: AbortOptions): ContentSource {
+  open(root: CID, options?: OpenOptions): ContentSource {
     return contentOf(this.#codedPins, root, options)
   }
 

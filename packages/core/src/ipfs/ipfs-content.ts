@@ -10,7 +10,12 @@ import type { ContentSource, GetContentOptions, IpfsConnector } from './interfac
 const IDENTITY = 0x00
 
 /** Errors that are passed on, since they explain more than `ERR_CONTENT_UNAVAILABLE`. */
-const SPECIFIC_ERRORS: ReadonlySet<string> = new Set<ErrorCode>(['ERR_IPFS_UNAVAILABLE', 'ERR_SHARDS_LOST'])
+const SPECIFIC_ERRORS: ReadonlySet<string> = new Set<ErrorCode>([
+  'ERR_IPFS_UNAVAILABLE',
+  'ERR_SHARDS_LOST',
+  'ERR_RATE_LIMIT',
+  'ERR_OVERLOADED'
+])
 
 /** Reads content through the IPFS node of this peer, which fetches missing blocks from other nodes. */
 export class IpfsContent implements ContentSource {

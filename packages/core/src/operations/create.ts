@@ -29,7 +29,7 @@ import { Owners } from './removal/owners.ts'
 import { Removals } from './removal/removals.ts'
 import { TrashPeers } from './removal/trash-peers.ts'
 import { Trash } from './removal/trash.ts'
-import { PinRequests, Reservations } from './requests/index.ts'
+import { PinRequests, RecentUploads, Reservations } from './requests/index.ts'
 
 export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
   logger: ComponentLogger
@@ -64,6 +64,7 @@ export interface OperationsParts {
   readonly adder: ClusterAdder
   readonly requests: PinRequests
   readonly reservations: Reservations
+  readonly recentUploads: RecentUploads
   readonly aliasTable: AliasTable
   readonly aliases: Aliases
   readonly owners: Owners
@@ -135,8 +136,8 @@ export function createOperations(
     childPins,
     recordSize
   })
+  const reservations = new Reservations({ log, records, users })
   const requests = new PinRequests({ records, denials, users, policies, state, pinning })
-  const reservations = new Reservations(records, users)
   const table = new AliasTable(records, events)
   const aliases = new Aliases({
     peerId,
@@ -165,6 +166,7 @@ export function createOperations(
     adder,
     requests,
     reservations,
+    recentUploads: new RecentUploads(),
     aliasTable: table,
     aliases,
     owners,

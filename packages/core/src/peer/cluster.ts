@@ -4,6 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
+import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
@@ -228,7 +229,7 @@ function backupView({ backups }: UseCases, { caller, authorize, stream }: Gate):
     },
     restore: (lines, options) =>
       stream({ kind: 'restore-backup' }, options, () =>
-        backups.restore(lines, { ...options, notAfter: caller.expiresAt ?? Infinity })
+        backups.restore(lines, { ...options, notAfter: caller.expiresAt ?? Infinity, restorer: creatorFor(caller) })
       )
   }
 }

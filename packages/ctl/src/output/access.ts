@@ -1,4 +1,13 @@
-import { cidToText, CreatedToken, escapeControls, PinRequest, TokenInfo, UserInfo, WhoAmI } from '@ipfs-cluster/api'
+import {
+  cidToText,
+  CreatedToken,
+  Creation,
+  escapeControls,
+  PinRequest,
+  TokenInfo,
+  UserInfo,
+  WhoAmI
+} from '@ipfs-cluster/api'
 import type { Columns, Printer } from './printer.ts'
 import { shortTime, sizeOf } from './text/humanize.ts'
 
@@ -11,8 +20,10 @@ const USER_COLUMNS: Columns = {
   FAILED: 'optional',
   POLICY: 'optional-text',
   'OTHER POLICIES': 'wide',
-  CREATED: 'wide'
+  CREATED: 'wide',
+  CREATOR: 'wide'
 }
+const CREATION_COLUMNS: Columns = { KIND: 'fixed', ID: 'id', CREATOR: 'text', DESCRIPTION: 'text' }
 const TOKEN_COLUMNS: Columns = {
   ID: 'id',
   USER: 'text',
@@ -20,6 +31,7 @@ const TOKEN_COLUMNS: Columns = {
   STATUS: 'fixed',
   EXPIRES: 'optional',
   CREATED: 'wide',
+  CREATOR: 'optional-text',
   LIMIT: 'wide',
   NAME: 'text'
 }
@@ -41,7 +53,19 @@ export const userPrinter: Printer<UserInfo> = {
     return [
       {
         columns: USER_COLUMNS,
-        rows: [[user.name, user.role, size, pins, fetching, failed, ...policies, shortTime(user.created)]]
+        rows: [
+          [
+            user.name,
+            user.role,
+            size,
+            pins,
+            fetching,
+            failed,
+            ...policies,
+            shortTime(user.created),
+            user.createdBy ?? ''
+          ]
+        ]
       }
     ]
   }
@@ -51,9 +75,26 @@ export const tokenPrinter: Printer<TokenInfo> = {
   json: TokenInfo.toJSON,
   view(token) {
     const { id, user, scope, created, name } = token
-    const row = [id, user, scope, statusOf(token), expiryOf(token), shortTime(created), uploadLimitOf(token), name]
+    const row = [
+      id,
+      user,
+      scope,
+      statusOf(token),
+      expiryOf(token),
+      shortTime(created),
+      token.createdBy ?? '',
+      uploadLimitOf(token),
+      name
+    ]
     return [{ columns: TOKEN_COLUMNS, rows: [row] }]
   }
+}
+
+export const creationPrinter: Printer<Creation> = {
+  json: Creation.toJSON,
+  view: ({ kind, id, description, createdBy = '' }) => [
+    { columns: CREATION_COLUMNS, rows: [[kind, id, createdBy, description]] }
+  ]
 }
 
 /** Prints only the token, so that a shell can capture it. */
@@ -87,6 +128,7 @@ export const whoamiPrinter: Printer<WhoAmI> = {
       }),
       Size: size,
       ...(user?.usage.removedBytes !== undefined && { 'Recently removed': sizeOf(user.usage.removedBytes) }),
+      ...(user?.usage.removedPins !== undefined && { 'Recently removed pins': String(user.usage.removedPins) }),
       Pins: pins,
       Fetching: fetching,
       Failed: failed,

@@ -4,9 +4,9 @@ import { ClusterError, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import { refusalOf } from '@ipfs-cluster/core/peer'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { Logger } from '@ipfs-cluster/runtime'
-import { isLingering } from '../reply/linger.ts'
 import type { HeaderList } from '../reply/reply.ts'
 import { REALM } from '../server/defaults.ts'
+import { abortRequest } from '../server/request-memory.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import type { RouteDoc } from '../routing/route.ts'
@@ -44,9 +44,6 @@ const PAGE_CHALLENGE: HeaderList = ['Www-Authenticate', BEARER]
 /** Milliseconds between two checks of the token of a request that is still running. */
 const RECHECK_INTERVAL = 500
 
-/** Milliseconds that an aborted request has to report the cause, before its connection is closed. */
-const ABORT_GRACE = 3000
-
 type AuthResult = { readonly caller: Caller } | { readonly refusal: Refusal; readonly isGuess: boolean }
 
 /** Options of an {@link Auth}. */
@@ -67,6 +64,7 @@ export class Auth {
   readonly #init: AuthInit
   readonly #passwords: ReadonlyMap<string, string>
   readonly #throttle: LoginThrottle
+  readonly #rechecks = new Map<string, Promise<AuthResult>>()
 
   constructor(init: AuthInit) {
     this.#init = init
@@ -105,18 +103,11 @@ export class Auth {
   watch({ request, response }: Exchange, caller: Caller): void {
     if (caller.token === undefined || response.closed) return
     const recheck = async (): Promise<void> => {
-      const result = await this.#authenticate(request.raw)
+      const result = await this.#recheck(request.raw)
       if (response.closed || ('caller' in result && result.caller.role === caller.role)) return
       clearInterval(timer)
-      // The abort lets the response report the cause. A handler that waits for the client does not notice it.
-      const grace: NodeJS.Timeout = setTimeout(
-        () => (isLingering(request.raw) ? grace.refresh() : response.destroy()),
-        ABORT_GRACE
-      )
-      grace.unref()
-      response.once('close', () => clearTimeout(grace))
       const message = 'refusal' in result ? result.refusal.message : 'unauthorized: the role of the user has changed'
-      request.abort(new ClusterError('ERR_UNAUTHORIZED', message))
+      abortRequest({ request, response }, new ClusterError('ERR_UNAUTHORIZED', message))
     }
     const timer = setInterval(() => void recheck(), RECHECK_INTERVAL).unref()
     response.once('close', () => clearInterval(timer))
@@ -137,6 +128,17 @@ export class Auth {
     const expiry = Math.min(expiresAt / 1000, Math.ceil((Date.now() + lifetime) / 1000))
     const { signToken } = await import('./jwt.ts')
     return password === undefined ? undefined : signToken(user, password, expiry)
+  }
+
+  /** The requests of one token share the result, because there can be hundreds. */
+  #recheck(request: IncomingMessage): Promise<AuthResult> {
+    const { authorization = '' } = request.headers
+    const known = this.#rechecks.get(authorization)
+    if (known !== undefined) return known
+    const result = this.#authenticate(request)
+    this.#rechecks.set(authorization, result)
+    setTimeout(() => this.#rechecks.delete(authorization), RECHECK_INTERVAL / 2).unref()
+    return result
   }
 
   async #throttled({ raw, signal }: HttpRequest): Promise<Refusal | Caller> {

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { isIPv4, isIPv6 } from 'node:net'
 import { BoundedCache } from '@ipfs-cluster/api'
-import { limitedLogger } from '@ipfs-cluster/runtime'
+import { limitedLogger, networkOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { StreamSocket } from '../server/stream-socket.ts'
 
@@ -142,13 +141,7 @@ export class LoginThrottle {
 
 /** Groups the addresses that one client gets for free: those of an IPv6 /64 network, and all libp2p identities. */
 function sourceOf({ socket }: Login): string {
-  if (socket instanceof StreamSocket) return 'libp2p'
-  const address = socket.remoteAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? ''
-  if (isIPv4(address)) return address
-  if (!isIPv6(address)) return 'a local socket'
-  const [head = [], tail = []] = address.split('::').map((part) => part.split(':').filter(Boolean))
-  const groups = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => '0'), ...tail]
-  return `${groups.slice(0, 4).join(':')}::/64`
+  return socket instanceof StreamSocket ? 'libp2p' : (networkOf(socket.remoteAddress) ?? 'a local socket')
 }
 
 /** A digest, so that entries are small and the time of a lookup does not depend on the credentials. */

@@ -1,5 +1,8 @@
 import type { CreationPlace } from '@ipfs-cluster/core/state'
 
+/** Bytes of pins after which a page ends. Only pins with much metadata reach it. */
+export const MAX_PAGE_BYTES: number = 1 << 20
+
 /** Keeps the first `size` items of any number, in sorted order, to find a page in a scan of the whole pinset. */
 export class TopK<T> {
   readonly #size: number

@@ -1,10 +1,10 @@
-import { ClusterError, Time } from '@ipfs-cluster/api'
+import { ClusterError, labelsSize, Time } from '@ipfs-cluster/api'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
 import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core/peer'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
-import { pageOf } from '../pinset/creation-order.ts'
+import { MAX_PAGE_BYTES, pageOf } from '../pinset/creation-order.ts'
 import { pinPredicate } from '../pinset/pin-predicate.ts'
 import type { PinningService } from './interface.ts'
 import { LivePeers } from './live-peers.ts'
@@ -31,12 +31,14 @@ export class RequestService implements PinningService {
   }
 
   async list(query: ListQuery, options: AbortOptions = {}): Promise<PinResults> {
-    const { statuses, limit } = query
+    const { statuses } = query
+    let { limit } = query
     const predicate = statuses && (await StatusPredicate.create(this.#cluster, this.#peers(), statuses, options))
     const total = await this.#countFromUsage(query, predicate)
     const newest: { created: number; owned: OwnedPin }[] = []
-    let count = 0
+    let [count, bytes] = [0, 0]
     for await (const owned of this.#search(query, predicate, options)) {
+      if (count < limit && (bytes += labelsSize(owned.request)) > MAX_PAGE_BYTES) limit = count
       if (count++ <= limit) newest.push({ created: owned.request.created.toMilliseconds(), owned })
       else if (total !== undefined) {
         count = Math.max(count, total)
@@ -117,7 +119,9 @@ export class RequestService implements PinningService {
       if (!isMatching)
         count -= (await this.#requests.find(pinKeyToCid(key))).filter(({ verdict }) => verdict === undefined).length
     }
-    return count - (await this.#requests.replaced()).filter((owned) => hasStatus(owned, query, predicate)).length
+    for await (const batch of this.#requests.replaced())
+      count -= batch.filter((owned) => hasStatus(owned, query, predicate)).length
+    return count
   }
 
   async #describe(owned: OwnedPin, options: AbortOptions): Promise<PinStatus> {

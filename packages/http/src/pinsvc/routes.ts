@@ -1,3 +1,4 @@
+import { ACTIONS } from '@ipfs-cluster/api'
 import { document } from '../reply/reply.ts'
 import type { DocumentReply } from '../reply/reply.ts'
 import { readText } from '../routing/body.ts'
@@ -28,9 +29,10 @@ const NO_BODY: DocumentReply = { kind: 'document', status: 202, body: '' }
 export const pinsvcRoutes: readonly Route<PinningService>[] = [
   serviceRoute({
     name: 'getPins',
+    isBulk: true,
     method: 'GET',
     path: '/pins',
-    access: 'pins:read',
+    access: 'status:read',
     summary: 'Lists pins, newest first',
     query: { query: listQuery },
     responses: [{ status: 200, doc: 'A page of pins and the total count' }],
@@ -41,7 +43,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'addPin',
     method: 'POST',
     path: '/pins',
-    access: 'pins:write',
+    access: ACTIONS.pin,
     summary: 'Pins a CID',
     body: PIN,
     responses: [{ status: 202, doc: 'The pin' }],
@@ -53,7 +55,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'getPinByRequestId',
     method: 'GET',
     path: '/pins/{requestid}',
-    access: 'pins:read',
+    access: 'status:read',
     summary: 'Shows the status of a pin',
     params: { requestid: requestIdParameter },
     responses: [{ status: 200, doc: 'The pin' }],
@@ -65,7 +67,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'replacePinByRequestId',
     method: 'POST',
     path: '/pins/{requestid}',
-    access: 'pins:write',
+    access: ACTIONS.unpin,
     summary: 'Replaces a pin with a pin for another CID. Options that the body omits are unchanged',
     params: { requestid: requestIdParameter },
     body: PIN,
@@ -78,7 +80,7 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     name: 'deletePinByRequestId',
     method: 'DELETE',
     path: '/pins/{requestid}',
-    access: 'pins:write',
+    access: ACTIONS.unpin,
     summary: 'Removes a pin',
     params: { requestid: requestIdParameter },
     responses: [{ status: 202, doc: 'The pin is removed' }],

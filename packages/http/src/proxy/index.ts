@@ -24,7 +24,7 @@ export { ipfsProxyRoutes } from './routes.ts'
  * @throws ClusterError `ERR_BAD_MULTIADDR` for the address of the node, when called with the components
  */
 export function ipfsProxy(init: IpfsProxyInit): (components: IpfsProxyComponents) => HttpApi {
-  return ({ cluster, logger, metrics, tracer }) => {
+  return ({ cluster, logger, metrics, tracer, budgets }) => {
     const { listenMultiaddress, logFile, ...rest } = init
     const serverInit = {
       idleTimeout: DEFAULT_IDLE_TIMEOUT,
@@ -32,6 +32,6 @@ export function ipfsProxy(init: IpfsProxyInit): (components: IpfsProxyComponents
       ...(logFile !== undefined && { httpLogFile: logFile }),
       httpListenMultiaddress: listenMultiaddress
     }
-    return new HttpServer(serverInit, new ProxyHandler(init, cluster, logger), { logger, metrics, tracer })
+    return new HttpServer(serverInit, new ProxyHandler(init, cluster, logger), { logger, metrics, tracer, budgets })
   }
 }

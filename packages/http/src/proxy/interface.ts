@@ -48,6 +48,6 @@ export interface IpfsProxyInit extends Pick<
   waitForPins?: boolean
 }
 
-export interface IpfsProxyComponents extends Pick<HttpServerComponents, 'logger' | 'metrics' | 'tracer'> {
+export interface IpfsProxyComponents extends Pick<HttpServerComponents, 'logger' | 'metrics' | 'tracer' | 'budgets'> {
   cluster: ProxiedCluster
 }

@@ -1,10 +1,11 @@
+import { READ_COMMANDS } from '@ipfs-cluster/ipfs-node/content'
 import type { RoutedExchange } from '../routing/exchange.ts'
 import type { RouteDoc } from '../routing/route.ts'
 import type { ProxyContext } from './route.ts'
 import { storesWithoutPin } from './routes/puts.ts'
 
 /** The name of a request in the audit log, and the permission that it requires. */
-export type Operation = Pick<RouteDoc, 'name' | 'access'>
+export type Operation = Pick<RouteDoc, 'name' | 'access' | 'isBulk'>
 
 /** Any request outside the allow-list. The node would run it with the credentials of the peer. */
 export const NODE_COMMAND: Operation = { name: 'ipfs-command', access: 'admin:write' }
@@ -14,10 +15,10 @@ export const VERSION_PATH = '/api/v0/version'
 
 /** Commands of the node that other roles than `admin` may use, by path. */
 const NODE_READS: ReadonlyMap<string, Operation> = new Map([
-  ['/api/v0/cat', { name: 'cat', access: 'content:read' }],
-  ['/api/v0/get', { name: 'get', access: 'content:read' }],
-  ['/api/v0/ls', { name: 'ls', access: 'content:read' }],
-  ['/api/v0/dag/export', { name: 'dagExport', access: 'content:read' }],
+  ...READ_COMMANDS.map((name): [string, Operation] => [
+    `/api/v0/${name}`,
+    { name, access: 'content:read', isBulk: true }
+  ]),
   [VERSION_PATH, { name: 'version', access: 'identity' }]
 ])
 

@@ -16,7 +16,7 @@ export async function checkOwnership({ requests }: ProxiedCluster, target: strin
       throw new ClusterError('ERR_FORBIDDEN', 'only administrators can read IPNS paths. Use the CID of the content')
     }
     const { root } = parseArgument('invalid argument', () => parsePath(path))
-    if ((await requests?.find(root))?.every(({ request }) => request.failure !== '') === true) {
+    if ((await requests?.owns(root)) === false) {
       throw new ClusterError('ERR_FORBIDDEN', `${cidToText(root)} is not one of your pins. Pin it first`)
     }
   }

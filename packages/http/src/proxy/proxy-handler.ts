@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import { refusalOf } from '@ipfs-cluster/core/peer'
 import type { Caller } from '@ipfs-cluster/core/peer'
 import { parsePath } from '@ipfs-cluster/dag/read'
@@ -139,6 +140,11 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const refusal = redirect ?? (await nodeLogin?.throttle(request))
     if (refusal !== undefined) return this.#write(exchange, refusal)
     this.#auth.watch(exchange, auth)
+    try {
+      await exchange.admit(auth, operation)
+    } catch (err) {
+      return this.#write(exchange, failure(proxyErrorBody, statusOf(err), messageOf(err)))
+    }
     const size = await this.#serve(exchange, auth, operation)
     // Without a response, the status is only the default of node:http.
     if (response.headersSent) nodeLogin?.record(request, response.statusCode)
@@ -248,18 +254,19 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       cluster.audit({ operation: name, target: pathOf(request), status, error })
       return this.#write(exchange, failure(proxyErrorBody, status, messageFor(request, err)))
     }
-    const { signal } = request
-    return this.#readContent(exchange, (path) => blockReader(cluster.content.open(parsePath(path).root, { signal })))
+    const { signal, memory } = request
+    const open = (path: string): ContentSource => cluster.content.open(parsePath(path).root, { signal, memory })
+    return this.#readContent(exchange, (path) => blockReader(open(path)))
   }
 
   async #readContent(exchange: Exchange, blocksOf: BlocksOf): Promise<number> {
     const { request, response } = exchange
-    const { raw, signal } = request
+    const { raw, signal, memory } = request
     const forbidden = await this.#checkAccess(request)
     if (forbidden !== undefined) return this.#write(exchange, forbidden)
     const headers = ['Server', SERVER, ...(await this.#headers.for(raw))]
     for (let i = 0; i < headers.length; i += 2) response.appendHeader(headers[i] ?? '', headers[i + 1] ?? '')
-    return answerContent(blocksOf, { request: raw, response, signal })
+    return answerContent(blocksOf, { request: raw, response, signal, memory })
   }
 
   async #callRoute(route: Route<ProxyContext>, context: ProxyContext, request: HttpRequest): Promise<Reply> {

@@ -60,6 +60,8 @@ export interface CommandSpec {
   readonly name: string
   readonly command: CommandPath
   readonly access: Permission
+  /** See `RouteDoc.isBulk`. @default false */
+  readonly isBulk?: boolean
   readonly summary: string
   readonly handle: (context: ProxyContext, request: CommandRequest) => Promise<Reply>
 }
@@ -68,14 +70,12 @@ export interface CommandSpec {
  * Routes of a command. Kubo also runs it if a slash and the first argument follow its path. Only administrators may use
  * that form.
  */
-export function commandRoutes({ name, command, access, summary, handle }: CommandSpec): readonly Route<ProxyContext>[] {
+export function commandRoutes({ command, handle, ...doc }: CommandSpec): readonly Route<ProxyContext>[] {
   const rules = COMMAND_OPTIONS[command]
   const route: Route<ProxyContext> = {
-    name,
+    ...doc,
     method: 'POST',
     path: `/api/v0/${command}`,
-    access,
-    summary,
     pathParameters: [],
     queryParameters: [],
     responses: [{ status: 200, doc: "Response in Kubo's format" }],
@@ -92,7 +92,7 @@ export function commandRoutes({ name, command, access, summary, handle }: Comman
       return handle(context, { ...request, query, args, encodeCid })
     }
   }
-  return [route, { ...route, name: `${name}Slash`, path: `${route.path}/{arg...}`, access: 'admin:write' }]
+  return [route, { ...route, name: `${route.name}Slash`, path: `${route.path}/{arg...}`, access: 'admin:write' }]
 }
 
 function readOption<T>(name: string, read: () => T): T {

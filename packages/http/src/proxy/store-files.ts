@@ -1,34 +1,70 @@
 import { Readable } from 'node:stream'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, encodeQuery, readableSize } from '@ipfs-cluster/api'
 import type { Reservation } from '@ipfs-cluster/core/peer'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { PartToEncode } from '@ipfs-cluster/multipart'
-import type { HttpRequest } from '../routing/request.ts'
+import type { Reply } from '../reply/reply.ts'
+import { charged } from '../rest/streams.ts'
 import { MAX_BUFFERED } from './defaults.ts'
+import { readSmallText } from './proxied-node.ts'
 import type { NodeResponse } from './proxied-node.ts'
-import type { ProxyContext } from './route.ts'
+import type { CommandRequest, ProxyContext } from './route.ts'
 import { chunksOf, partsOf } from './uploads.ts'
 
 /** The content of an uploaded file. */
 export type FileChunks = AsyncGenerator<Uint8Array, void, undefined>
 
+/** A command that stores blocks in the node, and then pins them in the cluster. Only a user has a `reservation`. */
+export interface Upload {
+  readonly command: string
+  /** The option that is turned off for the node. A pin that the node made on its own would outlive that of the cluster. */
+  readonly pinOption: string
+  /** Passes on the content of each file. @default the request is relayed as it is */
+  readonly inspect?: ((file: FileChunks, reservation?: Reservation) => FileChunks) | undefined
+  /** Pins what the node has stored, and yields the lines of the response. */
+  pin(body: NodeResponse['body'], reservation?: Reservation): AsyncIterable<string>
+}
+
 /**
- * Sends the files of a request to a command of the node. The upload of a user counts against their quota while it
- * streams. Its response is returned only at the end, so that an upload that is cut off pins nothing.
+ * Runs an upload, or relays the error response of the node. The upload of a user counts against their quota while it
+ * streams. Its pins wait for its end, so that an upload that is cut off pins nothing.
  *
- * @param inspect - passes on the content of each file
- * @throws ClusterError `ERR_QUOTA`, `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_QUOTA`, `ERR_BAD_REQUEST`, `ERR_IPFS`
  */
-export async function storeFiles(
-  { cluster, node }: ProxyContext,
-  { raw, signal }: HttpRequest,
-  target: string,
-  inspect: (file: FileChunks) => FileChunks
+export async function storeAndPin(context: ProxyContext, request: CommandRequest, upload: Upload): Promise<Reply> {
+  const { cluster, node } = context
+  try {
+    await using stack = new AsyncDisposableStack()
+    const reservation = stack.use(await cluster.requests?.reserve())
+    const { status, body } = await store(context, request, upload, reservation)
+    if (status !== 200) return { kind: 'document', status, body: await readSmallText(body) }
+    const cleanup = stack.move()
+    async function* lines(): AsyncGenerator<string> {
+      await using _cleanup = cleanup
+      reservation?.release()
+      yield* upload.pin(body, reservation)
+    }
+    return { kind: 'lines', status, eager: true, lines: lines() }
+  } catch (cause) {
+    if (!(cause instanceof ClusterError)) throw new ClusterError('ERR_IPFS', node.reasonOf(cause), { cause })
+    if (cause.status === 401 || cause.status === 403)
+      cluster.audit({ operation: 'add', status: cause.status, error: cause.message })
+    throw cause
+  }
+}
+
+async function store(
+  { node }: ProxyContext,
+  { raw, query, signal, memory }: CommandRequest,
+  { command, pinOption, inspect }: Upload,
+  reservation: Reservation | undefined
 ): Promise<NodeResponse> {
+  const target = `/api/v0/${command}?${encodeQuery(new Map(query).set(pinOption, 'false'))}`
+  if (inspect === undefined) return node.post(raw, target, { signal })
   const boundary = createBoundary()
   const headers = { ...node.credentialsFor(raw), 'content-type': `multipart/form-data; boundary=${boundary}` }
   const parts = partsOf(raw)
-  async function* files(reservation: Reservation | undefined): AsyncGenerator<PartToEncode, void, undefined> {
+  const files = async function* (): AsyncGenerator<PartToEncode, void, undefined> {
     let count = 0
     for await (const part of parts) {
       yield {
@@ -36,22 +72,14 @@ export async function storeFiles(
           'Content-Disposition': `form-data; name="file"; filename="${count++}"`,
           'Content-Type': 'application/octet-stream'
         },
-        body: inspect(metered(chunksOf(part), reservation))
+        body: inspect(metered(chunksOf(part), reservation), reservation)
       }
     }
   }
-  try {
-    using reservation = await cluster.requests?.reserve()
-    const { status, body } = await node.upload(target, headers, encodeMultipart(files(reservation), boundary), {
-      signal
-    })
-    return { status, body: reservation === undefined ? body : await buffered(body) }
-  } catch (err) {
-    if (err instanceof ClusterError && (err.status === 401 || err.status === 403)) {
-      cluster.audit({ operation: 'add', status: err.status, error: err.message })
-    }
-    throw err
-  }
+  const { status, body } = await node.upload(target, headers, encodeMultipart(files(), boundary), { signal })
+  if (reservation === undefined) return { status, body }
+  const chunks = limitSize(body, 'the response of the IPFS node', 'upload fewer files at once')
+  return { status, body: Readable.from(await Array.fromAsync(charged(chunks, memory))) }
 }
 
 async function* metered(file: FileChunks, reservation: Reservation | undefined): FileChunks {
@@ -61,18 +89,13 @@ async function* metered(file: FileChunks, reservation: Reservation | undefined):
   }
 }
 
-async function buffered(body: NodeResponse['body']): Promise<NodeResponse['body']> {
-  const chunks = limitSize(body, 'the response of the IPFS node', 'upload fewer files at once')
-  return Readable.from(await Array.fromAsync(chunks))
-}
-
 /** Passes on data that is going to be held in memory. @throws ClusterError `ERR_BAD_REQUEST` if it is too large */
 export async function* limitSize(chunks: AsyncIterable<Uint8Array>, name: string, advice: string): FileChunks {
   let size = 0
   for await (const chunk of chunks) {
     size += chunk.length
     if (size > MAX_BUFFERED)
-      throw new ClusterError('ERR_BAD_REQUEST', `${name} exceeds ${MAX_BUFFERED} bytes: ${advice}`)
+      throw new ClusterError('ERR_BAD_REQUEST', `${name} exceeds ${readableSize(MAX_BUFFERED)}: ${advice}`)
     yield chunk
   }
 }

@@ -1,10 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 import { ClusterError } from '@ipfs-cluster/api'
+import { ROOT_BYTES } from '@ipfs-cluster/dag'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
 import { bodyBatches } from '../rest/add/body-batches.ts'
 import { readBoundary } from '../rest/add/entries.ts'
+import { charged } from '../rest/streams.ts'
 import { textLines } from '../rest/text-lines.ts'
+import type { HttpRequest } from '../routing/request.ts'
 import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from './defaults.ts'
 import { hasBody } from './proxied-node.ts'
 
@@ -24,17 +27,18 @@ export async function* chunksOf({ body }: Part): AsyncGenerator<Uint8Array, void
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if there are too many
  */
-export async function bodyArguments(request: IncomingMessage): Promise<string[]> {
+export async function bodyArguments({ raw: request, memory }: Pick<HttpRequest, 'raw' | 'memory'>): Promise<string[]> {
   if (!hasBody(request) || !/^multipart\/form-data\s*;/i.test(request.headers['content-type'] ?? '')) return []
   const args: string[] = []
   let size = 0
   for await (const part of partsOf(request)) {
-    for await (const { text } of textLines(chunksOf(part), MAX_ARGUMENT_BYTES)) {
+    for await (const { text } of textLines(charged(chunksOf(part), memory), MAX_ARGUMENT_BYTES)) {
       size += text?.length ?? 0
       if (text === undefined || size > MAX_ARGUMENT_BYTES || args.length === MAX_ARGUMENTS) {
         const limits = `${MAX_ARGUMENTS} arguments or ${MAX_ARGUMENT_BYTES} bytes`
         throw new ClusterError('ERR_BAD_REQUEST', `the request has more than ${limits}: split the list`)
       }
+      memory?.charge(ROOT_BYTES)
       args.push(text.replace(/\r$/, ''))
     }
   }

@@ -1,6 +1,6 @@
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
-import { isDiskFullMessage, messageOf } from '@ipfs-cluster/runtime'
+import { isDiskFullMessage, isOverBudget, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { DocumentReply, HeaderList } from './reply.ts'
 import type { HttpRequest } from '../routing/request.ts'
@@ -38,14 +38,15 @@ const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'ERR_PIN_OWNED',
   'ERR_POLICY_CONFLICT',
   'ERR_UNKNOWN_POLICY',
-  'ERR_RATE_LIMIT'
+  'ERR_RATE_LIMIT',
+  'ERR_OVERLOADED'
 ])
 
 /** Level at which a failed request is logged. Errors of clients must not fill the log of a peer. */
 export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {
   // Peers may be down, which an operator has to see.
   if (error instanceof ClusterError && error.code === 'ERR_NOT_ENOUGH_PEERS') return 'error'
-  return statusOf(error, { isExtension: true }) < 500 ? 'debug' : 'error'
+  return isOverBudget(error) || statusOf(error, { isExtension: true }) < 500 ? 'debug' : 'error'
 }
 
 /** Status for an error: that of its code, or 500. On a route that the Go release lacks, a client's mistake is a 4xx. */
@@ -81,8 +82,9 @@ export function messageFor({ role }: Pick<HttpRequest, 'role'>, error: unknown):
   const message = messageOf(error)
   if (role !== 'user' || statusOf(error, { isExtension: true }) < 500) return message
   const advice = 'Retry later, or contact an administrator'
-  // Detected by their text, because wrapped errors and those of other peers lose their code.
-  if (isDiskFullMessage(message)) return `no space left on the disk of a peer. ${advice}`
+  // Detected by their text, because wrapped errors and those of other peers lose their code. Quotes hold input.
+  if (isDiskFullMessage(message.replaceAll(/"(?:[^"\\]|\\.)*"/g, '')))
+    return `no space left on the disk of a peer. ${advice}`
   const isStorage =
     message.includes('the datastore ') ||
     (error instanceof ClusterError && /^ERR_(DATASTORE|FILE_ACCESS)/.test(error.code))

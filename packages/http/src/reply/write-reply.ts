@@ -109,7 +109,7 @@ async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: S
   let errors: readonly string[] = []
   try {
     await writer.writeAll(
-      reply.kind === 'lines' ? holdBehindProxy(request.raw, reply.lines) : reply.bytes,
+      reply.kind === 'lines' ? holdBehindProxy(request.raw, reply.lines, { memory: request.memory }) : reply.bytes,
       request.signal
     )
     if (!isList) writer.open()

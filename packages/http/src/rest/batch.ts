@@ -17,6 +17,9 @@ const MAX_LINE = 64 * 1024
 /** Changes in parallel: as many as the consensus commits together. */
 const CONCURRENCY = 1024
 
+/** The same for the role `user`, whose changes are written one at a time. Their lines fit the base cost of the request. */
+const USER_CONCURRENCY = 16
+
 type BatchCluster = Pick<Cluster, 'pin' | 'changePin' | 'unpin' | 'state'>
 
 /**
@@ -29,7 +32,7 @@ export function changeBatch(
   request: HttpRequest
 ): AsyncIterable<string> {
   return pMapIterable(textLines(body, MAX_LINE), (line) => changeLine(cluster, line, request), {
-    concurrency: CONCURRENCY
+    concurrency: request.role === 'user' ? USER_CONCURRENCY : CONCURRENCY
   })
 }
 

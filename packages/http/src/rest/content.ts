@@ -77,39 +77,45 @@ function readerBelow(source: ContentSource, { root, segments }: ContentPath): Bl
   }
 }
 
-async function findNode(blocks: BlockReader, path: ContentPath, { signal }: HttpRequest): Promise<UnixfsNode> {
+async function findNode(blocks: BlockReader, path: ContentPath, { signal, memory }: HttpRequest): Promise<UnixfsNode> {
   const { cid, remainder } = await resolve(blocks, path, { signal })
   if (remainder.length > 0) throw new KuboError(`${remainder.join('/')} is a value in ${cidToText(cid)}, not a file`)
-  return unixfsNode(blocks, cid, { signal })
+  const node = await unixfsNode(blocks, cid, { signal })
+  memory?.charge(node.blockSize)
+  return node
 }
 
 async function tarReply(source: ContentSource, found: Found, request: HttpRequest): Promise<Reply> {
   const { node, name } = found
-  const { raw, signal } = request
+  const { raw } = request
   // Files without a modification time get that of the request, so the ETag is a weak one.
   const tag = `W/"${cidToText(node.cid)}.tar"`
   const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(`${name}.tar`, true)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
-  const bytes = await withFirstChunk(archive(source, found, signal), request)
+  const bytes = await withFirstChunk(archive(source, found, request), request)
   return bytesReply({ headers, bytes, contentType: 'application/x-tar' })
 }
 
 async function* archive(
   source: ContentSource,
   { node, name, blocks }: Found,
-  signal: AbortSignal
+  { signal, memory }: HttpRequest
 ): AsyncGenerator<Uint8Array> {
   const done = new AbortController()
   try {
     if (node.type === 'directory') source.readAhead?.(node.cid, AbortSignal.any([signal, done.signal]))
-    yield* writeTar(blocks, node, name, { signal })
+    yield* writeTar(blocks, node, name, { signal, memory })
   } finally {
     done.abort()
   }
 }
 
-function listReply({ blocks }: Found, directory: UnixfsNode & { type: 'directory' }, { signal }: HttpRequest): Reply {
-  const entries = mapStream(listDirectory(blocks, directory, { signal }), ContentEntry.toLine)
+function listReply(
+  { blocks }: Found,
+  directory: UnixfsNode & { type: 'directory' },
+  { signal, memory }: HttpRequest
+): Reply {
+  const entries = mapStream(listDirectory(blocks, directory, { signal, memory }), ContentEntry.toLine)
   return { ...lines(entries), ownContentType: true, contentType: 'application/x-ndjson' }
 }
 
@@ -118,7 +124,7 @@ async function fileReply(
   { filename, isDownload }: ContentForm,
   request: HttpRequest
 ): Promise<Reply> {
-  const { raw, signal } = request
+  const { raw, signal, memory } = request
   const tag = `"${cidToText(node.cid)}"`
   const shownAs = filename === '' ? name : filename
   const isNamed = isDownload || filename !== ''
@@ -137,8 +143,8 @@ async function fileReply(
   return bytesReply({
     status: range === undefined ? 200 : 206,
     headers: [...headers, 'Accept-Ranges', 'bytes', ...part],
-    contentType: contentType(shownAs, await readStart(opening, node, { signal })),
-    bytes: await withFirstChunk(readFile(blocks, node, { signal, offset: first, length }), request),
+    contentType: contentType(shownAs, await readStart(opening, node, { signal, memory })),
+    bytes: await withFirstChunk(readFile(blocks, node, { signal, memory, offset: first, length }), request),
     length
   })
 }

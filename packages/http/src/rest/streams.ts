@@ -1,6 +1,16 @@
+import type { Account } from '@ipfs-cluster/runtime'
+
+/** Passes on data that stays in memory until the request ends. It is charged twice, because it is joined or copied. */
+export function charged<T extends string | Uint8Array>(
+  source: AsyncIterable<T>,
+  memory: Account | undefined
+): AsyncGenerator<T, void, undefined> {
+  return mapStream(source, (item) => (memory?.charge(2 * item.length), item))
+}
+
 /** Applies a function to each item of a stream. */
 export async function* mapStream<T, U>(
-  source: AsyncIterable<T>,
+  source: AsyncIterable<T> | Iterable<T>,
   transform: (item: T) => U
 ): AsyncGenerator<U, void, undefined> {
   for await (const item of source) yield transform(item)

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import type { Caller } from '@ipfs-cluster/core/peer'
 import type { Reply } from '../reply/reply.ts'
 import type { HttpRequest } from './request.ts'
 import type { Route, RouteDoc } from './route.ts'
@@ -16,6 +17,8 @@ export interface RoutedExchange<C> extends Exchange {
   readonly target: string
   /** Redirect to the normalized path, or the refusal of a malformed one. */
   readonly redirect: Reply | undefined
+  /** Waits until the caller has memory for the request. @throws ClusterError `ERR_RATE_LIMIT`, `ERR_OVERLOADED` */
+  admit(caller: Caller, operation: Pick<RouteDoc, 'isBulk'>): Promise<void> | undefined
   /** undefined if no route has this path and method. */
   readonly route: Route<C> | undefined
 }

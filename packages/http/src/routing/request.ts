@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Role } from '@ipfs-cluster/api'
 import type { QueryParams } from '@ipfs-cluster/api'
+import type { Account } from '@ipfs-cluster/runtime'
 
 /** A request as route handlers see it. */
 export interface HttpRequest {
@@ -18,6 +19,8 @@ export interface HttpRequest {
   tokenUser?: string | undefined
   /** Set when the credentials have been verified. */
   role?: Role | undefined
+  /** Is charged for the bytes that the request keeps in memory. Set when it is admitted, unless it has no limit. */
+  memory?: Account | undefined
   /** Aborts {@link signal}. */
   abort(reason: Error): void
 }

@@ -74,6 +74,8 @@ export interface RouteDoc {
   readonly access: Permission | 'public'
   /** True for routes that the Go release does not have. Pages of other origins need to be listed by name to use them. */
   readonly isExtension?: boolean
+  /** True for uploads, downloads and listings, of which a caller can run only some at once. @default true for a stream of lines */
+  readonly isBulk?: boolean
   /** Also serves HEAD, without the body. Only for GET. */
   readonly supportsHead?: boolean
   /** Headers of all responses, including errors. */
@@ -125,6 +127,7 @@ export function route<C>(): <
     // The Go release labels lines as JSON, which validators and generated clients cannot parse.
     const isExtension = definition.isExtension === true
     return {
+      isBulk: definition.responses.some(({ form }) => form === 'lines'),
       ...definition,
       responses: definition.responses.map((doc) =>
         isExtension && doc.form === 'lines' ? { contentType: NDJSON, ...doc } : doc

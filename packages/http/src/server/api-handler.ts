@@ -125,13 +125,15 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const crossOrigin = this.#guard.check(raw, route)
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
     this.#auth.watch(exchange, auth)
-    return redirect ?? this.#callRoute(exchange, this.#contextOf(auth, raw))
+    return redirect ?? this.#callRoute(exchange, auth)
   }
 
-  async #callRoute({ request, route }: RoutedExchange<C>, context: C): Promise<Reply> {
+  async #callRoute(exchange: RoutedExchange<C>, caller: Caller): Promise<Reply> {
+    const { request, route } = exchange
     if (route === undefined) return this.#noRoute(request.raw, request.url)
     try {
-      return await route.handle(context, request)
+      await exchange.admit(caller, route)
+      return await route.handle(this.#contextOf(caller, request.raw), request)
     } catch (err) {
       const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)

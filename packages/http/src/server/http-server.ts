@@ -2,7 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { ClusterError, isLocalAddress } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { AddressListener, messageOf, PipelineQueue } from '@ipfs-cluster/runtime'
+import { AddressListener, messageOf, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
 import type { Logger, RepeatingTask, Tracer } from '@ipfs-cluster/runtime'
 import { AccessLog, redactTarget } from './access-log.ts'
 import { ABORT_GRACE, DEFAULT_READ_HEADER_TIMEOUT, DEFAULT_STOP_GRACE } from './defaults.ts'
@@ -15,6 +15,8 @@ import type { ConnectionListener } from './listener.ts'
 import { createNodeServer, replaceCertificate } from './node-server.ts'
 import { ownHost } from './own-host.ts'
 import { normalizeTarget, queryOf } from '../routing/paths.ts'
+import { admitRequest, processBudgets } from './request-memory.ts'
+import type { MemoryBudgets } from './request-memory.ts'
 import { RequestMetrics } from './request-metrics.ts'
 import type { Router } from '../routing/router.ts'
 import type { StreamSocket } from './stream-socket.ts'
@@ -47,6 +49,7 @@ export class HttpServer<C> implements HttpApi {
   readonly #accessLogger: Logger
   readonly #metrics: RequestMetrics | undefined
   readonly #tracer: Tracer | undefined
+  readonly #budgets: MemoryBudgets
   readonly #inFlight = new InFlight()
   readonly #pipeline = new PipelineQueue()
   readonly #peerHost: Libp2pHost | undefined
@@ -61,12 +64,13 @@ export class HttpServer<C> implements HttpApi {
   constructor(
     init: HttpApiInit,
     handler: RequestHandler<C>,
-    { logger, metrics, libp2p, tracer }: HttpServerComponents
+    { logger, metrics, libp2p, tracer, budgets = processBudgets }: HttpServerComponents
   ) {
     this.#init = init
     this.#handler = handler
     this.#peerHost = libp2p
     this.#tracer = tracer
+    this.#budgets = budgets
     this.#logger = logger.forComponent(handler.name)
     this.#accessLogger = logger.forComponent(`${handler.name}log`)
     this.#metrics = metrics && new RequestMetrics(metrics, handler.name)
@@ -122,7 +126,11 @@ export class HttpServer<C> implements HttpApi {
   }
 
   #createServer(tls: TlsFiles | undefined): Server {
-    return createNodeServer(this.#init, tls, (request, response) => void this.#serve(request, response))
+    return createNodeServer(
+      this.#init,
+      tls,
+      (request, response) => void withTimeShare(() => this.#serve(request, response))
+    )
   }
 
   async #listen(onConnection: (socket: Socket) => void): Promise<void> {
@@ -219,6 +227,13 @@ export class HttpServer<C> implements HttpApi {
     }
     // A page needs the slash at the end of its path for its relative links.
     const isPage = match?.route.path.endsWith('/') === true
-    return { request, response, target, redirect: isPage ? undefined : redirect, route: match?.route }
+    return {
+      request,
+      response,
+      target,
+      redirect: isPage ? undefined : redirect,
+      route: match?.route,
+      admit: (caller, operation) => admitRequest(this.#budgets, { request, response }, caller, operation)
+    }
   }
 }

@@ -1,6 +1,7 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Network } from '@ipfs-cluster/core/network'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
+import type { MemoryBudgets } from './request-memory.ts'
 
 /** A libp2p host that other peers connect to. */
 export type Libp2pHost = Pick<Network, 'addresses' | 'handle'>
@@ -70,6 +71,8 @@ export interface HttpServerComponents {
   logger: ComponentLogger
   /** Absent: requests are not counted. */
   metrics?: Metrics | undefined
+  /** @default those of this process, which depend on its heap limit */
+  budgets?: MemoryBudgets | undefined
   /** Absent: requests are not traced. */
   tracer?: Tracer | undefined
   /**

@@ -2,6 +2,7 @@ import { createServer } from 'node:http'
 import type { RequestListener, Server, ServerOptions } from 'node:http'
 import { createServer as createTlsServer, Server as TlsServer } from 'node:https'
 import type { Socket } from 'node:net'
+import { limitConnections } from '@ipfs-cluster/runtime'
 import { respondToClientError } from './client-error.ts'
 import {
   CONNECTION_CHECK_INTERVAL,
@@ -25,6 +26,7 @@ export function createNodeServer(init: HttpApiInit, tls: TlsFiles | undefined, o
     tls === undefined
       ? createServer(options, onRequest)
       : createTlsServer({ ...options, ...tls, minVersion: MIN_TLS_VERSION }, onRequest)
+  limitConnections(server)
   server.on('clientError', (error, socket) => respondToClientError(error, socket as Socket))
   // Starts the timer of node:http that closes connections whose header block does not arrive in time.
   server.emit('listening')

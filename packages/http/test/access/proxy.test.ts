@@ -5,6 +5,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http'
 import { buffer, text } from 'node:stream/consumers'
 import { parseCid } from '@ipfs-cluster/api'
 import { encodeCarHeader } from '@ipfs-cluster/dag'
+import { READ_COMMANDS } from '@ipfs-cluster/ipfs-node/content'
 import { describe, expect, it } from '@jest/globals'
 import { create } from 'kubo-rpc-client'
 import type { KuboRPCClient } from 'kubo-rpc-client'
@@ -73,6 +74,95 @@ it('serves kubo-rpc-client with the token of a user', async () => {
   await expect(ipfs.config.getAll()).rejects.toThrow('lacks the permission admin:write')
 })
 
+it.each(READ_COMMANDS)('responds to %s for own content, in either CID version, as the node does', async (command) => {
+  const user = await served.user()
+  for (const version of [0, 1]) {
+    const query = `add?cid-version=${version}&raw-leaves=false&chunker=size-10&mtime=1`
+    const cid = parseCid((await user.proxy(query, randomBytes(15).toString('hex'))).lines[0].Hash)
+    for (const each of [cid.toV0(), cid.toV1()]) {
+      const request = `${command}?arg=/ipfs/${each.toString()}`
+      expect(await user.proxy(request).then(({ status, text }) => [status, text])).toEqual([
+        200,
+        (await served.root.proxy(request)).text
+      ])
+      expect((await user.rest(`GET /content/${each.toString()}`)).status).toBe(200)
+    }
+  }
+})
+
+describe('a token for uploads', () => {
+  it.each(['add-only', 'deploy'] as const)(
+    'with the scope %s keeps the name of a pin that it uploads again',
+    async (scope) => {
+      const user = await served.user()
+      const job = served.session(
+        `Bearer ${(await served.cluster.access.createToken({ user: user.name, scope })).token}`
+      )
+      const car = await newCar(100)
+      const cid = (await job.proxy('dag/import', Uint8Array.from(car))).lines[0].Root.Cid['/']
+      await user.rest(`POST /pins/${cid}?name=mine`)
+      expect((await job.proxy('dag/import', Uint8Array.from(car))).status).toBe(200)
+      await job.rest(`POST /pins/${cid}?name=other&expire-in=1h`)
+      for (const command of UPLOADS.slice(0, 3)) expect((await job.proxy(command, '{"a":2}')).status).toBe(200)
+      expect((await user.rest(`GET /allocations/${cid}`)).lines).toMatchObject([
+        { name: 'mine', expire_at: '0001-01-01T00:00:00Z' }
+      ])
+    }
+  )
+
+  it('with the scope deploy pins and queries only what its user has uploaded', async () => {
+    const job = await served.user({}, { scope: 'deploy' })
+    const [file, root] = (await job.proxy('add?wrap-with-directory=true', 'site')).lines.map(
+      ({ Hash }) => Hash as string
+    )
+    const attempts = async (cid: string): Promise<number[]> => [
+      (await job.pinsvc('POST /pins', { cid, name: 'release' })).status,
+      (await job.proxy(`pin/add?arg=${cid}`)).status,
+      (await job.rest(`POST /pins/${cid}`)).status,
+      (await job.rest(`POST /pins/${cid}?keep=true`)).status,
+      (await job.rest('PUT /aliases/www', { target: cid })).status
+    ]
+    for (const cid of [root!, file!]) expect(await attempts(cid)).toEqual([202, 200, 200, 200, 200])
+    expect(await attempts(ABSENT)).toEqual([403, 403, 403, 403, 403])
+    expect((await job.rest('PUT /aliases/www', { target: '/ipns/example.com' })).status).toBe(403)
+    const { results } = (await job.pinsvc(`GET /pins?cid=${root}&status=queued,pinning,pinned`)).lines[0]
+    const queries = [
+      job.pinsvc(`GET /pins/${results[0].requestid}`),
+      job.rest(`GET /pins/${root}`),
+      job.proxy(`pin/ls?arg=${root}`)
+    ]
+    for (const query of queries) expect((await query).status).toBe(200)
+    const others = [
+      job.pinsvc('GET /pins'),
+      job.rest('GET /pins?limit=5'),
+      job.proxy('pin/ls?stream=true'),
+      job.rest(`DELETE /pins/${root}`),
+      job.proxy(`pin/update?arg=${root}&arg=${file}`)
+    ]
+    for (const other of others) expect((await other).status).toBe(403)
+  })
+
+  it('with the scope deploy cannot hide the name of a pin behind a second request', async () => {
+    const job = await served.user({}, { scope: 'deploy' })
+    const { cid } = (await job.add('named', 'name=first')).lines[0]
+    expect((await job.pinsvc('POST /pins', { cid, name: 'second' })).lines[0].pin.name).toBe('first')
+  })
+
+  it('with the scope deploy gets the status 400 for an invalid alias', async () => {
+    const job = await served.user({}, { scope: 'deploy' })
+    for (const query of ['alias=BAD', 'alias=www&keep=101', 'alias=www&expire-in=1h'])
+      expect((await job.add('one', query)).status).toBe(400)
+  })
+
+  it('with the scope deploy cannot lower the kept versions of an alias', async () => {
+    const job = await served.user({}, { scope: 'deploy' })
+    const { cid } = (await job.add('one', 'alias=www&keep=3')).lines[0]
+    expect((await job.add('two', 'alias=www&keep=2')).text).toContain('cannot lower the number of kept versions')
+    expect((await job.rest('PUT /aliases/www', { target: cid, keep: 1 })).status).toBe(403)
+    expect((await job.add('two', 'alias=www&keep=4')).status).toBe(200)
+  })
+})
+
 describe('isolation', () => {
   it('lists only the pins and names of the user', async () => {
     const [alice, bob] = [await served.user(), await served.user()]
@@ -86,7 +176,7 @@ describe('isolation', () => {
   })
 
   it.each([
-    ...['cat', 'get', 'ls', 'dag/export'].flatMap((command): [string, number][] => [
+    ...READ_COMMANDS.flatMap((command): [string, number][] => [
       [`${command}?arg=CID`, 403],
       [`${command}?arg=OWN&%61rg=/ipfs/CID`, 403]
     ]),
@@ -183,9 +273,9 @@ describe('credentials', () => {
 
 it('audits a relayed command without its arguments', async () => {
   const admin = await served.user({ role: 'admin' })
-  await admin.proxy('block/stat?arg=bafkqaalb')
+  await admin.proxy('swarm/peers?arg=secret')
   await until(() => served.audited.at(-1)?.caller.user === admin.name)
-  expect(served.audited.at(-1)).toMatchObject({ operation: 'ipfs-command', target: '/api/v0/block/stat', status: 200 })
+  expect(served.audited.at(-1)).toMatchObject({ operation: 'ipfs-command', target: '/api/v0/swarm/peers', status: 200 })
 })
 
 it('ends a relayed stream when its token is revoked', async () => {

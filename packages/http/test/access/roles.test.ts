@@ -61,7 +61,7 @@ async function permitted(session: Session, user: string): Promise<string[]> {
 
 it.each<[Role, Scope, string[][]]>([
   ['user', 'add-only', [['add']]],
-  ['user', 'deploy', [names('add aliases alias aliasSet aliasRollback')]],
+  ['user', 'deploy', [names('add aliases alias aliasSet aliasRollback status allocation getPinByRequestId addPin')]],
   ['user', 'read-only', [READ_OWN, CONTENT]],
   ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],
   ['viewer', 'full', [READ_OWN, ACCOUNT, READ_ALL]],
@@ -89,12 +89,14 @@ const PROXY_COMMANDS = [
   ...ipfsProxyRoutes.map(({ path }) => path.slice('/api/v0/'.length).replace('{arg...}', 'x')),
   ...Object.keys(RELAYED_COMMANDS)
 ]
-const PROXY_READ = 'pin/ls cat get ls dag/export'
-const PROXY_WRITE = 'add pin/add pin/rm pin/update block/put dag/put dag/import'
+const PROXY_READ =
+  'pin/ls cat get ls dag/export dag/get dag/resolve dag/stat block/get block/stat files/stat refs resolve'
+const PROXY_UPLOAD = 'add block/put dag/put dag/import'
+const PROXY_WRITE = `${PROXY_UPLOAD} pin/add pin/rm pin/update`
 
 it.each<[Role, Scope, string]>([
-  ['user', 'add-only', 'add'],
-  ['user', 'deploy', 'add'],
+  ['user', 'add-only', PROXY_UPLOAD],
+  ['user', 'deploy', `${PROXY_UPLOAD} pin/add`],
   ['user', 'read-only', PROXY_READ],
   ['user', 'full', `${PROXY_READ} ${PROXY_WRITE}`],
   ['viewer', 'full', 'pin/ls repo/stat'],

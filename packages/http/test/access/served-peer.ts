@@ -12,6 +12,7 @@ import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/h
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
+import type { MemoryBudgets } from '../../src/server/request-memory.ts'
 import { PEER } from '../fake-cluster.ts'
 import { LONG_DEADLINES } from '../deadlines.ts'
 
@@ -99,7 +100,10 @@ export class ServedPeer {
   #users = 0
 
   /** @param informers - required for pins that are not stored on every peer */
-  constructor(informers: InformersInit = {}, { waitForPins = false, trashRetention = 0 } = {}) {
+  constructor(
+    informers: InformersInit = {},
+    { waitForPins = false, trashRetention = 0, budgets = undefined as MemoryBudgets | undefined } = {}
+  ) {
     let directory: string
     let services: Startable[]
     beforeAll(async () => {
@@ -128,7 +132,7 @@ export class ServedPeer {
         overrides: { datastore: () => this.datastore }
       })
       const init = { ...LONG_DEADLINES, httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
-      const components = { cluster: peer.cluster, logger: nullLogger }
+      const components = { cluster: peer.cluster, logger: nullLogger, budgets }
       this.#apis = {
         rest: restApi(init)(components),
         pinsvc: pinsvcApi(init)(components),

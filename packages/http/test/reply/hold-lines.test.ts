@@ -10,7 +10,7 @@ async function respond(fields: object, max?: number): Promise<string[]> {
     yield 'c'
   }
   return Array.fromAsync(
-    holdBehindProxy(request, lines(), max),
+    holdBehindProxy(request, lines(), max === undefined ? {} : { max }),
     (line) => `${line} ${request.complete ? 'after' : 'during'}`
   )
 }

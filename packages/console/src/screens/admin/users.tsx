@@ -81,10 +81,13 @@ function UserActions({ user }: { user: UserInfo }): JSX.Element {
         title={t.removeNamed(name)}
         isDangerous
         done={t.users.removed}
-        onSubmit={(form) => client.value.access.removeUser(name, { unpin: form.has('unpin') })}
+        onSubmit={(form) =>
+          client.value.access.removeUser(name, { unpin: form.has('unpin'), revoke: form.has('revoke') })
+        }
       >
         <p>{t.users.removeMeaning}</p>
         <Checkbox label={t.users.unpin(user.usage.pins)} name="unpin" />
+        <Checkbox label={t.users.revokeCreated} name="revoke" />
       </DialogButton>
     </>
   )

@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, missingPermission } from '@ipfs-cluster/api'
+import { ACTIONS, cidToText, ClusterError, missingPermission } from '@ipfs-cluster/api'
 import type { Permission } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -99,64 +99,14 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
   }
 }
 
-function permissionFor(change: Change, caller: Caller): Permission {
-  switch (change.kind) {
-    case 'add':
-      return 'content:add'
-    case 'set-alias':
-    case 'roll-back-alias':
-      return 'aliases:write'
-    case 'pin':
-      return change.alias === undefined ? 'pins:write' : 'aliases:write'
-    case 'remove-alias':
-    case 'change-pin':
-    case 'unpin':
-    case 'restore':
-    case 'recover':
-      return 'pins:write'
-    case 'create-session':
-      return 'account:read'
-    case 'revoke-token':
-      // Every token can log out.
-      return change.token === caller.token?.id ? 'identity' : 'account:write'
-    case 'create-token':
-    case 'set-public-keys':
-      return change.user === caller.token?.user ? 'account:write' : 'admin:write'
-    case 'convert':
-    case 'measure':
-    case 'verify':
-    case 'check-shards':
-    case 'repair-shards':
-    case 'maintenance':
-    case 'cordon':
-    case 'drain':
-    case 'uncordon':
-    case 'release':
-    case 'start-rebalance':
-    case 'stop-rebalance':
-    case 'set-policy':
-    case 'remove-policy':
-    case 'set-default-policy':
-    case 'deny':
-    case 'remove-denial':
-    case 'repo-gc':
-    case 'empty-trash':
-    case 'set-log-levels':
-      return 'cluster:write'
-    // Skipping missing records can skip a revocation.
-    case 'give-up-sync':
-    case 'add-peer':
-    case 'remove-peer':
-    case 'add-webhook':
-    case 'remove-webhook':
-    case 'test-webhook':
-    case 'add-user':
-    case 'change-user':
-    case 'remove-user':
-    case 'revoke-user-tokens':
-    case 'restore-backup':
-      return 'admin:write'
-  }
+function permissionFor(change: Change, { token }: Caller): Permission {
+  // Such a pin only completes another action.
+  if (change.kind === 'pin' && change.alias !== undefined) return ACTIONS['set-alias']
+  if (change.kind === 'pin' && change.isAdded === true) return ACTIONS.add
+  // Every token can log out.
+  if (change.kind === 'revoke-token' && change.token === token?.id) return 'identity'
+  const permission = ACTIONS[change.kind]
+  return permission === 'account:write' && 'user' in change && change.user !== token?.user ? 'admin:write' : permission
 }
 
 function targetOf(change: Change): string | undefined {

@@ -38,8 +38,17 @@ export interface Caller {
 
 /** A change that a caller requests. Paths are already resolved. An undefined `cid` stands for all pins. */
 export type Change =
-  /** Creates or replaces a pin. `options` include those that it inherits from another pin. `alias` is set for a version of an alias. */
-  | { readonly kind: 'pin'; readonly cid: CID; readonly options: PinOptions; readonly alias?: string }
+  /**
+   * Creates or replaces a pin. `options` include those that it inherits from another pin. `alias` is set for a version of
+   * an alias, and `isAdded` for a root that a user has just uploaded through the IPFS proxy.
+   */
+  | {
+      readonly kind: 'pin'
+      readonly cid: CID
+      readonly options: PinOptions
+      readonly alias?: string
+      readonly isAdded?: boolean
+    }
   /** Changes options of an existing pin. */
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
   | { readonly kind: 'unpin' | 'restore'; readonly cid: CID }

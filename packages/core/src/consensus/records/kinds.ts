@@ -1,5 +1,6 @@
 import {
   ALIAS_NAME,
+  ClusterError,
   DefaultPolicy,
   Denial,
   EventRecord,
@@ -8,11 +9,11 @@ import {
   IdentityRecord,
   isDefined,
   PinRequest,
-  PublicKeys,
   ReleaseRecord,
   RemovedAlias,
   RoleRecord,
   SizeRecord,
+  StoredKeys,
   StoredPolicy,
   StoredToken,
   User,
@@ -22,6 +23,9 @@ import type { AliasTag, JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../../ipfs/dag-size.ts'
 import { findWebhookError } from './check-webhook.ts'
+
+/** The form of all keys. Datastore keys and backups rely on it. */
+const KEY = /^[a-z-]+:[\w.@+:-]{0,4096}$/
 
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
@@ -40,8 +44,16 @@ export class RecordKind<T> {
     return key.startsWith(this.prefix) ? key.slice(this.prefix.length) : undefined
   }
 
+  /** @throws ClusterError `ERR_BAD_REQUEST` if the record would be read back as malformed, or with another value */
   put(id: string, value: T): Put {
-    return { type: 'put', key: this.prefix + id, value: Buffer.from(this.#codec.toText(value)) }
+    const [key, bytes] = [this.prefix + id, Buffer.from(this.#codec.toText(value))]
+    const stored = this.decode(key, bytes)
+    if (stored !== undefined && bytes.equals(Buffer.from(this.#codec.toText(stored))))
+      return { type: 'put', key, value: bytes }
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      `cannot store the ${this.prefix.slice(0, -1)}: it has an empty, malformed or oversized value. Check the input`
+    )
   }
 
   delete(id: string): Removal {
@@ -51,7 +63,7 @@ export class RecordKind<T> {
   /** Returns undefined for an absent or malformed value, and for a key of another kind. */
   decode(key: string, bytes: Uint8Array | undefined): T | undefined {
     const id = this.idOf(key)
-    if (id === undefined || bytes === undefined) return undefined
+    if (id === undefined || bytes === undefined || !KEY.test(key)) return undefined
     try {
       const value = this.#codec.fromJSON(JSON.parse(Buffer.from(bytes).toString()))
       return this.#isValid(value, id) ? value : undefined
@@ -77,7 +89,7 @@ export const USERS = new RecordKind('user', User, ({ name }, id) => name === id 
 export const ASSIGNED_ROLES = new RecordKind('role', RoleRecord)
 
 /** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of a quota. */
-export const PUBLIC_KEYS = new RecordKind('keys', PublicKeys)
+export const PUBLIC_KEYS = new RecordKind('keys', StoredKeys)
 
 /** By webhook ID. Immutable. */
 export const WEBHOOKS = new RecordKind(
@@ -89,8 +101,15 @@ export const WEBHOOKS = new RecordKind(
 /** By token ID. Immutable. */
 export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
 
+/** Characters of the ID of an identity that end the name of its account. So it cannot log in as any other user. */
+export const IDENTITY_SUFFIX_LENGTH = 8
+
 /** By the SHA-256 hash of issuer and subject. Outlives its user, so that a removed user cannot get a new account. */
-export const IDENTITIES = new RecordKind('identity', IdentityRecord, ({ user }) => USER_NAME.test(user))
+export const IDENTITIES = new RecordKind(
+  'identity',
+  IdentityRecord,
+  ({ user }, id) => USER_NAME.test(user) && user.endsWith(`+${id.slice(0, IDENTITY_SUFFIX_LENGTH)}`)
+)
 
 // In the set, an addition wins over a concurrent removal. Withdrawing access must always win, so it adds a record.
 
@@ -102,6 +121,9 @@ export const REVOKED_TOKENS = new RecordKind('revoked', EventRecord)
 
 /** By the ID of the first token of a family. See `TokenInfo.family`. */
 export const REVOKED_FAMILIES = new RecordKind('revoked-family', EventRecord)
+
+/** By the name of a removed user. Revokes all tokens that name that user as a creator. */
+export const REVOKED_CREATORS = new RecordKind('revoked-creator', EventRecord)
 
 /** By {@link requestKey}. */
 export const REQUESTS = new RecordKind(

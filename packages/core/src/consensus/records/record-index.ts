@@ -2,6 +2,7 @@ import type { Usage } from '@ipfs-cluster/api'
 import { PinRequest } from '@ipfs-cluster/api'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { CrdtKeys, Element, ValueChange } from '@ipfs-cluster/merkle-crdt'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../state/codec/index.ts'
 import { timeDigits, timeOfDigits } from '../../state/creation-time.ts'
@@ -13,10 +14,19 @@ const NO_USAGE: Usage = { bytes: 0, pins: 0, inProgress: 0, failed: 0 }
 /** Steps of the grace period in which removals are summed, so that the list of a user stays short. */
 const REMOVAL_STEPS = 60
 
-/** Bytes that a user has removed, by the end of their grace period in Unix milliseconds. */
-type Removals = [end: number, bytes: number][]
+/** Minimum milliseconds for which leftovers count. Automatic garbage collection keeps new blocks for that long. */
+const LEFTOVER_PERIOD = 3_600_000
 
-type Counter = Exclude<keyof Usage, 'removedBytes'>
+/** Content that a user no longer owns, but that the cluster still stores. */
+export interface Removed {
+  readonly bytes: number
+  readonly pins: number
+}
+
+/** With the end of its period in Unix milliseconds. */
+type Removals = (Removed & { readonly end: number })[]
+
+type Counter = Exclude<keyof Usage, 'removedBytes' | 'removedPins'>
 
 /**
  * Why work is queued:
@@ -52,6 +62,7 @@ export class RecordIndex {
   readonly #datastore: Datastore
   readonly #keys: CrdtKeys
   readonly #prefix: string
+  readonly #leftoverWrites = new KeyedQueue<string>()
   #sequence = 0
 
   constructor(datastore: Datastore, keys: CrdtKeys) {
@@ -61,12 +72,23 @@ export class RecordIndex {
   }
 
   async usage(owner: string): Promise<Usage> {
-    const [counters, removals] = await this.#datastore.getMany([
-      this.#key('usage', owner),
-      this.#key('removals', owner)
-    ])
-    const removedBytes = readRemovals(removals).reduce((sum, [, bytes]) => sum + bytes, 0)
-    return { ...readJson(counters, NO_USAGE), ...(removedBytes > 0 && { removedBytes }) }
+    const [counters, ...lists] = await this.#datastore.getMany(
+      ['usage', 'removals', 'leftovers'].map((name) => this.#key(name, owner))
+    )
+    const { bytes, pins } = lists.flatMap(readRemovals).reduce(addRemoved, { bytes: 0, pins: 0 })
+    return {
+      ...readJson(counters, NO_USAGE),
+      ...(bytes > 0 && { removedBytes: bytes }),
+      ...(pins > 0 && { removedPins: pins })
+    }
+  }
+
+  /** Counts what an upload or a fetch has stored without an owner, like a removal. Only this peer has that figure. */
+  addLeftovers(owner: string, leftovers: Removed): Promise<void> {
+    const period = Math.max(this.gracePeriod, LEFTOVER_PERIOD)
+    return this.#leftoverWrites.run(owner, async () =>
+      this.#datastore.batch([await this.#removalWrite(this.#key('leftovers', owner), leftovers, period)])
+    )
   }
 
   /** Users who have a request for a pin key that has not failed. */
@@ -257,7 +279,7 @@ export class RecordIndex {
       growth.addContent(former, bytesOf(size), -1)
       for (const [owner, by] of change.owners) increment(owners, owner, by)
       growth.addContent(owners.keys(), bytes, 1)
-      if (owners.size === 0) for (const owner of former) increment(growth.removed, owner, bytes ?? 0)
+      if (owners.size === 0) for (const owner of former) growth.addRemoved(owner, bytes ?? 0)
       return [
         writeJson(this.#key('owners', key), owners.size === 0 ? undefined : [...owners]),
         toggle(this.#key('unsized', key), bytes === undefined ? owners.size : 0)
@@ -289,16 +311,17 @@ export class RecordIndex {
 
   async #removalWrites({ removed }: UsageGrowth): Promise<Write[]> {
     if (this.gracePeriod === 0) return []
-    const step = this.gracePeriod / REMOVAL_STEPS
-    const end = Math.ceil((Date.now() + this.gracePeriod) / step) * step
     return Promise.all(
-      [...removed].map(async ([owner, bytes]) => {
-        const key = this.#key('removals', owner)
-        const removals = new Map(readRemovals(await this.#datastore.get(key)))
-        increment(removals, end, bytes)
-        return writeJson(key, [...removals])
-      })
+      [...removed].map(([owner, amount]) => this.#removalWrite(this.#key('removals', owner), amount, this.gracePeriod))
     )
+  }
+
+  async #removalWrite(key: string, amount: Removed, period: number): Promise<Write> {
+    const step = period / REMOVAL_STEPS
+    const end = Math.ceil((Date.now() + period) / step) * step
+    const removals = readRemovals(await this.#datastore.get(key))
+    const sum = removals.filter((each) => each.end === end).reduce(addRemoved, amount)
+    return writeJson(key, [...removals.filter((each) => each.end !== end), { ...sum, end }])
   }
 
   /** Each entry has its own key, so that finishing one cannot drop a later entry for the same CID. */
@@ -319,8 +342,12 @@ export class RecordIndex {
 /** Accumulated changes of the usage of each user. */
 class UsageGrowth {
   readonly byOwner = new Map<string, Map<Counter, number>>()
-  /** Bytes of the CIDs that have lost their last owner, by that owner. */
-  readonly removed = new Map<string, number>()
+  /** The CIDs that have lost their last owner, by that owner. */
+  readonly removed = new Map<string, Removed>()
+
+  addRemoved(owner: string, bytes: number): void {
+    this.removed.set(owner, addRemoved(this.removed.get(owner) ?? { bytes: 0, pins: 0 }, { bytes, pins: 1 }))
+  }
 
   add(owner: string, name: Counter, by: number): void {
     const growth = this.byOwner.get(owner) ?? new Map<Counter, number>()
@@ -355,7 +382,11 @@ function readOwners(value: Uint8Array | undefined): Owners {
 }
 
 function readRemovals(value: Uint8Array | undefined): Removals {
-  return readJson<Removals>(value, []).filter(([end]) => end > Date.now())
+  return readJson<Removals>(value, []).filter(({ end }) => end > Date.now())
+}
+
+function addRemoved(a: Removed, b: Removed): Removed {
+  return { bytes: a.bytes + b.bytes, pins: a.pins + b.pins }
 }
 
 function readJson<T>(value: Uint8Array | undefined, absent: T): T {

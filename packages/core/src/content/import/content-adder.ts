@@ -125,7 +125,14 @@ class AddRun {
     const target = await this.#openTarget()
     target.failed.addEventListener('abort', () => this.#targetFailed.abort(target.failed.reason), { once: true })
     const counter = new CountingTarget(target, this.#options)
-    const init = { target: counter, wrap, progress, singleRoot: shard, signal: this.#signal }
+    const init = {
+      target: counter,
+      wrap,
+      progress,
+      singleRoot: shard,
+      signal: this.#signal,
+      memory: this.#options.memory
+    }
     const session = format === 'car' ? new CarSession(init) : new UnixfsSession({ ...init, profile: this.#profile })
     return { session, target, counter }
   }

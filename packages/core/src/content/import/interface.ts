@@ -1,6 +1,6 @@
 import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-cluster/api'
 import type { AddEntry, UnixfsSessionInit } from '@ipfs-cluster/dag'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { Block } from '../../ipfs/interface.ts'
@@ -121,6 +121,10 @@ export interface AddOptions extends PinAddedOptions {
   onBlock?: ((bytes: number) => void) | undefined
   /** Receives the size of a DAG in bytes before it is pinned. Not called if it has missing or unrelated blocks. */
   onSize?: ((root: CID, bytes: number) => void) | undefined
+  /** Called for each root as soon as it is known. An error fails the add. */
+  onRoot?: (() => void) | undefined
+  /** Is charged for the bytes that grow with the number of entries and blocks. @default no limit */
+  memory?: Account | undefined
   /** Called with the roots just before they are pinned. */
   beforePin?: ((roots: readonly CID[]) => Promise<void>) | undefined
 }

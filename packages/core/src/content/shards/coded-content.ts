@@ -1,11 +1,19 @@
 import { abortable } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource, GetContentOptions } from '../../ipfs/interface.ts'
 import { getVerified, readContent } from '../../ipfs/ipfs-content.ts'
-import { ExportedBlocks } from './exported-blocks.ts'
+import { EXPORT_BYTES, ExportedBlocks } from './exported-blocks.ts'
 import type { CodedContentComponents } from './coded-blocks.ts'
 import { CodedBlocks } from './coded-blocks.ts'
+
+/** Bytes that a reader of an erasure-coded pin holds for its open groups. */
+const CODED_READER_BYTES = 24 << 20
+
+export interface OpenOptions extends AbortOptions {
+  /** Is charged for the caches of the reader. @default no limit */
+  memory?: Account | undefined
+}
 
 /**
  * Returns a source for the blocks below a root, for one reader. An erasure-coded pin is read from its shards, even if
@@ -13,12 +21,18 @@ import { CodedBlocks } from './coded-blocks.ts'
  *
  * @param options - the signal aborts the read-ahead
  */
-export function contentOf(components: CodedContentComponents, root: CID, options: AbortOptions = {}): ContentSource {
+export function contentOf(
+  components: CodedContentComponents,
+  root: CID,
+  { memory, ...options }: OpenOptions = {}
+): ContentSource {
   let codedPin: Promise<CodedBlocks | undefined> | undefined
-  return new CodedContent(
-    components.ipfs,
-    () => (codedPin ??= CodedBlocks.open(components, root, { ...options, usesNode: true }))
-  )
+  const open = async (): Promise<CodedBlocks | undefined> => {
+    const blocks = await CodedBlocks.open(components, root, { ...options, usesNode: true })
+    if (blocks !== undefined) memory?.charge(CODED_READER_BYTES)
+    return blocks
+  }
+  return new CodedContent(components.ipfs, () => (codedPin ??= open()), memory)
 }
 
 /**
@@ -38,14 +52,22 @@ export async function incompleteContent(
 class CodedContent implements ContentSource {
   readonly #ipfs: CodedContentComponents['ipfs']
   readonly #codedPin: () => Promise<CodedBlocks | undefined>
+  readonly #memory: Account | undefined
   #exported: ExportedBlocks | undefined
 
-  constructor(ipfs: CodedContentComponents['ipfs'], codedPin: () => Promise<CodedBlocks | undefined>) {
+  constructor(
+    ipfs: CodedContentComponents['ipfs'],
+    codedPin: () => Promise<CodedBlocks | undefined>,
+    memory?: Account
+  ) {
+    this.#memory = memory
     this.#ipfs = ipfs
     this.#codedPin = codedPin
   }
 
   readAhead(root: CID, signal: AbortSignal): void {
+    if (this.#memory?.isScarce === true) return
+    this.#memory?.charge(EXPORT_BYTES)
     const car = this.#ipfs.exportDag?.(root, { signal })
     this.#exported = car && new ExportedBlocks(car)
   }

@@ -11,6 +11,9 @@ const MAX_AHEAD_BLOCKS = 4096
 /** Size of the cache for blocks that occur again in the DAG, since an export has each block only once. */
 const CACHE_BYTES = 4 << 20
 
+/** Maximum bytes of memory for one export. */
+export const EXPORT_BYTES: number = MAX_AHEAD_BYTES + CACHE_BYTES
+
 /**
  * Serves a depth-first reader from one CAR export of the DAG, which saves a request to the IPFS node for each block.
  * Blocks that the export does not provide, for any reason, are fetched one by one.

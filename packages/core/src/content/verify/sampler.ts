@@ -8,9 +8,9 @@ import { cidToText } from '@ipfs-cluster/api'
 import { pinKey } from '../../state/codec/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import type { PinState } from '../../state/index.ts'
-import { linksOf } from '@ipfs-cluster/dag/read'
+import { decoding, linksOf } from '@ipfs-cluster/dag/read'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
-import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import { messageOf, withDeadline, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isNodeUnreachable, isPinnedAs, KuboError } from '../../ipfs/index.ts'
 import { notPinned } from '../../state/index.ts'
@@ -130,16 +130,25 @@ export class Sampler {
             ? cid.multihash.digest
             : await this.#components.ipfs.getBlock(cid, { ...options, isLocal: true, isUncached: true })
         if (!isIntact({ cid, data })) return cid
-        const links: CID[] = Array.from(linksOf(cid, data), (link) => link.cid)
-        cid = links[Math.floor(Math.random() * links.length)]
+        cid = await randomLink(cid, data, options)
       } catch (err) {
         options.signal?.throwIfAborted()
         if (err instanceof KuboError && DAMAGE.test(err.kuboMessage)) return cid
-        if (isNodeUnreachable(err) || messageOf(err).includes(' in s3:')) throw err
+        if (isNodeUnreachable(err) || (err instanceof KuboError && err.kuboMessage.includes(' in s3:'))) throw err
         // A denied block, an unknown codec and an unknown hash function are no evidence of damage.
         return undefined
       }
     }
     return undefined
   }
+}
+
+/** Samples as it goes, because the links of one block can take 150 MB as objects. */
+async function randomLink(cid: CID, data: Uint8Array, options: AbortOptions): Promise<CID | undefined> {
+  let [chosen, count] = [undefined as CID | undefined, 0]
+  for (const link of await decoding(cid, data, linksOf, options)) {
+    if (Math.random() * ++count < 1) chosen = link.cid
+    await yieldIfDue()
+  }
+  return chosen
 }

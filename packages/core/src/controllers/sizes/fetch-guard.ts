@@ -36,10 +36,12 @@ export class FetchGuard implements AsyncDisposable {
   /** The latest progress in bytes, until it is checked. */
   #unchecked: number | undefined
   #checking: Promise<void> | undefined
+  readonly #attempt: AsyncDisposable
 
   constructor(components: SizesComponents, pin: Pin, { signal }: AbortOptions) {
     this.#components = components
     this.#pin = pin
+    this.#attempt = components.requests.fetches.begin(pinKey(pin.cid))
     this.signal = signal === undefined ? this.#abandoned.signal : AbortSignal.any([signal, this.#abandoned.signal])
   }
 
@@ -50,6 +52,7 @@ export class FetchGuard implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#checking
+    await this.#attempt[Symbol.asyncDispose]()
   }
 
   async #check(): Promise<void> {

@@ -31,7 +31,7 @@ export interface SizesComponents {
   events: EventSource<ClusterEvents>
   consensus: Pick<Consensus, 'state'>
   records: Records
-  requests: Pick<PinRequests, 'charge' | 'enforce'>
+  requests: Pick<PinRequests, 'fetches' | 'charge' | 'enforce'>
   ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize'>
   statuses: Pick<Statuses, 'status'>
   freshness: Pick<Freshness, 'whyStale'>

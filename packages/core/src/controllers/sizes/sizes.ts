@@ -60,11 +60,13 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     const { ipfs } = this.#components
     if (this.#isFollower || !isMeasurable(pin)) return ipfs.pin(pin, options)
     const isLimited = isRequested(pin)
+    await using guard = isLimited ? new FetchGuard(this.#components, pin, options) : undefined
+    // A fetch can end before it reports any progress.
+    if (isLimited) await this.#components.requests.enforce(pinKey(pin.cid), 1)
     if (isLimited && (await isAbandoned(this.#components, pin))) {
       if ((await ipfs.pinStatus(pin, options)) === 'recursive') return
       throw abandonedError()
     }
-    await using guard = isLimited ? new FetchGuard(this.#components, pin, options) : undefined
     let size: number | undefined
     const onBytes = (bytes: number): void => {
       size = bytes

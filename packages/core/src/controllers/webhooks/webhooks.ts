@@ -1,6 +1,13 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { ClusterError, quote, redactUrl, Time, WEBHOOK_EVENTS } from '@ipfs-cluster/api'
-import type { Webhook, WebhookAttempt, WebhookDeliveries, WebhookInfo, WebhookSettings } from '@ipfs-cluster/api'
+import type {
+  Creator,
+  Webhook,
+  WebhookAttempt,
+  WebhookDeliveries,
+  WebhookInfo,
+  WebhookSettings
+} from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import pLimit from 'p-limit'
@@ -19,7 +26,7 @@ import type { PublisherComponents } from './publisher.ts'
 const WARN_AFTER = 30_000
 
 /** Manages the webhooks, and reports their deliveries. Does not check permissions. */
-export class Webhooks implements ClusterWebhooks, WebhookPeer {
+export class Webhooks implements Omit<ClusterWebhooks, 'add'>, WebhookPeer {
   readonly publisher: Publisher
   readonly #components: PublisherComponents
   readonly #inOrder = pLimit(1)
@@ -44,10 +51,18 @@ export class Webhooks implements ClusterWebhooks, WebhookPeer {
     return described.sort((a, b) => a.created.toMilliseconds() - b.created.toMilliseconds())
   }
 
-  add({ url, name = '', events = [...WEBHOOK_EVENTS] }: WebhookSettings): Promise<Webhook> {
+  add({ url, name = '', events = [...WEBHOOK_EVENTS] }: WebhookSettings, creator: Creator = {}): Promise<Webhook> {
     return this.#inOrder(async () => {
       const id = randomBytes(8).toString('hex')
-      const webhook = { id, name, url, events: [...new Set(events)], created: Time.now(), secret: createSecret() }
+      const webhook = {
+        id,
+        name,
+        url,
+        events: [...new Set(events)],
+        created: Time.now(),
+        ...creator,
+        secret: createSecret()
+      }
       const error = findWebhookError(webhook) ?? this.#findConflict(name)
       if (error !== undefined) throw new ClusterError('ERR_BAD_WEBHOOK', `cannot add the webhook: ${error}`)
       await this.#components.records.change([WEBHOOKS.put(id, webhook)])
@@ -75,8 +90,9 @@ export class Webhooks implements ClusterWebhooks, WebhookPeer {
     return this.#get(webhook).outbox.deliveries
   }
 
-  async #describe({ id, name, url, events, created }: Webhook, options: AbortOptions): Promise<WebhookInfo> {
+  async #describe({ secret: _secret, ...webhook }: Webhook, options: AbortOptions): Promise<WebhookInfo> {
     const { peerId, senders } = this.#components
+    const { id, url } = webhook
     const responses = await Promise.allSettled(
       rankSenders(id, [peerId, ...senders.connected()]).map((peer) =>
         peer === peerId
@@ -85,7 +101,7 @@ export class Webhooks implements ClusterWebhooks, WebhookPeer {
       )
     )
     const deliveries = responses.flatMap((response) => (response.status === 'fulfilled' ? [response.value] : []))
-    return { id, name, url: redactUrl(url), events, created, state: stateOf(deliveries, responses.length), deliveries }
+    return { ...webhook, url: redactUrl(url), state: stateOf(deliveries, responses.length), deliveries }
   }
 
   #all(): Dispatcher[] {

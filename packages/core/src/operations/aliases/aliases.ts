@@ -52,6 +52,8 @@ export interface Deployment {
   readonly options: PinOptions
   /** @default the existing setting */
   readonly keep?: number | undefined
+  /** True to refuse a lower `keep` than the existing setting, which would remove versions. @default false */
+  readonly keepsVersions?: boolean
   /** @default none */
   readonly follow?: FollowedName | undefined
   /** See `NewAliasVersion.ifCid`. @default no condition */
@@ -102,6 +104,12 @@ export class Aliases {
     checkSettings(deployment, limits.interval)
     const history = await this.#latest(alias, abort)
     checkConditions(history, deployment)
+    const { keep = history.keep, keepsVersions = false } = deployment
+    if (keepsVersions && history.newest !== undefined && keep < history.keep)
+      throw new ClusterError(
+        'ERR_FORBIDDEN',
+        `this token cannot lower the number of kept versions from ${history.keep} to ${keep}. Omit it, or use a token with the scope "full"`
+      )
     if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
       throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
     const options = inheritPlacement(withoutControl(deployment.options), history.baseline)

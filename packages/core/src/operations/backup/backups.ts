@@ -9,7 +9,7 @@ import {
   isReleased,
   Time
 } from '@ipfs-cluster/api'
-import type { BackupContent, PeerId, Pin, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import type { BackupContent, PeerId, Pin, RestoreResult } from '@ipfs-cluster/api'
 import { inBatches, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
@@ -27,7 +27,7 @@ import type { ChildPins } from '../pin/sharded/child-pins.ts'
 import type { PinRequests } from '../requests/index.ts'
 import { BACKUP_KINDS } from './record-kinds.ts'
 import { Restore } from './restore.ts'
-import type { BackupLine, RestoreComponents } from './restore.ts'
+import type { BackupLine, RestoreComponents, RestoreInit } from './restore.ts'
 
 const REQUESTS_PER_ENTRY = 100
 const MAX_WARNINGS = 10
@@ -88,11 +88,7 @@ export class Backups {
     return id
   }
 
-  /** @param options - `notAfter` is the expiry of the credentials in Unix milliseconds, which no token may outlive */
-  async *restore(
-    lines: AsyncIterable<BackupLine>,
-    options: RestoreOptions & AbortOptions & { notAfter: number }
-  ): AsyncGenerator<RestoreResult> {
+  async *restore(lines: AsyncIterable<BackupLine>, options: RestoreInit): AsyncGenerator<RestoreResult> {
     // A record that only this peer lacks would compete with its newer value.
     const reason = (await this.#whyOutdated(options)) ?? this.#components.removalGate.whyNoMajority
     if (reason !== undefined) throw notSynced('restore', reason)

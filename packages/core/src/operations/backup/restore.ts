@@ -8,10 +8,11 @@ import {
   BackupHeader,
   cidToText,
   ClusterError,
+  creatorsOf,
   isDefined,
   parseJSON
 } from '@ipfs-cluster/api'
-import type { JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import type { Creator, JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { Put } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -27,12 +28,14 @@ import {
   REMOVED_USERS,
   requestKey,
   REQUESTS,
+  REVOKED_CREATORS,
   REVOKED_FAMILIES,
   REVOKED_TOKENS,
   TOKENS,
   USERS,
   WEBHOOKS
 } from '../../consensus/records/index.ts'
+import type { RecordKind } from '../../consensus/records/index.ts'
 import { fullName } from '../aliases/index.ts'
 import { BACKUP_KINDS } from './record-kinds.ts'
 import type { AnyKind } from './record-kinds.ts'
@@ -42,14 +45,24 @@ import type { ContentRestoreComponents, Outcome } from './restore-content.ts'
 /** Limits of the entries that are restored at once, and so share a commit. */
 const BATCH = { entries: 1024, characters: 8 * 2 ** 20 }
 
-const KEY = /^[a-z-]+:[\w.@+:-]{1,4096}$/
-
 /** Kinds that a partial restore includes too: they are never removed on purpose, and the selection may depend on them. */
-const ALWAYS: readonly AnyKind[] = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, POLICIES]
+const ALWAYS: readonly AnyKind[] = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, REVOKED_CREATORS, POLICIES]
 
 const UNKNOWN_CHANGES =
   'this cluster lacks the history of the backup, so later token revocations, role changes, user removals and denials ' +
   'are unknown. Repeat them'
+
+type CreatedKind = Pick<RecordKind<Creator>, 'prefix' | 'idOf' | 'decode' | 'put'>
+
+/** Kinds that give access, and therefore record their creators. */
+const CREATED: readonly CreatedKind[] = [USERS, ASSIGNED_ROLES, PUBLIC_KEYS, TOKENS, WEBHOOKS]
+
+export interface RestoreInit extends RestoreOptions, AbortOptions {
+  /** Expiry of the caller's credentials in Unix milliseconds, which no token may outlive. */
+  readonly notAfter: number
+  /** The caller could have edited the backup, and so becomes a creator of each restored object. */
+  readonly restorer: Creator
+}
 
 export type RestoreComponents = ContentRestoreComponents
 
@@ -69,17 +82,17 @@ interface Job {
 
 export class Restore {
   readonly #components: RestoreComponents
-  readonly #options: RestoreOptions & AbortOptions & { notAfter: number }
+  readonly #options: RestoreInit
   readonly #content: ContentRestore
   /** The selected CIDs and users. The value is true once the backup has had one. */
   readonly #cids: Map<string, boolean>
   readonly #users: Map<string, boolean>
-  /** The keys of the denials and user removals in the backup. A partial restore or a dry run may not write them. */
+  /** The keys of the denials, removed users and revoked creators in the backup. A restore may not write them. */
   readonly #withdrawn = new FingerprintSet()
   /** Names that belong to another account in the cluster than in the backup. */
   readonly #recreated = new Set<string>()
 
-  constructor(components: RestoreComponents, options: RestoreOptions & AbortOptions & { notAfter: number }) {
+  constructor(components: RestoreComponents, options: RestoreInit) {
     this.#components = components
     this.#options = options
     this.#cids = new Map(options.cids?.map((cid) => [cidToText(cid.toV1()), false]))
@@ -172,8 +185,8 @@ export class Restore {
 
   #recordJob({ key, value: text }: BackupEntry): Job {
     const [kind, value] = [BACKUP_KINDS.find((each) => each.idOf(key) !== undefined), Buffer.from(text)]
-    if (!KEY.test(key) || kind?.decode(key, value) === undefined) throw new Error('it is no record of a known kind')
-    if (kind === DENIALS || kind === REMOVED_USERS) this.#withdrawn.add(key)
+    if (kind?.decode(key, value) === undefined) throw new Error('it is no record of a known kind')
+    if (kind === DENIALS || kind === REMOVED_USERS || kind === REVOKED_CREATORS) this.#withdrawn.add(key)
     return { phase: kind.prefix, subject: key, run: () => this.#restoreRecord(kind, key, value) }
   }
 
@@ -195,12 +208,23 @@ export class Restore {
       return isPartial && !isChosen ? undefined : { outcome: 'present' }
     const refusal = await this.#refusalOf(key, value, kind === USERS ? undefined : user)
     if (refusal !== undefined) return refusal
+    const put = this.#withRestorer(key, value)
     const resolve = (current: Uint8Array | undefined): Put | undefined =>
-      current === undefined || revives(current) ? { type: 'put', key, value } : undefined
-    if (this.#options.dryRun !== true) await records.change([{ type: 'conditional', key, size: value.length, resolve }])
+      current === undefined || revives(current) ? put : undefined
+    if (this.#options.dryRun !== true)
+      await records.change([{ type: 'conditional', key, size: put.value.length, resolve }])
     if (kind === REMOVED_USERS) return { outcome: 'restored', reason: 'the user stays removed' }
     const denied = DENIALS.decode(key, value)?.cid
     return { outcome: 'restored', reason: denied === undefined ? '' : `${cidToText(denied)} is denied` }
+  }
+
+  #withRestorer(key: string, value: Uint8Array): Put {
+    const created = createdObject(key, value)
+    if (created === undefined) return { type: 'put', key, value }
+    const { kind, object } = created
+    const via = new Set([...(object.createdVia ?? []), ...creatorsOf(this.#options.restorer)])
+    via.delete(object.createdBy ?? '')
+    return kind.put(key.slice(kind.prefix.length), { ...object, createdVia: via.size > 0 ? [...via] : undefined })
   }
 
   /** Notes a user whom the cluster has created independently of the backup, or after the removal in it. */
@@ -226,6 +250,12 @@ export class Restore {
       (this.#withdrawn.has(REMOVED_USERS.prefix + user) || (await records.has(REMOVED_USERS, user)))
     )
       return skip('its user was removed')
+    // As in a revocation, users keep their accounts and roles.
+    if ([PUBLIC_KEYS, TOKENS, WEBHOOKS].some((kind) => kind.idOf(key) !== undefined)) {
+      for (const creator of creatorsOf(createdObject(key, value)?.object ?? {}))
+        if (this.#withdrawn.has(REVOKED_CREATORS.prefix + creator) || (await records.has(REVOKED_CREATORS, creator)))
+          return skip(`everything that ${creator} has created was revoked`)
+    }
     const token = TOKENS.decode(key, value)
     if (token === undefined) return undefined
     const end = token.expires.isZero ? Infinity : token.expires.toMilliseconds()
@@ -234,6 +264,12 @@ export class Restore {
     if (end <= this.#options.notAfter) return undefined
     return { outcome: 'failed', reason: 'the token would outlive your credentials. Use credentials that do not expire' }
   }
+}
+
+function createdObject(key: string, value: Uint8Array): { kind: CreatedKind; object: Creator } | undefined {
+  const kind = CREATED.find((each) => each.idOf(key) !== undefined)
+  const object = kind?.decode(key, value)
+  return kind && object && { kind, object }
 }
 
 /** True if a selection is empty or has the key, which then counts as found. */
@@ -247,11 +283,8 @@ function validCidOf({ pin, requests }: Pick<BackupEntry, 'pin' | 'requests'>): C
   const cid = pin?.cid ?? requests[0]?.cid
   if (cid === undefined || !isDefined(cid)) throw new Error('it has no CID')
   if (pin !== undefined && pin.type !== 'pin' && pin.type !== 'meta-pin') throw new Error(`it is a ${pin.type}`)
-  const isValid = (request: PinRequest): boolean => {
-    const { key, value } = REQUESTS.put(requestKey(request), request)
-    return request.cid.equals(cid) && REQUESTS.decode(key, value) !== undefined
-  }
-  if (!requests.every(isValid)) throw new Error('one of its requests is malformed')
+  if (!requests.every((request) => request.cid.equals(cid))) throw new Error('it has a request for another CID')
+  for (const request of requests) REQUESTS.put(requestKey(request), request)
   return cid
 }
 

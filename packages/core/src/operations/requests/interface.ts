@@ -18,14 +18,23 @@ export interface OwnedPin {
 /** Selection of requests by creation time. */
 export type RequestRange = Omit<CreationRange, 'behind'>
 
-/** Quota that an upload holds while it streams. Dispose of it when the upload ends, before its roots are pinned. */
-export interface Reservation extends Disposable {
+/**
+ * Quota that an upload holds. Dispose of it after its roots are pinned, or have failed. Unless {@link keep} was called,
+ * all that it has stored then counts like removed content.
+ */
+export interface Reservation extends AsyncDisposable {
   /**
-   * Counts more bytes of the upload.
+   * Counts more bytes of the upload, before they are stored.
    *
    * @throws ClusterError `ERR_QUOTA` above the quota of the user, or above the limit of the token
    */
   grow(bytes: number): void
+  /** Sets the number of roots so far. @throws ClusterError `ERR_QUOTA` above the quota on pins */
+  countRoots(count: number): void
+  /** Ends the upload, so that the requests for its roots can use its quota. */
+  release(): void
+  /** Reports that these roots are pinned, and link to all stored blocks. Has no effect if one has an unknown size. */
+  keep(roots: readonly CID[]): Promise<void>
 }
 
 /** The requests of one user by their IDs, as the Pinning Service API addresses them. A CID can have several. */
@@ -36,8 +45,10 @@ export interface OwnedRequests {
   get(id: string): Promise<OwnedPin>
   /** The requests for a CID, oldest first. */
   find(cid: CID): Promise<OwnedPin[]>
+  /** True if the user has a live request for a CID, in either CID version. */
+  owns(cid: CID): Promise<boolean>
   /** The requests that only keep their content pinned until the CID that replaces it is replicated. */
-  replaced(): Promise<OwnedPin[]>
+  replaced(): AsyncIterable<readonly OwnedPin[]>
   /** Sorted by creation time, in batches of bounded size. */
   list(range?: RequestRange): AsyncIterable<readonly OwnedPin[]>
   usage(): Promise<Usage>

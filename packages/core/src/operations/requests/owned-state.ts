@@ -1,4 +1,5 @@
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
+import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import { encodePin, pinKey } from '../../state/codec/index.ts'
 import { RECORD_BATCH_SIZE } from '../../consensus/records/index.ts'
@@ -15,8 +16,11 @@ import type { PinRequests } from './pin-requests.ts'
 export class OwnedState {
   readonly #requests: PinRequests
   readonly #owner: string
+  readonly #authorizeListing: () => void
 
-  constructor(requests: PinRequests, owner: string) {
+  /** @param authorizeListing - throws if the caller can only query CIDs that it names */
+  constructor(requests: PinRequests, owner: string, authorizeListing: () => void = () => {}) {
+    this.#authorizeListing = authorizeListing
     this.#requests = requests
     this.#owner = owner
   }
@@ -41,6 +45,7 @@ export class OwnedState {
 
   /** Sorted by pin key, in batches of bounded size. */
   async *listOwned({ keys, after, types = 0, limit = Infinity, signal }: ListOptions = {}): AsyncGenerator<OwnedPin[]> {
+    if (keys === undefined) this.#authorizeListing()
     const requests =
       keys === undefined
         ? this.#requests.byKey(this.#owner, { after, signal })
@@ -56,7 +61,21 @@ export class OwnedState {
 
   /** All requests by creation time, including several for one CID. */
   listRequests(range?: RequestRange): AsyncGenerator<OwnedPin[]> {
+    this.#authorizeListing()
     return this.#join(this.#requests.byCreation(this.#owner, range))
+  }
+
+  /** The requests that await their replacement. */
+  listReplaced(): AsyncGenerator<OwnedPin[]> {
+    return this.#join(this.#requests.replaced(this.#owner))
+  }
+
+  /** The version of a CID for which the user has a live request. Both versions name the same blocks. */
+  async ownedVersion(cid: CID): Promise<CID | undefined> {
+    const other = cid.version === 0 ? cid.toV1() : toV0(cid)
+    for (const each of other === undefined ? [cid] : [cid, other])
+      if ((await this.#newest(pinKey(each)))?.failure === '') return each
+    return undefined
   }
 
   async *list(options?: ListOptions): AsyncGenerator<Pin> {
@@ -111,4 +130,9 @@ export class OwnedState {
 
 function stored({ pin }: OwnedPin): StoredPin {
   return { key: pinKey(pin.cid), value: encodePin(pin) }
+}
+
+function toV0(cid: CID): CID | undefined {
+  const { code, size } = cid.multihash
+  return cid.code === DAG_PB && code === SHA2_256 && size === 32 ? cid.toV0() : undefined
 }

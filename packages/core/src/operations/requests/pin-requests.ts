@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { ClusterError, Time } from '@ipfs-cluster/api'
+import { ClusterError, emptyPin, labelsSize, readableSize, Time } from '@ipfs-cluster/api'
 import type { AliasTag, PeerId, Pin, PinOptions, PinRequest, ReleaseRecord, User } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
@@ -24,13 +24,15 @@ import { timeDigits } from '../../state/creation-time.ts'
 import type { PinState } from '../../state/index.ts'
 import { notPinned, policyNameOf } from '../../state/index.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
+import { checkStorable } from '../../state/codec/storable.ts'
+import { Fetches } from './fetches.ts'
 import type { OwnedPin, RequestLabels, RequestRange } from './interface.ts'
 import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
 import { ownedPin, TAKEDOWN } from './request-view.ts'
 
-/** Requests of one user for one CID, which are read together. */
-const MAX_DUPLICATES = 1000
+/** Number and `labelsSize` of the requests of one user for one CID, which are read together. */
+const MAX_DUPLICATES = { count: 1000, bytes: 256 * 1024 }
 
 export interface PinRequestsComponents {
   records: Records
@@ -56,6 +58,7 @@ export interface PutRequestOptions extends AbortOptions {
 
 /** Stores the pin requests of all users, and pins their content. The `pin-requests` controller releases it. */
 export class PinRequests {
+  readonly fetches: Fetches
   readonly #components: PinRequestsComponents
   readonly #records: Records
   readonly #byCid = new KeyedQueue<string>()
@@ -66,6 +69,7 @@ export class PinRequests {
   constructor(components: PinRequestsComponents) {
     this.#components = components
     this.#records = components.records
+    this.fetches = new Fetches(components)
   }
 
   /** @throws ClusterError `ERR_NOT_PINNED` */
@@ -163,12 +167,6 @@ export class PinRequests {
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)
-      if (isSeparate && existing.length >= MAX_DUPLICATES) {
-        throw new ClusterError(
-          'ERR_QUOTA',
-          `this CID has the maximum of ${MAX_DUPLICATES} requests. Remove duplicate requests`
-        )
-      }
       const previous = isSeparate ? undefined : existing.findLast((each) => each.alias === undefined)
       const { id, created } = previous ?? this.#newIdentity()
       const request: PinRequest = {
@@ -181,6 +179,9 @@ export class PinRequests {
         replacedBy: undefined,
         alias
       }
+      // Listings show the request as a pin.
+      checkStorable({ ...emptyPin(cid), ...request })
+      checkDuplicates([...existing.filter((each) => each !== previous), request])
       const policy = await this.policyFor(owner, request)
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
@@ -233,9 +234,10 @@ export class PinRequests {
     }
   }
 
-  /** The requests of a user that await their replacement. */
-  async replaced(owner: string): Promise<PinRequest[]> {
-    return this.#read(owner, await this.#records.index.replacedIds(owner))
+  /** The requests of a user that await their replacement, in batches. */
+  async *replaced(owner: string): AsyncGenerator<PinRequest[]> {
+    const ids = await this.#records.index.replacedIds(owner)
+    while (ids.length > 0) yield this.#read(owner, ids.splice(0, RECORD_BATCH_SIZE))
   }
 
   /** Ends the pending replacements by a CID if the user has no request for it left, because they can never complete. */
@@ -286,7 +288,7 @@ export class PinRequests {
     })
   }
 
-  /** Fails the requests for a pin key whose owners have fewer bytes left than a fetch has already received. */
+  /** Fails the requests for a pin key whose owners have fewer bytes left than their fetches have already received. */
   enforce(key: string, bytes: number): Promise<void> {
     return this.exclusively(key, () => this.#judge(key, bytes, false))
   }
@@ -302,23 +304,34 @@ export class PinRequests {
   }
 
   async #judge(key: string, bytes: number, isFinal: boolean): Promise<void> {
-    const records = this.#records
+    const [records, fetches] = [this.#records, this.fetches]
     const owners = (await records.index.owners(key)).sort()
-    if (owners.length === 0 || (await records.get(SIZES, key)) !== undefined) return
+    if (owners.length === 0) return fetches.update(key, bytes, { before: [], after: [] })
+    if ((await records.get(SIZES, key)) !== undefined) return
     // Includes removed users, whose requests stay.
     const users = await records.getMany(USERS, owners)
     const limited = users.filter((user) => user !== undefined).filter(({ maxBytes }) => maxBytes !== 0)
     await this.#lockOwners(limited, async () => {
       const changes: Change[] = []
-      let remaining = owners.length
+      const before = limited.map(({ name }) => name)
+      const after = new Set(before)
+      // Later fetches and leftovers cannot take away the quota that these bytes had.
+      const wasAdmitted = bytes <= fetches.admitted(key)
       for (const settings of limited) {
         const user = { ...settings, usage: await records.index.usage(settings.name) }
-        if (bytes <= bytesLeft(user)) continue
-        remaining--
-        const failure = bytesError(user, bytes).message
+        const others = wasAdmitted ? 0 : fetches.others(user.name, key)
+        if (bytes + others <= (wasAdmitted ? user.maxBytes - user.usage.bytes : bytesLeft(user))) continue
+        after.delete(user.name)
+        const failure = bytesError(
+          user,
+          bytes + others,
+          others > 0 ? 'your fetches in progress need' : undefined
+        ).message
         for (const request of await this.find(user.name, key))
           if (request.failure === '') changes.push(REQUESTS.put(requestKey(request), { ...request, failure }))
       }
+      fetches.update(key, bytes, { before, after: [...after] })
+      const remaining = owners.length - before.length + after.size
       // The release stops the fetches of all peers.
       if (remaining === 0) changes.push(RELEASES.put(key, { at: Time.now() }))
       else if (isFinal) changes.push(SIZES.put(key, { bytes }))
@@ -358,5 +371,14 @@ function checkNotDirect(pin: Pin | undefined): void {
   throw new ClusterError(
     'ERR_PIN_OWNED',
     'cannot pin this CID: an operator has pinned only its root block. Ask them to remove that pin'
+  )
+}
+
+function checkDuplicates(requests: readonly PinRequest[]): void {
+  const { count, bytes } = MAX_DUPLICATES
+  if (requests.length <= count && requests.reduce((sum, each) => sum + labelsSize(each), 0) <= bytes) return
+  throw new ClusterError(
+    'ERR_QUOTA',
+    `this CID has the maximum of ${count} requests, or of ${readableSize(bytes)} for their names and metadata. Remove duplicate requests`
   )
 }

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { UserInfo } from '@ipfs-cluster/api'
 
 /** The effect of a request on the usage of its owner. */
@@ -18,9 +18,8 @@ export function checkQuotas(
   user: UserInfo,
   { isNewRequest, isReplacement = false, isNewContent, bytes }: Demand
 ): void {
-  const { usage, maxPins, maxInProgress } = user
-  if (isNewRequest && exceeds(usage.pins + (isReplacement ? 0 : 1), maxPins))
-    throw quotaError(`${usage.pins} of ${maxPins} pins are in use`, 'Remove pins')
+  const { usage, maxInProgress } = user
+  if (isNewRequest) checkPins(user, isReplacement ? 0 : 1)
   if (!isNewContent) return
   if ((bytes ?? 1) > bytesLeft(user)) throw bytesError(user, bytes ?? 1)
   if (bytes === undefined && exceeds(usage.inProgress + 1, maxInProgress)) {
@@ -28,25 +27,41 @@ export function checkQuotas(
   }
 }
 
+/** @throws ClusterError `ERR_QUOTA` unless the user can add this many pins */
+export function checkPins({ usage, maxPins }: UserInfo, added: number): void {
+  const removed = beyondAllowance(usage.removedPins, maxPins)
+  if (!exceeds(usage.pins + removed + added, maxPins)) return
+  throw quotaError(
+    `${usage.pins + removed} of ${maxPins} pins are in use${added > 1 ? `, and the upload needs at least ${added}` : ''}`,
+    removed > 0
+      ? `${removed} of them are from recent removals and failed uploads. Wait until they expire`
+      : 'Remove pins'
+  )
+}
+
 /** Infinity without a quota on bytes. Negative above the quota. */
 export function bytesLeft(user: UserInfo): number {
-  return user.maxBytes === 0 ? Infinity : user.maxBytes - user.usage.bytes - chargedRemovals(user)
+  return user.maxBytes === 0
+    ? Infinity
+    : user.maxBytes - user.usage.bytes - beyondAllowance(user.usage.removedBytes, user.maxBytes)
 }
 
 /** @param needed - a lower bound on the bytes that the subject needs */
 export function bytesError(user: UserInfo, needed: number, subject = 'the content needs'): ClusterError {
   const { usage, maxBytes } = user
-  const removed = chargedRemovals(user)
-  const demand = bytesLeft(user) > 0 ? `, and ${subject} at least ${needed}` : ''
+  const removed = beyondAllowance(user.usage.removedBytes, user.maxBytes)
+  const demand = bytesLeft(user) > 0 ? `, and ${subject} at least ${readableSize(needed)}` : ''
   return quotaError(
-    `${usage.bytes + removed} of ${maxBytes} bytes are in use${demand}`,
-    removed > 0 ? `Content that you removed recently uses ${removed} bytes. Wait until it is unpinned` : 'Remove pins'
+    `${readableSize(usage.bytes + removed)} of ${readableSize(maxBytes)} are in use${demand}`,
+    removed > 0
+      ? `Recent removals and failed uploads use ${readableSize(removed)}. Wait until they expire`
+      : 'Remove pins'
   )
 }
 
-/** Removed content stays pinned for a grace period. One quota of it is free, so that a user can replace all content. */
-function chargedRemovals({ maxBytes, usage: { removedBytes = 0 } }: UserInfo): number {
-  return Math.max(0, removedBytes - maxBytes)
+/** Removed content stays for a while. One quota of it is free, so that a user can replace all content. */
+function beyondAllowance(removed: number | undefined, quota: number): number {
+  return Math.max(0, (removed ?? 0) - quota)
 }
 
 function exceeds(amount: number, limit: number): boolean {

@@ -1,4 +1,4 @@
-import { ClusterError, Time } from '@ipfs-cluster/api'
+import { ClusterError, labelsSize, readableSize, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../../network/nat/addresses.ts'
@@ -6,8 +6,11 @@ import { withoutControl } from '../../state/index.ts'
 import { checkExpiry } from '../pin/pin-checks.ts'
 import type { RequestLabels } from './interface.ts'
 
-/** Bytes of the name, metadata and origins of a request. With the quota on pins, it bounds the records of a user. */
+/** Largest `labelsSize` of a request. With the quota on pins, it bounds the records of a user. */
 const MAX_LABELS_SIZE = 16 * 1024
+
+/** Protocols that can follow the IP address of an origin. Others, such as `sni`, can name another host. */
+const TRANSPORTS = new Set('tcp udp quic-v1 webtransport webrtc-direct certhash tls ws wss p2p p2p-circuit'.split(' '))
 
 /** Origins that an IPFS node dials. */
 const MAX_ORIGINS = 10
@@ -25,10 +28,10 @@ export function labelsOf(options: PinOptions): RequestLabels {
     allocations: (options.userAllocations ?? []).length > 0,
     'the pin mode': options.mode !== 'recursive'
   })
-  if (Buffer.byteLength(JSON.stringify(labels)) > MAX_LABELS_SIZE) {
+  if (labelsSize(labels) > MAX_LABELS_SIZE) {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
-      `the name, metadata and origins exceed ${MAX_LABELS_SIZE} bytes. Shorten them`
+      `the name, metadata and origins exceed ${readableSize(MAX_LABELS_SIZE)}. Shorten them, or use fewer entries`
     )
   }
   checkExpiry(options, Time.now())
@@ -56,7 +59,9 @@ export function publicOrigins(origins: readonly Multiaddr[]): Multiaddr[] {
 
 function isPublic(origin: Multiaddr): boolean {
   try {
-    return publicIp(multiaddr(origin)) !== undefined
+    const address = multiaddr(origin)
+    const [, ...rest] = address.getComponents()
+    return publicIp(address) !== undefined && rest.every(({ name }) => TRANSPORTS.has(name))
   } catch {
     return false
   }

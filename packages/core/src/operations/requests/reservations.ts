@@ -1,14 +1,30 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { UserInfo } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import type { Users } from '../../access/index.ts'
+import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import type { Reservation } from './interface.ts'
-import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
+import { bytesError, bytesLeft, checkPins, checkQuotas } from './quotas.ts'
+
+export interface ReservationsComponents {
+  log: Logger
+  records: Pick<Records, 'events' | 'index' | 'getMany'>
+  users: Pick<Users, 'get'>
+}
+
+interface Upload {
+  readonly stored: { readonly bytes: number }
+  /** Frees its reservation at once, and fails it at its next block. */
+  refuse(reason: ClusterError): void
+}
 
 /** A user with uploads in progress on this peer. */
 interface Account {
   user: UserInfo
-  uploads: number
+  readonly uploads: Set<Upload>
   /** Bytes that these uploads have sent. */
   reserved: number
   /** True if the records have changed since `user` was read. */
@@ -18,13 +34,11 @@ interface Account {
 
 /** Counts the bytes of uploads against the quotas before the content has a CID. Other peers do not see these counts. */
 export class Reservations {
-  readonly #records: Pick<Records, 'events'>
-  readonly #users: Pick<Users, 'get'>
+  readonly #components: ReservationsComponents
   readonly #accounts = new Map<string, Account>()
 
-  constructor(records: Pick<Records, 'events'>, users: Pick<Users, 'get'>) {
-    this.#records = records
-    this.#users = users
+  constructor(components: ReservationsComponents) {
+    this.#components = components
   }
 
   /**
@@ -32,47 +46,74 @@ export class Reservations {
    * @throws ClusterError `ERR_QUOTA` if the quota on bytes or pins is used up, `ERR_UNKNOWN_USER`
    */
   async reserve(owner: string, maxBytes: number = 0): Promise<Reservation> {
-    const user = await this.#users.get(owner)
+    const { records, users } = this.#components
+    const user = await users.get(owner)
     checkQuotas(user, { isNewRequest: true, isNewContent: true, bytes: 1 })
     const account = this.#accounts.get(owner) ?? this.#open(user)
     account.user = user
-    account.uploads++
-    let own = 0
-    let isOpen = true
+    const stored = { bytes: 0, pins: 0 }
+    let isKept = false
     let refusal: ClusterError | undefined
     const release = (): void => {
-      if (!isOpen) return
-      isOpen = false
-      account.reserved -= own
-      if (--account.uploads > 0) return
+      if (!account.uploads.delete(upload)) return
+      account.reserved -= stored.bytes
+      if (account.uploads.size > 0) return
       account.unsubscribe()
       this.#accounts.delete(owner)
     }
-    const grow = (bytes: number): void => {
-      if (isOpen) {
-        own += bytes
-        account.reserved += bytes
-        if (account.isStale) this.#refresh(account)
-        refusal = refusalOf(account, own, maxBytes)
+    const upload: Upload = {
+      stored,
+      refuse(reason) {
+        refusal ??= reason
+        release()
       }
-      if (refusal === undefined) return
-      // Otherwise, all parallel uploads would fail while this one is being aborted.
-      release()
-      throw refusal
     }
-    return { grow, [Symbol.dispose]: release }
+    account.uploads.add(upload)
+    const grow = (bytes: number): void => {
+      if (account.uploads.has(upload) && account.isStale) this.#refresh(account)
+      if (refusal === undefined) makeRoom(account, upload, bytes, maxBytes)
+      if (refusal !== undefined) throw refusal
+      stored.bytes += bytes
+      if (account.uploads.has(upload)) account.reserved += bytes
+    }
+    return {
+      grow,
+      release,
+      countRoots(count) {
+        checkPins(account.user, count)
+        stored.pins = count
+      },
+      async keep(roots) {
+        isKept = !(await records.getMany(SIZES, roots.map(pinKey))).includes(undefined)
+      },
+      [Symbol.asyncDispose]: async () => {
+        if (!isKept) await this.addLeftovers(owner, stored)
+        release()
+      }
+    }
+  }
+
+  /** Charges a user for content that is stored without an owner. Never rejects. */
+  async addLeftovers(owner: string, leftovers: { bytes: number; pins: number }): Promise<void> {
+    const { log, records } = this.#components
+    if (leftovers.bytes + leftovers.pins === 0) return
+    await records.index
+      .addLeftovers(owner, leftovers)
+      .catch((err: unknown) => log.debug(`could not charge ${owner} for leftover blocks: ${messageOf(err)}`))
+    const account = this.#accounts.get(owner)
+    if (account !== undefined) account.isStale = true
   }
 
   #open(user: UserInfo): Account {
-    const unsubscribe = this.#records.events.on('change', () => void (account.isStale = true))
-    const account: Account = { user, uploads: 0, reserved: 0, isStale: false, unsubscribe }
+    const unsubscribe = this.#components.records.events.on('change', () => void (account.isStale = true))
+    const account: Account = { user, uploads: new Set(), reserved: 0, isStale: false, unsubscribe }
     this.#accounts.set(user.name, account)
     return account
   }
 
   #refresh(account: Account): void {
     account.isStale = false
-    this.#users.get(account.user.name).then(
+    this.#components.users.get(account.user.name).then(
       (user) => void (account.user = user),
       // The request at the end of the upload reports the error.
       () => {}
@@ -80,14 +121,22 @@ export class Reservations {
   }
 }
 
-/** @param own - bytes of one upload, whose token allows `maxBytes` */
-function refusalOf({ user, reserved }: Account, own: number, maxBytes: number): ClusterError | undefined {
+/**
+ * Refuses uploads until one can grow by some bytes. If they only exceed the quota together, all but the largest fail.
+ * Failing one after another, they would leave up to twice the quota behind, and then none could finish.
+ *
+ * @param maxBytes - limit of the token for this upload; 0 for none
+ */
+function makeRoom({ user, uploads, reserved }: Account, upload: Upload, bytes: number, maxBytes: number): void {
+  const own = upload.stored.bytes + bytes
   if (maxBytes !== 0 && own > maxBytes) {
-    return new ClusterError(
-      'ERR_QUOTA',
-      `quota exceeded: this token allows ${maxBytes} bytes per upload. Upload less, or use another token`
-    )
+    const problem = `this token allows ${readableSize(maxBytes)} per upload`
+    upload.refuse(new ClusterError('ERR_QUOTA', `quota exceeded: ${problem}. Upload less, or use another token`))
+  } else if (own > bytesLeft(user)) {
+    upload.refuse(bytesError(user, own, 'the upload needs'))
+  } else if (reserved + bytes > bytesLeft(user)) {
+    const largest = uploads.values().reduce((a, b) => (b.stored.bytes > a.stored.bytes ? b : a), upload)
+    const reason = bytesError(user, reserved + bytes, 'your uploads in progress need')
+    for (const each of uploads) if (each !== largest) each.refuse(reason)
   }
-  if (reserved <= bytesLeft(user)) return undefined
-  return bytesError(user, reserved, reserved === own ? 'the upload needs' : 'your uploads in progress need')
 }

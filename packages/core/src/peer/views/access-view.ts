@@ -3,15 +3,17 @@ import type { CreatedToken, Permission, PinRequest } from '@ipfs-cluster/api'
 import type { ClusterAccess } from '../../access/index.ts'
 import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
+import { creatorFor } from '../../access/creations.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { REQUESTS } from '../../consensus/records/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
 /** Users and tokens as one caller sees them. */
 export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
-  const { users, tokens, identities, requests } = useCases
+  const { users, tokens, identities, creations, requests } = useCases
   const { caller, call, authorize } = gate
   const { token, role = 'admin', expiresAt = Infinity } = caller
+  const creator = creatorFor(caller)
   const can = (permission: Permission): boolean => refusalOf(caller, permission) === undefined
   const authorizeAccount = (name: string | undefined, operation: string): void =>
     authorize(name !== undefined && name === token?.user ? 'account:read' : 'admin:read', operation)
@@ -32,19 +34,22 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       authorizeAccount(name, 'get-user')
       return users.get(name)
     },
-    addUser: (user, settings) => call({ kind: 'add-user', user, settings }, {}, () => users.add(user, settings)),
+    addUser: (user, settings) =>
+      call({ kind: 'add-user', user, settings }, {}, () => users.add(user, settings, creator)),
     changeUser: (user, settings) =>
-      call({ kind: 'change-user', user, settings }, {}, () => users.change(user, settings)),
-    removeUser: (user, { unpin = false, ...options } = {}) =>
+      call({ kind: 'change-user', user, settings }, {}, () => users.change(user, settings, creator)),
+    removeUser: (user, { unpin = false, revoke = false, ...options } = {}) =>
       call({ kind: 'remove-user', user }, options, async () => {
         await users.remove(user)
         if (unpin) for await (const batch of requests.byCreation(user)) await requests.remove(batch)
+        return revoke ? creations.revoke(user) : creations.list(user)
       }),
     async publicKeys(name) {
       authorize('account:read', 'get-public-keys')
       return users.publicKeys(name)
     },
-    setPublicKeys: (user, keys) => call({ kind: 'set-public-keys', user }, {}, () => users.setPublicKeys(user, keys)),
+    setPublicKeys: (user, keys) =>
+      call({ kind: 'set-public-keys', user }, {}, () => users.setPublicKeys(user, keys, creator)),
     async *tokens({ user = role === 'admin' ? undefined : token?.user, ...options } = {}) {
       authorizeAccount(user, 'list-tokens')
       for await (const { name } of user === undefined ? users.list(options) : [await users.get(user)])
@@ -57,7 +62,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       return call(
         { kind: 'create-token', user },
         {},
-        () => tokens.create(user, settings, { notAfter: expiresAt, creator: token }),
+        () => tokens.create(user, settings, { ...creator, notAfter: expiresAt, creator: token }),
         auditTarget
       )
     },
@@ -65,6 +70,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
       const { user, scope } = token
       const origin = {
+        ...creator,
         notAfter: Math.min(expiresAt, Date.now() + lifetime),
         parent: token.parent || token.id,
         creator: token

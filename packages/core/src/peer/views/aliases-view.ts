@@ -1,8 +1,9 @@
-import { ClusterError, defaultPinOptions, parseIpfsPath } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, defaultPinOptions, parseIpfsPath } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, Alias } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../content/import/interface.ts'
+import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
 import { fullName, parseAliasName } from '../../operations/aliases/index.ts'
 import type { AliasName, ClusterAliases, Deployment } from '../../operations/aliases/index.ts'
@@ -39,7 +40,13 @@ export function aliasesView(
       const alias = aliasOf(gate, text)
       return gate.call({ kind: 'set-alias', alias: fullName(alias) }, abort, async () => {
         const path = parseIpfsPath(target).text
-        const deployment = { options, keep, ifCid, follow: interval === undefined ? undefined : { path, interval } }
+        const deployment = {
+          options,
+          keep,
+          keepsVersions: keepsVersions(gate),
+          ifCid,
+          follow: interval === undefined ? undefined : { path, interval }
+        }
         await aliases.prepare(alias, deployment, abort)
         return deploy(alias, await resolve(path, abort), deployment, abort)
       })
@@ -74,7 +81,7 @@ export function withAliases(useCases: UseCases, gate: Gate, upload: Cluster['add
     const change = { kind: 'set-alias', alias: fullName(alias) } as const
     await gate.admit(change, abort)
     checkAdd(params)
-    const deployment = { options: params, keep }
+    const deployment = { options: params, keep, keepsVersions: keepsVersions(gate) }
     const options = await aliases.prepare(alias, deployment, abort)
     const user = alias.owner === CLUSTER_OWNER ? undefined : alias.owner
     const policy = user === undefined ? policyNameOf(options) : await requests.policyFor(user, options)
@@ -92,6 +99,10 @@ export function withAliases(useCases: UseCases, gate: Gate, upload: Cluster['add
       }
     })
   }
+}
+
+function keepsVersions({ caller }: Gate): boolean {
+  return refusalOf(caller, ACTIONS['remove-alias']) !== undefined
 }
 
 /** The user to whose aliases a caller is confined. */

@@ -1,18 +1,24 @@
 import {
+  cidToText,
   ClusterError,
   defaultPinOptions,
   emptyPin,
   quote,
   splitIpfsPath,
-  UPLOAD_SCOPES,
+  tryParseCid,
   withPinChanges
 } from '@ipfs-cluster/api'
 import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
+import { resolve as resolvePath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
+import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
+import { changesFor } from '../../access/user-rates.ts'
 import { pinKey } from '../../state/codec/index.ts'
+import type { ResolveOptions } from '../../operations/pin/interface.ts'
 import { labelsOf, labelsOfAdd } from '../../operations/requests/index.ts'
-import type { OwnedRequests, RequestLabels } from '../../operations/requests/index.ts'
+import { bytesError, bytesLeft } from '../../operations/requests/quotas.ts'
+import type { OwnedRequests, OwnedState, RequestLabels } from '../../operations/requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -28,12 +34,31 @@ type OwnerChanges = Pick<
   'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'resolve'
 > & {
   readonly byId: Pick<OwnedRequests, 'add' | 'remove' | 'reserve'>
+  /** Like `resolve`, for a path whose content is to be pinned. */
+  readonly resolveTarget: Cluster['resolve']
 }
 
 /** The changes of a caller with the role `user`. They change the requests of that user instead of pins. */
-export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): OwnerChanges {
-  const { requests, reservations, sizes, pinning, adder, rates } = useCases
+export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, state: OwnedState): OwnerChanges {
+  const { requests, reservations, sizes, pinning, adder, rates, recentUploads } = useCases
   const { caller, admit, call, stream } = gate
+  const canChange = refusalOf(caller, 'pins:write') === undefined
+
+  /** A token for uploads must not rename an existing request, or make it expire. */
+  const labelsFor =
+    (labels: (previous?: RequestLabels) => RequestLabels) =>
+    (previous: PinRequest | undefined): RequestLabels =>
+      canChange || previous === undefined ? labels(previous) : previous
+
+  /** A deploy token cannot make the cluster store other content than its user has given it. */
+  async function checkPinnable(cid: CID | undefined): Promise<void> {
+    if (canChange) return
+    if (cid !== undefined && (recentUploads.has(owner, cid) || (await state.ownedVersion(cid)) !== undefined)) return
+    throw new ClusterError(
+      'ERR_FORBIDDEN',
+      `this token can pin only what its user has uploaded. Upload ${cid === undefined ? 'the content' : cidToText(cid)} first, or use a token with the scope "full"`
+    )
+  }
 
   /** The changeable requests of the user for a CID, newest first. @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT` */
   async function requestsFor(cid: CID): Promise<[PinRequest, ...PinRequest[]]> {
@@ -60,7 +85,6 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
     return withPolicyName(defaultPinOptions(), await requests.policyFor(owner, labels))
   }
 
-  /** The IPFS node fetches the directories along a path, and they count toward no quota. */
   const resolve: Cluster['resolve'] = async (path, options) => {
     const [namespace, , ...names] = splitIpfsPath(path)
     const segments = names.length + Number(namespace === 'ipns')
@@ -70,23 +94,30 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
         `the path has more than ${MAX_SEGMENTS} segments. Use the CID of the content`
       )
     await rates.consume('paths', owner, segments, options)
+    if (names.length > 0) await chargePath(useCases, state, owner, path, options)
     return pinning.resolve(path, options)
   }
 
   const pin: Cluster['pin'] = async (cid, pinOptions, { supersedes, isAdded = false, signal } = {}) => {
     const replaced = supersedes?.equals(cid) === false ? supersedes : undefined
     if (replaced !== undefined) await admit({ kind: 'unpin', cid: replaced }, { signal })
-    return call({ kind: 'pin', cid, options: pinOptions }, { signal }, async () => {
+    return call({ kind: 'pin', cid, options: pinOptions, isAdded }, { signal }, async () => {
+      if (!isAdded) await checkPinnable(cid)
       const labels = await labelsForPin(cid, pinOptions)
       const old = replaced === undefined ? [] : await requestsFor(replaced)
       const allocations = isAdded ? await adder.allocateStored(await placementFor(labels), { signal }) : undefined
       const bytes = isAdded ? await sizes.measureLocal(cid, { signal }) : undefined
-      const owned = await requests.put(owner, cid, () => labels, {
-        isReplacement: old.length > 0,
-        allocations,
-        bytes,
-        signal
-      })
+      const owned = await requests.put(
+        owner,
+        cid,
+        labelsFor(() => labels),
+        {
+          isReplacement: old.length > 0,
+          allocations,
+          bytes,
+          signal
+        }
+      )
       for (const request of old) await requests.replace(request, cid)
       return owned.pin
     })
@@ -104,28 +135,39 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
 
   const reserve: OwnedRequests['reserve'] = () => reservations.reserve(owner, caller.token?.maxBytes)
 
-  const upload: Cluster['add'] = async function* (entries, params, { signal, beforePin } = {}) {
+  const upload: Cluster['add'] = async function* (entries, params, { signal, beforePin, memory } = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
-    // A token for uploads must not rename an existing request, or make it expire.
-    const labelsFor = (previous: PinRequest | undefined): RequestLabels =>
-      token !== undefined && token.scope in UPLOAD_SCOPES ? (previous ?? labels) : labels
     const placed = { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }
     yield* uploadRequested(useCases, entries, placed, {
       signal,
       beforePin,
+      memory,
       user: owner,
       token,
-      request: (root, options) => requests.put(owner, root, labelsFor, options)
+      request: (root, options) =>
+        requests.put(
+          owner,
+          root,
+          labelsFor(() => labels),
+          options
+        )
     })
   }
 
   return {
     resolve,
+    async resolveTarget(path, options) {
+      if (!canChange) {
+        const [namespace, root = ''] = splitIpfsPath(path)
+        await checkPinnable(namespace === 'ipns' ? undefined : tryParseCid(root))
+      }
+      return resolve(path, options)
+    },
     pin,
     pinPath: async (path, pinOptions, options) => pin(await resolve(path, options), pinOptions, options),
     async pinProvisionally(cid, options = {}) {
-      await admit({ kind: 'pin', cid, options: defaultPinOptions() }, options)
+      await admit({ kind: 'pin', cid, options: defaultPinOptions(), isAdded: true }, options)
       // The IPFS node could fetch missing blocks, and no quota would limit that.
       if ((await sizes.measureLocal(cid, options)) === undefined)
         throw new ClusterError(
@@ -140,8 +182,20 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
         create ? { kind: 'pin', cid, options: changed() } : { kind: 'change-pin', cid, changes },
         { signal },
         async () => {
-          if (create) return (await requests.put(owner, cid, (previous) => labelsOf(changed(previous)), { signal })).pin
+          if (create) {
+            await checkPinnable(cid)
+            return (
+              await requests.put(
+                owner,
+                cid,
+                labelsFor((previous) => labelsOf(changed(previous))),
+                { signal }
+              )
+            ).pin
+          }
           const [request] = await requestsFor(cid)
+          // Admission has counted one change, but the whole request is written again.
+          await rates.consume('requests', owner, changesFor(changed(request)) - 1, { signal })
           const effective = policyNameOf((await requests.join(request)).pin)
           if (![undefined, policyNameOf(request), effective].includes(policyNameOf(changed(request))))
             throw new ClusterError(
@@ -169,7 +223,10 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
         const old = replaces === undefined ? undefined : changeable(await requests.get(owner, replaces))
         if (old !== undefined) await admit({ kind: 'unpin', cid: old.cid }, { signal })
         return call({ kind: 'pin', cid, options }, { signal }, async () => {
-          const owned = await requests.put(owner, cid, () => labelsOf(options), {
+          await checkPinnable(cid)
+          // Listings show the labels of the newest request.
+          const newest = (await requests.find(owner, pinKey(cid))).findLast(({ alias }) => alias === undefined)
+          const owned = await requests.put(owner, cid, () => labelsFor(() => labelsOf(options))(newest), {
             isSeparate: true,
             isReplacement: old !== undefined,
             signal
@@ -187,6 +244,32 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string): Own
       }
     }
   }
+}
+
+/** The IPFS node fetches the blocks along a path. Unless they belong to a pin of the user, they are leftovers. */
+async function chargePath(
+  { users, content, reservations, pinning }: UseCases,
+  state: OwnedState,
+  owner: string,
+  path: string,
+  options: ResolveOptions = {}
+): Promise<void> {
+  const user = await users.get(owner)
+  if (user.maxBytes === 0) return
+  const [namespace, name, ...segments] = splitIpfsPath(path)
+  const root = await pinning.resolve(`/${namespace}/${name}`, options)
+  if ((await state.ownedVersion(root)) !== undefined) return
+  if (bytesLeft(user) <= 0) throw bytesError(user, 1)
+  const source = content.open(root, options)
+  let bytes = 0
+  const get = async (cid: CID): Promise<Uint8Array> => {
+    const block = await source.getBlock(cid, options)
+    bytes += block.length
+    return block
+  }
+  // The IPFS node then reports a path that does not exist, in its own words.
+  await resolvePath({ get }, { namespace: 'ipfs', root, segments }, options).catch(() => {})
+  await reservations.addLeftovers(owner, { bytes, pins: 0 })
 }
 
 /** Only its alias can remove a version, so that cleaning up pins cannot take a site offline. */

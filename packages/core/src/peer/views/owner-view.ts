@@ -3,6 +3,8 @@ import type { GlobalPinInfo, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
+import type { OpenOptions } from '../../content/shards/index.ts'
+import type { ContentSource } from '../../ipfs/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { ListPinsOptions, StatusCounts } from '../../tracker/index.ts'
 import { detailedEntry } from '../../tracker/listing/status-entry.ts'
@@ -15,6 +17,9 @@ import type { Cluster } from '../interface.ts'
 import { ownerChanges } from './owner-changes.ts'
 import type { UseCases } from '../use-cases.ts'
 
+/** Milliseconds between two checks that the content of a running read is still owned. */
+const RECHECK_INTERVAL = 1000
+
 const RECOVERABLE = parseStatusFilter('error') | TrackerStatusBits.unexpectedly_unpinned
 
 /**
@@ -25,8 +30,8 @@ const RECOVERABLE = parseStatusFilter('error') | TrackerStatusBits.unexpectedly_
  */
 export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner: string): Cluster {
   const { requests, records } = useCases
-  const state = new OwnedState(requests, owner)
-  const { byId, ...changes } = ownerChanges(useCases, gate, owner)
+  const state = new OwnedState(requests, owner, () => gate.authorize('pins:read', 'list-pins'))
+  const { byId, resolveTarget, ...changes } = ownerChanges(useCases, gate, owner, state)
   const { local, ...statuses } = statusMethods(new OwnedStatuses(state, useCases), shared)
   const refuse = (operation: string) => (): never => {
     const error = 'the role "user" can access only its own pins. Ask an operator for this information'
@@ -58,7 +63,8 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       ...byId,
       get: async (id) => requests.join(await requests.get(owner, id)),
       find: async (cid) => Promise.all((await requests.find(owner, pinKey(cid))).map((each) => requests.join(each))),
-      replaced: async () => Promise.all((await requests.replaced(owner)).map((each) => requests.join(each))),
+      owns: async (cid) => (await state.ownedVersion(cid)) !== undefined,
+      replaced: () => state.listReplaced(),
       list: (range) => state.listRequests(range),
       usage: () => records.index.usage(owner)
     },
@@ -70,19 +76,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     // The Pinning Service API reports the addresses of the IPFS nodes.
     metrics: only(reads(shared.metrics, 'latest')),
     content: only({
-      open(root, options) {
-        const source = isReadable(root).then((isAllowed) => {
-          if (isAllowed) return shared.content.open(root, options)
-          throw new ClusterError('ERR_NO_FILE', `${cidToText(root)} is not one of your pins. Pin it first`)
-        })
-        // The first read reports the error.
-        const opened = source.catch(() => undefined)
-        return {
-          getBlock: async (cid, each) => (await source).getBlock(cid, each),
-          checkPath: (cid, path) => useCases.denials.checkBelow(cid, path),
-          readAhead: (cid, signal) => void opened.then((content) => content?.readAhead?.(cid, signal))
-        }
-      }
+      open: (root, options) => ownedContent(useCases, state, shared, root, options)
     }),
     erasure: only({
       async status(cid, options) {
@@ -96,7 +90,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
         return Promise.all(sized.map(async (pin) => ((await isReadable(pin.cid)) ? pin : { ...pin, size: undefined })))
       }
     }),
-    aliases: aliasesView(useCases, gate, changes.resolve),
+    aliases: aliasesView(useCases, gate, resolveTarget),
     policies: only(reads(shared.policies, 'get')),
     confirmed: confirmedRequests(state, shared),
     members: only(reads(shared.members, 'apis')),
@@ -105,6 +99,37 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     repair: only({}),
     webhooks: only({}),
     consensus: {}
+  }
+}
+
+/** The content below a pin of the user. A read can make the IPFS node fetch blocks, so it ends when the request fails. */
+function ownedContent(
+  { denials }: UseCases,
+  state: OwnedState,
+  shared: Cluster,
+  root: CID,
+  options: OpenOptions | undefined
+): ContentSource {
+  const findOwned = async (): Promise<CID> => {
+    const owned = await state.ownedVersion(root)
+    if (owned === undefined)
+      throw new ClusterError('ERR_NO_FILE', `${cidToText(root)} is not one of your pins. Pin it first`)
+    return owned
+  }
+  const source = findOwned().then((owned) => shared.content.open(owned, options))
+  // The first read reports the error.
+  const opened = source.catch(() => undefined)
+  let checkedAt = performance.now()
+  return {
+    async getBlock(cid, each) {
+      if (performance.now() - checkedAt > RECHECK_INTERVAL) {
+        await findOwned()
+        checkedAt = performance.now()
+      }
+      return (await source).getBlock(cid, each)
+    },
+    checkPath: (cid, path) => denials.checkBelow(cid, path),
+    readAhead: (cid, signal) => void opened.then((content) => content?.readAhead?.(cid, signal)).catch(() => {})
   }
 }
 

@@ -1,4 +1,5 @@
 import type { AddedOutput, AddParams, TokenInfo } from '@ipfs-cluster/api'
+import { changesFor } from '../../access/user-rates.ts'
 import type { AddOptions } from '../../content/import/index.ts'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../content/import/interface.ts'
@@ -6,7 +7,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import type { PutRequestOptions } from '../../operations/requests/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
-interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin'> {
+interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory'> {
   /** The user whose quotas apply. Undefined for an alias of the cluster. */
   user: string | undefined
   /** Must still be valid at the end of the upload. */
@@ -17,25 +18,41 @@ interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin'> {
 
 /** Adds content that pin requests keep, instead of a pin of an operator. */
 export async function* uploadRequested(
-  { adder, reservations, rates, tokens }: UseCases,
+  { adder, reservations, rates, tokens, recentUploads }: UseCases,
   entries: AsyncIterable<AddEntry>,
   params: AddParams,
-  { user, token, request, signal, beforePin }: RequestedUpload
+  { user, token, request, signal, beforePin, memory }: RequestedUpload
 ): AsyncGenerator<AddedOutput> {
-  using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes)
+  await using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes)
   const counted = new Map<string, number>()
-  yield* adder.add(entries, params, {
+  const pinned: CID[] = []
+  let [rootCount, expected] = [0, 0]
+  const outputs = adder.add(entries, params, {
     signal,
-    beforePin,
+    async beforePin(roots) {
+      expected = new Set(roots.map(pinKey)).size
+      // A CAR has all of its roots at the end.
+      reservation?.countRoots(expected)
+      await beforePin?.(roots)
+    },
+    memory,
+    onRoot: () => reservation?.countRoots(++rootCount),
     onBlock: (bytes) => reservation?.grow(bytes),
     onSize: (root, bytes) => void counted.set(pinKey(root), bytes),
     async pinRoots(roots, allocations) {
-      if (user !== undefined) await rates.consume('requests', user, roots.length, { signal })
+      if (user !== undefined) await rates.consume('requests', user, roots.length * changesFor(params), { signal })
       // From here on, the requests count toward the quota.
-      reservation?.[Symbol.dispose]()
+      reservation?.release()
       if (token !== undefined) await tokens.recheck(token.id)
       for (const root of roots)
         await request(root, { allocations, bytes: counted.get(pinKey(root)), signal }, roots.length)
+      // A root without a count has missing or unrelated blocks.
+      pinned.push(...roots.filter((root) => counted.has(pinKey(root))))
+      if (pinned.length === expected) await reservation?.keep(pinned)
     }
   })
+  for await (const output of outputs) {
+    if (user !== undefined && output.cid !== null && token?.scope === 'deploy') recentUploads.add(user, output.cid)
+    yield output
+  }
 }

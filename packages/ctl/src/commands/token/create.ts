@@ -15,7 +15,8 @@ A token has the role of its user. A scope restricts it further:
   - full: everything that the role permits (default)
   - read-only: no changes
   - add-only: only uploads. Requires the role "user"
-  - deploy: uploads, and new versions of aliases. Requires the role "user"
+  - deploy: uploads, pins and statuses of uploaded CIDs, and new versions of
+    aliases. Requires the role "user"
 
 A token cannot outlive the credentials that create it.
 `

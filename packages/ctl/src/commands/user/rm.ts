@@ -1,6 +1,8 @@
+import { Readable } from 'node:stream'
 import { bool } from '@ipfs-cluster/cli-kit'
 import { readUser, userArg } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
+import { creationPrinter } from '../../output/access.ts'
 
 export class UserRmCommand extends CtlCommand {
   static override summary = 'Remove a user'
@@ -8,19 +10,40 @@ export class UserRmCommand extends CtlCommand {
 Removes a user and invalidates all of their tokens. You cannot undo the
 removal or reuse the name.
 
-The content of the user stays pinned unless you pass --unpin. To unpin it
-later, run the command again with that flag.
+The command lists the tokens, users, public keys and webhooks that the user has
+created for others, directly or with a token that they issued. An administrator
+could keep access through those. To revoke them, pass --revoke. The listed users
+keep their accounts and pins.
+
+The content of the user stays pinned unless you pass --unpin. To use either
+flag later, run the command again.
 `
-  static override flags = { unpin: bool({ summary: 'also remove the pin requests of the user' }) }
+  static override flags = {
+    unpin: bool({ summary: 'also remove the pin requests of the user' }),
+    revoke: bool({ summary: 'also revoke the tokens, public keys and webhooks that the user has created' })
+  }
   static override args = { name: userArg }
 
   async run(): Promise<number> {
     const { args, flags } = this.input(UserRmCommand)
     const name = readUser(args.name)
-    return this.ask(async (client) => {
-      await client.access.removeUser(name, { unpin: flags.unpin })
-      const pins = flags.unpin ? ' and their pin requests' : '. To also remove their pin requests, add --unpin'
+    const { unpin, revoke } = flags
+    return this.ask(async (client, output) => {
+      const created = await client.access.removeUser(name, { unpin, revoke })
+      const pins = unpin ? ' and their pin requests' : '. To also remove their pin requests, add --unpin'
       this.context.stderr.write(`Removed ${name}${pins}.\n`)
+      if (created.length === 0) return
+      await output.printEach(creationPrinter, Readable.from(created.toSorted((a, b) => a.kind.localeCompare(b.kind))))
+      output.flush()
+      if (created.some(({ kind }) => kind !== 'user')) {
+        this.context.stderr.write(
+          revoke
+            ? 'Revoked these, except for the users. Create new tokens for those who need them.\n'
+            : `${name} has created these, and may still have access through them. To revoke them, add --revoke.\n`
+        )
+      }
+      if (created.some(({ kind }) => kind === 'user'))
+        this.context.stderr.write(`The listed users keep the roles that ${name} gave them. Check each role.\n`)
     })
   }
 }

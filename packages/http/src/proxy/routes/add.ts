@@ -1,4 +1,4 @@
-import { addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
+import { ACTIONS, addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -13,7 +13,8 @@ import type { CommandRequest, ProxyContext } from '../route.ts'
 export const addRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'add',
   command: 'add',
-  access: 'content:add',
+  isBulk: true,
+  access: ACTIONS.add,
   summary: 'Adds and pins files in the cluster',
   handle: ({ cluster }, request) => {
     const params = readKuboParams(request)

@@ -1,69 +1,99 @@
-import { cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
-import { readCar } from '@ipfs-cluster/dag/read'
+import { ACTIONS, cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
+import type { Reservation } from '@ipfs-cluster/core/peer'
+import { ROOT_BYTES } from '@ipfs-cluster/dag'
+import { DagCounter, readCar } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { Account } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { Route } from '../../routing/route.ts'
 import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from '../defaults.ts'
 import { parseObjects } from '../proxied-node.ts'
 import type { NodeResponse } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
 import type { ProxyContext } from '../route.ts'
-import { storeFiles } from '../store-files.ts'
+import { storeAndPin } from '../store-files.ts'
 import type { FileChunks } from '../store-files.ts'
-import { storedReply, withoutPin } from './puts.ts'
 
 /** `dag/import`. The node reports only roots that it pins itself, so the proxy reads them from the CAR headers. */
 export const dagImportRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'dagImport',
   command: 'dag/import',
-  access: 'pins:write',
+  isBulk: true,
+  access: ACTIONS.add,
   summary: 'Stores CAR files in the IPFS node, and pins their roots in the cluster',
   handle: (context, request) => {
-    const roots = new Set<string>()
-    const target = withoutPin('dag/import', 'pin-roots', request)
-    const response = storeFiles(context, request, target, (car) => collectRoots(car, roots))
-    return storedReply(context, response, (body) => pinRoots(context, body, roots, request.signal))
+    const found: Import = { roots: new Set(), counter: new DagCounter(request.memory), memory: request.memory }
+    return storeAndPin(context, request, {
+      command: 'dag/import',
+      pinOption: 'pin-roots',
+      inspect: (car, reservation) => inspectCar(car, found, reservation),
+      pin: (body, reservation) => pinRoots(context, body, found, { reservation, signal: request.signal })
+    })
   }
 })
 
-/** Yields a CAR unchanged, and adds its roots to a set. */
-async function* collectRoots(car: FileChunks, roots: Set<string>): FileChunks {
-  const start: Uint8Array[] = []
+/** What the CARs of one request contain. */
+interface Import {
+  readonly roots: Set<string>
+  /** Has only the blocks of a user, who is charged for those that no root links to. */
+  readonly counter: DagCounter
+  readonly memory: Account | undefined
+}
+
+/** Yields a CAR unchanged. */
+async function* inspectCar(car: FileChunks, { roots, counter, memory }: Import, reservation?: Reservation): FileChunks {
+  const parsed: Uint8Array[] = []
   async function* recorded(): FileChunks {
-    for (let size = 0; size <= MAX_ARGUMENT_BYTES;) {
-      const next = await car.next()
-      if (next.done === true) return
-      start.push(next.value)
-      size += next.value.length
+    let size = 0
+    for (let next = await car.next(); next.done !== true; next = await car.next()) {
+      size = (parsed.length === 0 ? 0 : size) + next.value.length
+      if (size > MAX_ARGUMENT_BYTES) throw new RangeError(`the CAR header has more than ${MAX_ARGUMENT_BYTES} bytes`)
+      parsed.push(next.value)
       yield next.value
     }
-    throw new RangeError(`the CAR header has more than ${MAX_ARGUMENT_BYTES} bytes`)
   }
-  const header = await readCar(recorded()).catch((cause: unknown) => {
-    throw cause instanceof ClusterError ? cause : new ClusterError('ERR_BAD_CAR', messageOf(cause), { cause })
-  })
+  const header = await readCar(recorded()).catch(refuseCar)
   for (const root of header.roots) roots.add(cidToText(root))
   if (roots.size > MAX_ARGUMENTS) {
     throw new ClusterError('ERR_BAD_CAR', `the import has more than ${MAX_ARGUMENTS} roots: split it`)
   }
-  yield* start.splice(0)
+  memory?.charge(header.roots.length * ROOT_BYTES)
+  reservation?.countRoots(roots.size)
+  try {
+    for await (const block of reservation === undefined ? [] : header.blocks) {
+      await counter.add(block)
+      yield* parsed.splice(0)
+    }
+  } catch (err) {
+    refuseCar(err)
+  }
+  yield* parsed.splice(0)
   yield* car
+}
+
+/** The parser wraps the errors of its source, such as an exceeded quota. */
+function refuseCar(err: unknown): never {
+  const refusal = [err, err instanceof Error && err.cause].find((each) => each instanceof ClusterError)
+  throw refusal ?? new ClusterError('ERR_BAD_CAR', messageOf(err), { cause: err })
 }
 
 /** As in Kubo, a root whose DAG is incomplete gets a `PinErrorMsg`, and the statistics come last. */
 async function* pinRoots(
   { cluster }: ProxyContext,
   body: NodeResponse['body'],
-  roots: ReadonlySet<string>,
-  signal: AbortSignal
+  { roots, counter }: Import,
+  { reservation, signal }: { reservation: Reservation | undefined; signal: AbortSignal }
 ): AsyncGenerator<string, void, undefined> {
   let stats: object | undefined
   for await (const object of parseObjects<object>(body)) stats = object
+  const pinned: CID[] = []
   for (const root of roots) {
     const cid = parseCid(root)
     let error = ''
     try {
       await cluster.pinProvisionally(cid, { signal })
       await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
+      if (pinned.push(cid) === roots.size && counter.finish(pinned).isAllLinked) await reservation?.keep(pinned)
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_IPFS') throw err
       error = plainReason(err.message)

@@ -37,7 +37,8 @@ function readListing({ query, encodeCid }: CommandRequest): Listing {
 export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   name: 'pinLs',
   command: 'pin/ls',
-  access: 'pins:read',
+  isBulk: true,
+  access: 'status:read',
   summary: 'Lists the pins of the cluster, including those that no peer has pinned yet',
   handle: async (context, request) => {
     const { cluster, waitForPins } = context

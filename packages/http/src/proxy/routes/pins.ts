@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
+import { ACTIONS, cidToText, ClusterError, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { ResolveOptions } from '@ipfs-cluster/core/peer'
 import type { CID } from 'multiformats/cid'
@@ -18,21 +18,21 @@ export const pinRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'pinAdd',
     command: 'pin/add',
-    access: 'pins:write',
+    access: ACTIONS.pin,
     summary: 'Pins in the cluster; responds when the pins are part of the pinset',
     handle: add
   }),
   ...commandRoutes({
     name: 'pinRm',
     command: 'pin/rm',
-    access: 'pins:write',
+    access: ACTIONS.unpin,
     summary: 'Unpins in the cluster',
     handle: remove
   }),
   ...commandRoutes({
     name: 'pinUpdate',
     command: 'pin/update',
-    access: 'pins:write',
+    access: ACTIONS.unpin,
     summary: 'Pins with the options of another pin, and removes the old pin once the new one has its replicas',
     handle: update
   })
@@ -88,11 +88,12 @@ async function remove({ cluster }: ProxyContext, request: CommandRequest): Promi
 /** Applies a change to each argument. As in Kubo, the first failure ends the command, and earlier changes remain. */
 async function changeEach(
   cluster: ProxyContext['cluster'],
-  { raw, args, signal }: CommandRequest,
+  request: CommandRequest,
   options: ResolveOptions,
   change: (cid: CID) => Promise<unknown>
 ): Promise<CID[]> {
-  const given = [...args, ...(await bodyArguments(raw))]
+  const { args, signal } = request
+  const given = [...args, ...(await bodyArguments(request))]
   // The Go release reports a missing argument as an empty one.
   const paths = (given.length === 0 ? [''] : given).map((arg) => readPath(arg, 'Error parsing IPFS Path'))
   const done: CID[] = []

@@ -1,20 +1,22 @@
 import { Readable } from 'node:stream'
-import { ClusterError, defaultPinOptions, encodeQuery, parseCid } from '@ipfs-cluster/api'
-import { assertPinnable } from '@ipfs-cluster/dag/read'
-import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import { ACTIONS, ClusterError, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
+import type { Reservation } from '@ipfs-cluster/core/peer'
+import { ROOT_BYTES } from '@ipfs-cluster/dag'
+import { assertPinnable, decoding } from '@ipfs-cluster/dag/read'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { messageFor } from '../../reply/failure.ts'
-import type { Reply } from '../../reply/reply.ts'
+import { charged } from '../../rest/streams.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import type { Route } from '../../routing/route.ts'
 import { parseKuboBool } from '../command-query.ts'
 import { ItemErrors } from '../item-errors.ts'
-import { parseObjects, readSmallText } from '../proxied-node.ts'
-import type { NodeResponse } from '../proxied-node.ts'
+import { parseObjects } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
 import type { CommandRequest, ProxyContext } from '../route.ts'
-import { limitSize, storeFiles } from '../store-files.ts'
+import { limitSize, storeAndPin } from '../store-files.ts'
+import type { Upload } from '../store-files.ts'
 
 /** An object in the response to `block/put` (`Key`) or `dag/put` (`Cid`). */
 interface Stored {
@@ -27,16 +29,23 @@ export const putRoutes: readonly Route<ProxyContext>[] = (['block', 'dag'] as co
   commandRoutes({
     name: `${kind}Put`,
     command: `${kind}/put`,
-    access: 'pins:write',
+    isBulk: true,
+    access: ACTIONS.add,
     summary: 'Stores in the IPFS node, and pins in the cluster',
     handle: (context, request) => {
-      const { raw, signal } = request
-      const target = withoutPin(`${kind}/put`, 'pin', request)
-      const response =
-        context.cluster.requests === undefined
-          ? context.node.post(raw, target, { signal })
-          : storeFiles(context, request, target, (block) => limitSize(block, 'the block', 'use "add" for large files'))
-      return storedReply(context, response, (body) => pinEach(context, body, request))
+      let count = 0
+      const inspect: Upload['inspect'] = (block, reservation) => {
+        reservation?.countRoots(++count)
+        request.memory?.charge(ROOT_BYTES)
+        return limitSize(block, 'the block', 'use "add" for large files')
+      }
+      return storeAndPin(context, request, {
+        command: `${kind}/put`,
+        pinOption: 'pin',
+        inspect: context.cluster.requests && inspect,
+        pin: (body, reservation) =>
+          pinEach(context, kind === 'dag' ? afterEnd(body, request) : body, request, reservation)
+      })
     }
   })
 )
@@ -48,32 +57,21 @@ export function storesWithoutPin({ name }: Route<ProxyContext>, { query }: HttpR
   return putRoutes.some((route) => route.name === name) && option('pin', false) === false
 }
 
-/** Target of the request to the node. A pin that the node made on its own would outlive the pin in the cluster. */
-export function withoutPin(command: string, option: string, { query }: CommandRequest): string {
-  return `/api/v0/${command}?${encodeQuery(new Map(query).set(option, 'false'))}`
-}
-
-/** Relays an error response of the node, or streams the lines that `pin` makes of a successful one. */
-export async function storedReply(
-  { node }: ProxyContext,
-  response: Promise<NodeResponse>,
-  pin: (body: NodeResponse['body']) => AsyncIterable<string>
-): Promise<Reply> {
-  const { status, body } = await response.catch((cause: unknown) => {
-    throw cause instanceof ClusterError ? cause : new ClusterError('ERR_IPFS', node.reasonOf(cause), { cause })
-  })
-  if (status !== 200) return { kind: 'document', status, body: await readSmallText(body) }
-  return { kind: 'lines', status, eager: true, lines: pin(body) }
+/** Kubo reports the CIDs of `dag/put` before it has stored their blocks, so only the end of the response confirms them. */
+async function* afterEnd(body: AsyncIterable<Uint8Array>, { memory }: CommandRequest): AsyncGenerator<Uint8Array> {
+  yield* await Array.fromAsync(charged(body, memory))
 }
 
 /** Fails with an error status if the first block cannot be pinned. Later ones are listed, since the node has them. */
 async function* pinEach(
   { cluster, node, logger }: ProxyContext,
-  body: NodeResponse['body'],
-  request: CommandRequest
+  body: AsyncIterable<Uint8Array>,
+  request: CommandRequest,
+  reservation: Reservation | undefined
 ): AsyncGenerator<string, void, undefined> {
   const { signal } = request
   const errors = new ItemErrors()
+  const pinned: CID[] = []
   let isFirst = true
   for await (const object of parseObjects<Stored>(body)) {
     try {
@@ -85,6 +83,7 @@ async function* pinEach(
         await checkPinnable(node, cid, request)
       }
       await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
+      if (reservation !== undefined) pinned.push(cid)
     } catch (err) {
       signal.throwIfAborted()
       if (isFirst) throw err
@@ -94,6 +93,7 @@ async function* pinEach(
     yield `${JSON.stringify(object)}\n`
   }
   errors.throwEach()
+  await reservation?.keep(pinned)
 }
 
 /** Reads a block back, because nodes store any bytes under any codec. @throws ClusterError if no node could pin it */
@@ -105,7 +105,7 @@ async function checkPinnable(node: ProxyContext['node'], cid: CID, { raw, signal
     // The credentials for Kubo may allow only uploads.
     if (status === 403) return
     if (status !== 200) throw new Error(`the IPFS node does not return it (status ${status})`)
-    await timeSliced(() => assertPinnable(cid, bytes))
+    await decoding(cid, bytes, assertPinnable)
   } catch (cause) {
     throw new ClusterError('ERR_BAD_REQUEST', `cannot pin the block: ${messageOf(cause)}`, { cause })
   }

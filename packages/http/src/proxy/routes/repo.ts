@@ -1,4 +1,4 @@
-import { cidToText, quote } from '@ipfs-cluster/api'
+import { ACTIONS, cidToText, quote } from '@ipfs-cluster/api'
 import type { GlobalRepoGc } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { document } from '../../reply/reply.ts'
@@ -48,7 +48,7 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
   ...commandRoutes({
     name: 'repoGc',
     command: 'repo/gc',
-    access: 'cluster:write',
+    access: ACTIONS['repo-gc'],
     summary: 'Collects garbage on the IPFS nodes of all peers',
     handle: async ({ cluster }, { query, signal }): Promise<LinesReply> => {
       const collected = await cluster.members.repoGc({ signal })

@@ -6,10 +6,10 @@ import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
 import { messageFor, restErrorBody, streamStatusOf } from '../../reply/failure.ts'
 import type { HttpRequest } from '../../routing/request.ts'
-import { mapStream } from '../streams.ts'
+import { charged, mapStream } from '../streams.ts'
 import { bodyBatches } from './body-batches.ts'
 import { readBoundary, toEntries } from './entries.ts'
-import { peek } from './peek.ts'
+import { awaitFirst, peek } from './peek.ts'
 
 /** Clients of Kubo rely on the connection being closed. */
 const HEADERS: HeaderList = ['Cache-Control', 'no-cache', 'Connection', 'close']
@@ -35,7 +35,9 @@ export async function addReply(
   })
   const entries = await peek(toEntries(parts))
   if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
-  const outputs = mapStream(cluster.add(entries, params, { signal: request.signal }), encode)
+  const added = cluster.add(entries, params, { signal: request.signal, memory: request.memory })
+  // The Go release has no aliases, so a mistake in their parameters keeps its status instead of 500.
+  const outputs = mapStream((params.alias === undefined ? undefined : await awaitFirst(added)) ?? added, encode)
   if (!params.streamChannels) return listReply(outputs, request)
   return {
     kind: 'lines',
@@ -50,7 +52,13 @@ export async function addReply(
 /** A single list. Its status depends on the last object, so it is sent at the end. */
 async function listReply(outputs: AsyncIterable<string>, request: HttpRequest): Promise<Reply> {
   try {
-    return { kind: 'document', status: 200, ownContentType: true, headers: HEADERS, body: await collect(outputs) }
+    return {
+      kind: 'document',
+      status: 200,
+      ownContentType: true,
+      headers: HEADERS,
+      body: await collect(charged(outputs, request.memory))
+    }
   } catch (err) {
     const status = streamStatusOf(err)
     return {

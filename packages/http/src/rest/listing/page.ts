@@ -1,12 +1,14 @@
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { listByReplicas } from '@ipfs-cluster/core/replicas'
 import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/state'
-import { compareNewest, compareOldest, TopK } from '../../pinset/creation-order.ts'
+import { compareNewest, compareOldest, MAX_PAGE_BYTES, TopK } from '../../pinset/creation-order.ts'
 import { scan } from '../../pinset/scan.ts'
 import type { FoundPin } from '../../pinset/scan.ts'
 import { formatCursor } from './cursor.ts'
 import type { Place } from './cursor.ts'
 import type { Selection, SelectionFilter } from './selection.ts'
+
+const READ_AT_ONCE = 128
 
 /** The pinset, and what the IPFS nodes hold of it. */
 export type PinSource = Pick<Cluster, 'holdings' | 'owners' | 'state'>
@@ -26,21 +28,25 @@ export interface Page {
 /** `value` is undefined if the pin was removed since it was found; it still counts for the position of the next page. */
 type RankedPin = CreationPlace & { readonly value: Uint8Array | undefined }
 
-/** Reads a page. Holds no more pins in memory than it returns. */
+/** Reads a page, which ends early if its pins are large. Holds few more pins in memory than it returns. */
 export async function readPage(
   source: PinSource,
   selection: Selection,
   limit: number,
   options: PageOptions
 ): Promise<Page> {
-  const found = await (selection.order === 'key'
-    ? firstByKey(source, selection, limit + 1, options)
-    : firstByTime(source, selection, limit + 1, options))
-  const page = found.slice(0, limit)
-  const pins = page.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }]))
-  const last = page.at(-1)
-  if (found.length <= limit || last === undefined) return { pins }
-  return { pins, next: formatCursor({ order: selection.order, created: last.created, key: last.key }) }
+  const pins: StoredPin[] = []
+  let [count, bytes, last] = [0, 0, undefined as RankedPin | undefined]
+  for await (const batch of (selection.order === 'key' ? byKey : byTime)(source, selection, limit + 1, options))
+    for (const pin of batch) {
+      if (last !== undefined && (count === limit || bytes > MAX_PAGE_BYTES))
+        return { pins, next: formatCursor({ order: selection.order, created: last.created, key: last.key }) }
+      last = pin
+      count++
+      bytes += pin.value?.length ?? 0
+      if (pin.value !== undefined) pins.push({ key: pin.key, value: pin.value })
+    }
+  return { pins }
 }
 
 /** Lists all selected pins in the order of their keys, in batches. */
@@ -68,44 +74,42 @@ async function* search(
   yield* scan({ listLines: (range) => listByReplicas(state, { states, holders }, range) }, filter, options, source)
 }
 
-/** Reads only as many pins as it returns, if there is no predicate. */
-async function firstByKey(
+/** Reads only `count` pins, if there is no predicate. */
+async function* byKey(
   source: PinSource,
   selection: Selection,
   count: number,
   options: PageOptions
-): Promise<readonly RankedPin[]> {
-  const found: RankedPin[] = []
-  for await (const batch of listSelected(source, selection, options, count)) {
-    for (const pin of batch) found.push({ ...pin, created: 0 })
-    if (found.length >= count) break
-  }
-  return found
+): AsyncGenerator<readonly RankedPin[]> {
+  for await (const batch of listSelected(source, selection, options, count))
+    yield batch.map((pin) => ({ ...pin, created: 0 }))
 }
 
 /** Uses the creation index, unless a filter requires a scan. */
-async function firstByTime(
+async function* byTime(
   source: PinSource,
   { order, behind, filter }: Selection,
   count: number,
   options: PageOptions
-): Promise<readonly RankedPin[]> {
+): AsyncGenerator<readonly RankedPin[]> {
   const { types, signal } = options
   const { state } = source
-  if (filter !== undefined) {
-    const places = await searchByTime(search(source, filter, options), { order, behind }, count)
+  if (filter === undefined) {
+    yield* state.listByCreation({
+      types,
+      signal,
+      order: order === 'oldest' ? order : 'newest',
+      ...(behind && { behind })
+    })
+    return
+  }
+  const rest = [...(await searchByTime(search(source, filter, options), { order, behind }, count))]
+  while (rest.length > 0) {
+    const places = rest.splice(0, READ_AT_ONCE)
     const pins = await state.getStored(keysOf(places), { signal })
     const values = new Map(pins.map(({ key, value }) => [key, value]))
-    return places.map((place) => ({ ...place, value: values.get(place.key) }))
+    yield places.map((place) => ({ ...place, value: values.get(place.key) }))
   }
-  const found: RankedPin[] = []
-  const isOldest = order === 'oldest'
-  const range = { types, signal, order: isOldest ? order : ('newest' as const), ...(behind && { behind }) }
-  for await (const batch of state.listByCreation(range)) {
-    found.push(...batch.slice(0, count - found.length))
-    if (found.length >= count) break
-  }
-  return found
 }
 
 async function searchByTime(

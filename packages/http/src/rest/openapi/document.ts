@@ -84,7 +84,7 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
     ...errors,
     ...(!isOpen && {
       401: errors[401] ?? 'The credentials are missing or invalid',
-      429: 'Too many logins have failed, or the user exceeds a rate limit',
+      429: 'Too many logins have failed, or the caller exceeds a limit on rate or memory',
       503: errors[503] ?? 'The peer is not ready, or cannot verify tokens because it lacks records'
     }),
     403:

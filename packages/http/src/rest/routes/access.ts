@@ -1,5 +1,7 @@
 import {
+  ACTIONS,
   CreatedToken,
+  Creation,
   NewUser,
   PinRequest,
   PublicKeys,
@@ -73,7 +75,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'userAdd',
     method: 'POST',
     path: '/users',
-    access: 'admin:write',
+    access: ACTIONS['add-user'],
     isExtension: true,
     summary: 'Adds a user',
     body: { contentType: 'application/json', doc: 'The name, the role, the quotas and the policies', type: NewUser },
@@ -88,7 +90,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'userSet',
     method: 'PATCH',
     path: '/users/{user}',
-    access: 'admin:write',
+    access: ACTIONS['change-user'],
     isExtension: true,
     summary: 'Changes the role, the quotas or the policies of a user. The change applies to existing tokens',
     params: { user },
@@ -102,17 +104,26 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'userRemove',
     method: 'DELETE',
     path: '/users/{user}',
-    access: 'admin:write',
+    access: ACTIONS['remove-user'],
     isExtension: true,
     summary: 'Removes a user and invalidates their tokens. The name stays reserved',
     params: { user },
-    query: { unpin: flag('unpin', 'Also remove the pin requests of the user. By default, their content stays pinned') },
-    responses: [{ status: 204, doc: 'The user was removed' }],
+    query: {
+      unpin: flag('unpin', 'Also remove the pin requests of the user. By default, their content stays pinned'),
+      revoke: flag('revoke', 'Also revoke the tokens, webhooks and public keys in the response')
+    },
+    responses: [
+      {
+        status: 200,
+        doc: 'A stream of the objects that the user has created for others',
+        type: Creation,
+        form: 'lines'
+      },
+      { status: 204, doc: 'The user was removed, and has created no such objects' }
+    ],
     errors: USER_ERRORS,
-    handle: async ({ access }, values, { signal }) => {
-      await access.removeUser(values.user, { unpin: values.unpin, signal })
-      return empty()
-    }
+    handle: async ({ access }, { user: name, ...options }, { signal }) =>
+      lines(mapStream(await access.removeUser(name, { ...options, signal }), Creation.toLine))
   }),
   clusterRoute({
     name: 'publicKeys',
@@ -130,7 +141,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'publicKeysSet',
     method: 'PUT',
     path: '/users/{user}/keys',
-    access: 'account:write',
+    access: ACTIONS['set-public-keys'],
     isExtension: true,
     summary: 'Replaces the public keys of a user. Only administrators can change those of other users',
     params: { user },
@@ -161,7 +172,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'tokenCreate',
     method: 'POST',
     path: '/tokens',
-    access: 'account:write',
+    access: ACTIONS['create-token'],
     isExtension: true,
     summary: 'Creates a revocable token. It cannot outlive the credentials of the caller',
     body: { contentType: 'application/json', doc: 'Settings of the token', type: TokenSettings, optional: true },
@@ -186,7 +197,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     name: 'userTokensRevoke',
     method: 'DELETE',
     path: '/users/{user}/tokens',
-    access: 'admin:write',
+    access: ACTIONS['revoke-user-tokens'],
     isExtension: true,
     summary: 'Revokes all tokens of a user on all peers. The user keeps their pins, and can get new tokens',
     params: { user },

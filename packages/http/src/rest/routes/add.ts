@@ -1,4 +1,4 @@
-import { AddedOutput, ClusterError, REDUNDANCIES } from '@ipfs-cluster/api'
+import { ACTIONS, AddedOutput, ClusterError, REDUNDANCIES } from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { empty, lines } from '../../reply/reply.ts'
@@ -34,7 +34,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     name: 'add',
     method: 'POST',
     path: '/add',
-    access: 'content:add',
+    access: ACTIONS.add,
     summary: 'Uploads files or a CAR archive, and pins the content',
     query: { params: addParams },
     body: {
@@ -68,7 +68,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     name: 'convert',
     method: 'POST',
     path: '/erasure/{cid}/convert',
-    access: 'cluster:write',
+    access: ACTIONS.convert,
     isExtension: true,
     summary:
       'Converts a pin to erasure coding, or back to replication. The existing data is kept until the conversion ' +

@@ -1,4 +1,4 @@
-import { Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import { ACTIONS, Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
@@ -41,7 +41,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     name: 'aliasSet',
     method: 'PUT',
     path: '/aliases/{name}',
-    access: 'aliases:write',
+    access: ACTIONS['set-alias'],
     isExtension: true,
     summary:
       'Pins content as a new version of an alias. The alias switches when the content has its minimum number of replicas',
@@ -60,7 +60,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     name: 'aliasRollback',
     method: 'POST',
     path: '/aliases/{name}/rollback',
-    access: 'aliases:write',
+    access: ACTIONS['roll-back-alias'],
     isExtension: true,
     summary: 'Adds a version with the content of an earlier one',
     params,
@@ -76,7 +76,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     name: 'aliasRemove',
     method: 'DELETE',
     path: '/aliases/{name}',
-    access: 'pins:write',
+    access: ACTIONS['remove-alias'],
     isExtension: true,
     summary:
       'Removes an alias with all versions. Content that is not used elsewhere is unpinned after the grace period',

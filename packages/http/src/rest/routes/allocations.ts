@@ -1,4 +1,4 @@
-import { SizedPin } from '@ipfs-cluster/api'
+import { ACTIONS, SizedPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { line, lines } from '../../reply/reply.ts'
@@ -48,7 +48,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'allocation',
     method: 'GET',
     path: '/allocations/{cid}',
-    access: 'pins:read',
+    access: 'status:read',
     summary: 'Returns a pin with its options and allocations',
     params: { cid: cidParameter },
     query: { checked: checkedPinOptions, size: sizeFlag, owners: ownersFlag },
@@ -64,7 +64,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'measureAll',
     method: 'POST',
     path: '/sizes',
-    access: 'cluster:write',
+    access: ACTIONS.measure,
     isExtension: true,
     summary: 'Measures the pins of unknown size that are sharded or stored on this peer',
     responses: [
@@ -78,7 +78,7 @@ export const allocationRoutes: readonly Route<Cluster>[] = [
     name: 'measure',
     method: 'POST',
     path: '/sizes/{cid}',
-    access: 'cluster:write',
+    access: ACTIONS.measure,
     isExtension: true,
     summary: 'Measures a pin if its size is unknown. This peer downloads replicated content that it does not store',
     params: { cid: cidParameter },

@@ -139,6 +139,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
 /** `/content/{cid}?format=tar`, under the name that a fork with erasure coding has for it. */
 export const ecgetRoute: Route<Cluster> = clusterRoute({
   name: 'ecget',
+  isBulk: true,
   method: 'GET',
   path: '/ecget/{cid}',
   access: 'content:read',
@@ -189,9 +190,9 @@ async function clusterContent(
   form: ContentForm,
   request: HttpRequest
 ): Promise<Reply> {
-  const { signal } = request
+  const { signal, memory } = request
   try {
-    return await contentReply(cluster.content.open(path.root, { signal }), path, form, request)
+    return await contentReply(cluster.content.open(path.root, { signal, memory }), path, form, request)
   } catch (cause) {
     if (!(cause instanceof ClusterError) || cause.code !== 'ERR_CONTENT_UNAVAILABLE') throw cause
     if (!NO_SUCH_BLOCK.test(cause.message) && (await cluster.state.has(path.root, { signal }))) throw cause

@@ -1,4 +1,4 @@
-import { Denial, DenyResult } from '@ipfs-cluster/api'
+import { ACTIONS, Denial, DenyResult } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
@@ -52,7 +52,7 @@ export const denylistRoutes: readonly Route<Cluster>[] = [
     name: 'deny',
     method: 'PUT',
     path: '/denylist/{cid}',
-    access: 'cluster:write',
+    access: ACTIONS.deny,
     isExtension: true,
     summary: 'Denies all CIDs with the multihash of a CID. The trusted peers then refuse to pin and to serve them',
     params: { cid: cidParameter },
@@ -66,7 +66,7 @@ export const denylistRoutes: readonly Route<Cluster>[] = [
     name: 'denylistRemove',
     method: 'DELETE',
     path: '/denylist/{cid}',
-    access: 'cluster:write',
+    access: ACTIONS['remove-denial'],
     isExtension: true,
     summary: 'Removes a CID from the denylist. Removed pins are not restored',
     params: { cid: cidParameter },

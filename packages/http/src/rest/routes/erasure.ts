@@ -1,4 +1,4 @@
-import { CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import { ACTIONS, CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
@@ -65,7 +65,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'checkCodedItems',
     method: 'POST',
     path: '/erasure/check',
-    access: 'cluster:write',
+    access: ACTIONS['check-shards'],
     isExtension: true,
     summary: 'Verifies the shards of all erasure-coded pins. Each peer reads the shards that it stores',
     responses: CHECKS,
@@ -77,7 +77,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'checkCodedItem',
     method: 'POST',
     path: '/erasure/{cid}/check',
-    access: 'cluster:write',
+    access: ACTIONS['check-shards'],
     isExtension: true,
     summary: 'Verifies the shards of one erasure-coded pin. Each peer reads the shards that it stores',
     params: { cid: cidParameter },
@@ -96,7 +96,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     name: 'repairCodedItem',
     method: 'POST',
     path: '/erasure/{cid}/repair',
-    access: 'cluster:write',
+    access: ACTIONS['repair-shards'],
     isExtension: true,
     summary: 'Rebuilds the lost and damaged shards of one erasure-coded pin, even if automatic repair is disabled',
     params: { cid: cidParameter },
@@ -111,7 +111,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
 function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Cluster> {
   return clusterRoute({
     ...doc,
-    access: 'cluster:write',
+    access: ACTIONS['repair-shards'],
     method: 'POST',
     isExtension: true,
     query: { isDryRun: dryRunFlag },

@@ -1,4 +1,5 @@
 import {
+  ACTIONS,
   Alert,
   Bandwidth,
   BandwidthByProtocol,
@@ -37,7 +38,7 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     name: 'repoGC',
     method: 'POST',
     path: '/ipfs/gc',
-    access: 'cluster:write',
+    access: ACTIONS['repo-gc'],
     summary: 'Runs garbage collection on the IPFS nodes',
     query: { local: localFlag },
     responses: [

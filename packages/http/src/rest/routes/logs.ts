@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { ClusterError, LogLine, stringify } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, LogLine, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
@@ -20,6 +20,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
   return [
     clusterRoute({
       name: 'logs',
+      isBulk: false,
       method: 'GET',
       path: '/logs',
       access: 'logs:read',
@@ -69,7 +70,7 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       name: 'logLevelsSet',
       method: 'PUT',
       path: '/logs/levels',
-      access: 'cluster:write',
+      access: ACTIONS['set-log-levels'],
       isExtension: true,
       summary: 'Changes the log levels of this peer until it restarts',
       body: {

@@ -1,4 +1,4 @@
-import { ClusterError, Id, parsePeerId, PeerApi, stringify, Version } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, Id, parsePeerId, PeerApi, stringify, Version } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty, lines } from '../../reply/reply.ts'
@@ -73,7 +73,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     name: 'peerAdd',
     method: 'POST',
     path: '/peers',
-    access: 'admin:write',
+    access: ACTIONS['add-peer'],
     summary: 'Adds a peer to the cluster',
     body: { contentType: 'application/json', doc: '`{"peer_id":"12D3KooW..."}`' },
     responses: [{ status: 200, doc: 'The new peer', type: Id }],
@@ -87,7 +87,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     name: 'peerRemove',
     method: 'DELETE',
     path: '/peers/{peer}',
-    access: 'admin:write',
+    access: ACTIONS['remove-peer'],
     summary: 'Removes a peer from the cluster. With CRDT consensus, the peer must be drained and down',
     params: { peer: peerParameter },
     responses: [{ status: 204, doc: 'The peer was removed' }],

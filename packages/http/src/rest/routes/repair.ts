@@ -1,4 +1,5 @@
 import {
+  ACTIONS,
   DrainProgressInfo,
   KnownPeerInfo,
   SchedulingStateInfo,
@@ -97,7 +98,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerMaintenance',
     method: 'POST',
     path: '/peers/{peer}/maintenance',
-    access: 'cluster:write',
+    access: ACTIONS.maintenance,
     isExtension: true,
     summary:
       'Puts a peer under maintenance, so that its pins are not reallocated while it is down. The peer can already ' +
@@ -115,7 +116,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerCordon',
     method: 'POST',
     path: '/peers/{peer}/cordon',
-    access: 'cluster:write',
+    access: ACTIONS.cordon,
     isExtension: true,
     summary: 'Cordons a peer, so that it keeps its pins but receives no new pins. The peer does not have to be up',
     params: { peer: peerParameter },
@@ -127,7 +128,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerDrain',
     method: 'POST',
     path: '/peers/{peer}/drain',
-    access: 'cluster:write',
+    access: ACTIONS.drain,
     isExtension: true,
     summary: 'Drains a peer by moving its pins to other peers. The peer does not have to be up',
     params: { peer: peerParameter },
@@ -154,7 +155,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerUncordon',
     method: 'DELETE',
     path: '/peers/{peer}/scheduling',
-    access: 'cluster:write',
+    access: ACTIONS.uncordon,
     isExtension: true,
     summary: 'Ends the maintenance, cordon or drain of a peer. Pins that have already moved do not move back',
     params: { peer: peerParameter },
@@ -186,7 +187,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'peerRelease',
     method: 'DELETE',
     path: '/peers/{peer}/retained',
-    access: 'cluster:write',
+    access: ACTIONS.release,
     isExtension: true,
     summary:
       'Makes a peer unpin content that has moved to other peers, even if they have not confirmed their replicas. ' +
@@ -216,7 +217,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalance',
     method: 'POST',
     path: '/rebalance',
-    access: 'cluster:write',
+    access: ACTIONS['start-rebalance'],
     isExtension: true,
     summary: 'Starts rebalancing in the background',
     body: {
@@ -249,7 +250,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     name: 'rebalanceStop',
     method: 'DELETE',
     path: '/rebalance',
-    access: 'cluster:write',
+    access: ACTIONS['stop-rebalance'],
     isExtension: true,
     summary: 'Stops rebalancing. The peer responds when the active moves have finished or been reverted',
     responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],

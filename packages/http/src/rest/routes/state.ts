@@ -1,4 +1,4 @@
-import { RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
+import { ACTIONS, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -51,7 +51,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     name: 'backupRestore',
     method: 'POST',
     path: '/backup/restore',
-    access: 'admin:write',
+    access: ACTIONS['restore-backup'],
     isExtension: true,
     summary:
       'Adds the entries of a backup that the cluster lacks. The client must verify the checksum first, and read the ' +
@@ -93,7 +93,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     name: 'syncGiveUp',
     method: 'DELETE',
     path: '/sync/missing',
-    access: 'admin:write',
+    access: ACTIONS['give-up-sync'],
     isExtension: true,
     summary:
       'Stops trying to fetch changes to the pinset and the records that no connected peer can provide. ' +

@@ -1,4 +1,4 @@
-import { ClusterError, EmptiedTrash, Pin, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, EmptiedTrash, Pin, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -30,7 +30,7 @@ export const trashRoutes: readonly Route<Cluster>[] = [
     name: 'trashRestore',
     method: 'POST',
     path: '/trash/{cid}/restore',
-    access: 'pins:write',
+    access: ACTIONS.restore,
     isExtension: true,
     summary: 'Restores a removed pin with its options, shards and owners, but without an expiry that has passed',
     params: { cid: cidParameter },
@@ -42,7 +42,7 @@ export const trashRoutes: readonly Route<Cluster>[] = [
     name: 'trashEmpty',
     method: 'DELETE',
     path: '/trash',
-    access: 'cluster:write',
+    access: ACTIONS['empty-trash'],
     isExtension: true,
     summary: 'Unpins all trash from the IPFS nodes. This cannot be undone',
     query: { all: flag('all', 'Must be `true`, so that a request with an empty CID deletes nothing') },
@@ -57,7 +57,7 @@ export const trashRoutes: readonly Route<Cluster>[] = [
     name: 'trashRemove',
     method: 'DELETE',
     path: '/trash/{cid}',
-    access: 'cluster:write',
+    access: ACTIONS['empty-trash'],
     isExtension: true,
     summary: 'Unpins one entry of the trash from the IPFS nodes. This cannot be undone',
     params: { cid: cidParameter },

@@ -1,4 +1,4 @@
-import { ReplicaCheckInfo } from '@ipfs-cluster/api'
+import { ACTIONS, ReplicaCheckInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { lines } from '../../reply/reply.ts'
 import type { ResponseDoc, Route } from '../../routing/route.ts'
@@ -19,7 +19,7 @@ export const verifyRoutes: readonly Route<Cluster>[] = [
     name: 'verifyPins',
     method: 'POST',
     path: '/verify',
-    access: 'cluster:write',
+    access: ACTIONS.verify,
     isExtension: true,
     summary: 'Verifies the blocks of all pins on the peers that store them, and repairs corrupt and missing blocks',
     responses: [CHECKS, { status: 204, doc: 'The pinset is empty' }],
@@ -31,7 +31,7 @@ export const verifyRoutes: readonly Route<Cluster>[] = [
     name: 'verifyPin',
     method: 'POST',
     path: '/verify/{cid}',
-    access: 'cluster:write',
+    access: ACTIONS.verify,
     isExtension: true,
     summary: 'Verifies the blocks of one pin on the peers that store it, and repairs corrupt and missing blocks',
     params: { cid: cidParameter },

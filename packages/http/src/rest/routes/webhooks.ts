@@ -1,4 +1,4 @@
-import { Webhook, WebhookAttempt, WebhookInfo, WebhookSettings } from '@ipfs-cluster/api'
+import { ACTIONS, Webhook, WebhookAttempt, WebhookInfo, WebhookSettings } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
@@ -29,7 +29,7 @@ export const webhookRoutes: readonly Route<Cluster>[] = [
     name: 'webhookAdd',
     method: 'POST',
     path: '/webhooks',
-    access: 'admin:write',
+    access: ACTIONS['add-webhook'],
     isExtension: true,
     summary: 'Adds a webhook, and returns its signing secret once',
     body: { contentType: 'application/json', doc: 'Settings of the webhook', type: WebhookSettings },
@@ -42,7 +42,7 @@ export const webhookRoutes: readonly Route<Cluster>[] = [
     name: 'webhookRemove',
     method: 'DELETE',
     path: '/webhooks/{id}',
-    access: 'admin:write',
+    access: ACTIONS['remove-webhook'],
     isExtension: true,
     summary: 'Removes a webhook, and discards its pending events',
     params,
@@ -54,7 +54,7 @@ export const webhookRoutes: readonly Route<Cluster>[] = [
     name: 'webhookTest',
     method: 'POST',
     path: '/webhooks/{id}/test',
-    access: 'admin:write',
+    access: ACTIONS['test-webhook'],
     isExtension: true,
     summary: 'Sends one signed `webhook:test` event from this peer, without retries',
     params,

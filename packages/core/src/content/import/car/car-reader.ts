@@ -1,8 +1,8 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import { parseCar, RAW, verifyBlock } from '@ipfs-cluster/dag'
 import type { Car } from '@ipfs-cluster/dag'
-import { assertPinnable } from '@ipfs-cluster/dag/read'
-import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import { assertPinnable, decoding } from '@ipfs-cluster/dag/read'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 /**
  * Reads a CAR with at least one root, and verifies that its blocks match their CIDs and can be pinned.
@@ -18,7 +18,7 @@ export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8A
 async function* verified(blocks: Car['blocks']): Car['blocks'] {
   for await (const block of blocks) {
     verifyBlock(block)
-    if (block.cid.code !== RAW) await timeSliced(() => assertPinnable(block.cid, block.data)).catch(refuse)
+    if (block.cid.code !== RAW) await decoding(block.cid, block.data, assertPinnable).catch(refuse)
     yield block
   }
 }

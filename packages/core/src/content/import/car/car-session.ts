@@ -5,7 +5,7 @@ import { code as DAG_PB, decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import * as raw from 'multiformats/codecs/raw'
 import type { CID } from 'multiformats/cid'
-import { splitEntryPath } from '@ipfs-cluster/dag'
+import { ROOT_BYTES, splitEntryPath } from '@ipfs-cluster/dag'
 import { readCar } from './car-reader.ts'
 import type { Block } from '../../../ipfs/interface.ts'
 import type { AddEntry, EntrySession, SessionInit } from '../interface.ts'
@@ -45,6 +45,7 @@ export class CarSession implements EntrySession {
     if (roots.length > 1 && this.#init.singleRoot) {
       throw new ClusterError('ERR_BAD_CAR', 'only CAR files with a single root can be sharded')
     }
+    this.#init.memory?.charge(roots.length * ROOT_BYTES)
     const summary = await this.#putAll(blocks, roots)
     if (summary.blocks === 0) throw new ClusterError('ERR_BAD_CAR', 'the CAR has no blocks')
     this.#roots = roots
