@@ -20,6 +20,7 @@ const RELEASE = ['films', CHART, '--namespace', 'media', '--kube-version', '1.37
 
 const API_SECRET = 'films-ipfs-cluster-api'
 const PROXY = ['ipfsProxy=true', 'networkPolicy.proxyFrom[0].podSelector.matchLabels.app=web']
+const FOLLOWERS = ['networkPolicy.peersFrom[0].ipBlock.cidr=10.0.0.0/8']
 const GATEWAY = [
   ...['ipfs.embedded=true', 'gateway.enabled=true', 'gateway.hosts.www\\.test=alias:www'],
   ...['gateway.subdomainHosts[0]=cids.test', 'gateway.ingress.enabled=true', 'gateway.ingress.tlsSecret=tls']
@@ -34,7 +35,7 @@ const INSTALLATIONS: Readonly<Record<string, readonly string[]>> = {
   raft: ['consensus=raft', 'raft.firstPod=1'],
   'a single peer': ['replicas=1', 'topologySpreadConstraints=null'],
   'existing secrets': ['existingSecret=mine', 'api.existingSecret=users', 'pinningService=true', ...PROXY],
-  'no password': ['api.auth=false', 'networkPolicy.peersFrom[0].ipBlock.cidr=10.0.0.0/8'],
+  'no password': ['api.auth=false', ...FOLLOWERS, 'trustedPeers={12D3KooWa,12D3KooWb}'],
   'the outside': [
     'ingress.enabled=true',
     'ingress.host=films.example.org',
@@ -206,6 +207,12 @@ needs('helm').describe('the Helm chart', () => {
     )
   })
 
+  it('closes the IPFS proxy, and trusts only the listed peers', () => {
+    const all = variables([...PROXY, ...FOLLOWERS, 'trustedPeers={12D3KooWa,12D3KooWb}'])
+    expect(all).toContain('CLUSTER_CRDT_TRUSTEDPEERS=12D3KooWa,12D3KooWb')
+    expect(all.filter((each) => each.startsWith('CLUSTER_IPFSPROXY_BASICAUTHCREDENTIALS'))).toHaveLength(1)
+  })
+
   it('generates an API password for each installation', () => {
     const [one, other] = [manifests([]), manifests([])].map((all) => secretValue(all, API_SECRET, 'credentials'))
     expect(one).toMatch(/^admin:\w{32}$/)
@@ -251,7 +258,9 @@ needs('helm').describe('the Helm chart', () => {
     [['ipfsProxy=true', 'api.existingSecret=users'], 'networkPolicy.proxyFrom'],
     [[...PROXY, 'networkPolicy.enabled=false'], 'networkPolicy.proxyFrom'],
     [[...PROXY, 'service.type=LoadBalancer'], 'would expose the IPFS proxy'],
-    [[...PROXY, 'service.type=NodePort'], 'would expose the IPFS proxy']
+    [[...PROXY, 'service.type=NodePort'], 'would expose the IPFS proxy'],
+    [FOLLOWERS, 'could change the pinset and create administrators'],
+    [['consensus=raft', 'trustedPeers={12D3KooWa}'], 'Raft trusts every member']
   ])('refuses to expose an open API with %j', (values, message) => {
     expect(() => render(values)).toThrow(message)
   })

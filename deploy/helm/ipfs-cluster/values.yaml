@@ -71,9 +71,13 @@ imagePullSecrets: []
 # the chart generates a secret on the first install and keeps it across upgrades.
 existingSecret: ''
 
+# -- IDs of the peers that can change the pinset and the users, including all pods, or `['*']` for every peer that has the
+# secret. If empty, all peers are trusted, and the chart refuses `networkPolicy.peersFrom`.
+trustedPeers: []
+
 api:
-  # -- Require a password for the REST API and the Pinning Service API. Without one, anyone who can reach the Service can
-  # change the pinset, so the chart refuses an Ingress, a LoadBalancer and a NodePort.
+  # -- Require a password for the REST API, the Pinning Service API and the IPFS proxy. Without one, anyone who can reach
+  # the Service can change the pinset, so the chart refuses an Ingress, a LoadBalancer and a NodePort.
   auth: true
   # -- Name of a Secret that lists API users under the key `credentials`, such as `alice:password,bob:other`. If empty,
   # the chart generates a password for the user `admin` on the first install and keeps it across upgrades.
@@ -82,8 +86,8 @@ api:
 # -- Serve the Pinning Service API on port 9097.
 pinningService: false
 
-# -- Serve the IPFS proxy on port 9095. By default, it has no password and gives full control of the pinset and the IPFS
-# node, so it requires `networkPolicy.proxyFrom` and a Service of the type ClusterIP.
+# -- Serve the IPFS proxy on port 9095. Requires a Service of the type ClusterIP. List its clients in
+# `networkPolicy.proxyFrom`.
 ipfsProxy: false
 
 gateway:
@@ -123,7 +127,7 @@ networkPolicy:
   gatewayFrom: []
   # -- Allowed clients of the metrics endpoint. If empty, the policy allows pods in all namespaces.
   metricsFrom: []
-  # -- Cluster peers outside this release, such as followers.
+  # -- Cluster peers outside this release, such as followers. Requires `trustedPeers`.
   peersFrom: []
 
 metrics:

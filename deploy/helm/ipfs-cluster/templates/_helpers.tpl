@@ -55,12 +55,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- if and .Values.metrics.dashboard.enabled (not .Values.metrics.enabled) -}}
 {{- fail "metrics.dashboard.enabled requires metrics.enabled=true" -}}
 {{- end -}}
-{{- if .Values.ipfsProxy -}}
-{{- if ne $type "ClusterIP" -}}
-{{- fail (printf "service.type=%s would expose the IPFS proxy, which has no password by default: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
-{{- else if not (and .Values.networkPolicy.enabled .Values.networkPolicy.proxyFrom) -}}
-{{- fail "ipfsProxy would give every pod control of the pinset and the IPFS node, because the proxy has no password by default: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
+{{- if and .Values.ipfsProxy (not (and .Values.networkPolicy.enabled .Values.networkPolicy.proxyFrom)) -}}
+{{- fail "ipfsProxy controls the pinset and the IPFS node, and has no TLS: keep networkPolicy.enabled and list its clients in networkPolicy.proxyFrom" -}}
 {{- end -}}
+{{- if and .Values.ipfsProxy (ne $type "ClusterIP") -}}
+{{- fail (printf "service.type=%s would expose the IPFS proxy, which has no TLS: use ClusterIP, and ingress.enabled for the REST API" $type) -}}
+{{- end -}}
+{{- if and .Values.trustedPeers (eq .Values.consensus "raft") (ne (join "," .Values.trustedPeers) "*") -}}
+{{- fail "Raft trusts every member: set trustedPeers to [\"*\"], or use consensus=crdt" -}}
+{{- else if and .Values.networkPolicy.peersFrom (not .Values.trustedPeers) -}}
+{{- fail "every peer in networkPolicy.peersFrom that has the secret could change the pinset and create administrators: list the IDs of your own peers in trustedPeers, or set it to [\"*\"] to trust all" -}}
 {{- end -}}
 {{- end -}}
 
@@ -118,6 +122,9 @@ resources:
 {{- $_ := set $env "CLUSTER_LIMITS_STORAGE" (include "ipfs-cluster.storageLimit" .) -}}
 {{- $_ := set $env "CLUSTER_PEERADDRESSES" (printf "/dns4/%s/tcp/9096" (include "ipfs-cluster.peers" .)) -}}
 {{- $_ := set $env "CLUSTER_MDNSINTERVAL" "0s" -}}
+{{- if and .Values.trustedPeers (eq .Values.consensus "crdt") -}}
+{{- $_ := set $env "CLUSTER_CRDT_TRUSTEDPEERS" (join "," .Values.trustedPeers) -}}
+{{- end -}}
 {{- $_ := set $env "CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS" "/ip4/0.0.0.0/tcp/9094" -}}
 {{- if .Values.metrics.enabled -}}
 {{- $_ := set $env "CLUSTER_METRICS_PROMETHEUSENDPOINT" "/ip4/0.0.0.0/tcp/8888" -}}
@@ -144,6 +151,7 @@ resources:
 {{- $credentials := dict "name" (include "ipfs-cluster.apiSecretName" .) "key" "credentials" -}}
 {{- $_ := set $secrets "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS" $credentials -}}
 {{- $_ := set $secrets "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS" $credentials -}}
+{{- $_ := set $secrets "CLUSTER_IPFSPROXY_BASICAUTHCREDENTIALS" $credentials -}}
 {{- if not .Values.api.existingSecret -}}
 {{- /* For ipfs-cluster-ctl in the pod, which accepts a single user. */ -}}
 {{- $_ := set $secrets "CLUSTER_CREDENTIALS" $credentials -}}
