@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { readableSize } from '@ipfs-cluster/api'
 import { clusterClient, endpointOf } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { socketTransport } from '@ipfs-cluster/client/node'
@@ -63,7 +64,9 @@ export function quotaSuite(maxBytes: number): void {
     const { code, stdout, stderr } = await cluster
       .at(0)
       .ctl('--force-http', '--basic-auth', `large:${token}`, 'add', '--local', path)
-    expect(stdout + stderr).toContain(`quota exceeded: 0 of ${maxBytes} bytes are in use, and the upload needs`)
+    expect(stdout + stderr).toContain(
+      `quota exceeded: 0 bytes of ${readableSize(maxBytes)} are in use, and the upload needs`
+    )
     expect(code).not.toBe(0)
     expect((await root.access.user('large')).usage).toMatchObject({ pins: 0, bytes: 0 })
   })

@@ -40,6 +40,9 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   trash: (client) => client.trash.list(),
   untracked: (client) => client.untracked(),
   users: (client) => client.access.users(),
+  async *userRemove(client) {
+    yield* await client.access.removeUser('alice')
+  },
   tokens: (client) => client.access.tokens(),
   pinRequests: (client) => client.access.requests(),
   denylist: (client) => client.denylist.list(),

@@ -16,6 +16,8 @@ import { runProgram } from '../harness/process.ts'
 import { files, objectsOf, rpc, store } from './kubo-rpc.shared.ts'
 import type { RpcResponse } from './kubo-rpc.shared.ts'
 
+const CID_TEXT = /\b(Qm|ba)\w{40,}/
+
 /** Output of `ipfs commands --flags --enc=json`. */
 interface Command {
   Name: string
@@ -197,7 +199,9 @@ needs('kubo').describe("Kubo's commands through the IPFS proxy", () => {
     '%s pins in the cluster, and leaves no pin on the node after an unpin',
     async (target) => {
       const body = files({ a: target === 'dag/import/' ? (await newCar()).car : String(++counter) })
-      const [cid = ''] = /\b(Qm|ba)\w{40,}/.exec((await rpc(peer.ipfsProxy, target, body)).text) ?? []
+      const { text } = await rpc(peer.ipfsProxy, target, body)
+      expect(text).toMatch(CID_TEXT)
+      const [cid = ''] = CID_TEXT.exec(text) ?? []
       expect(await hasPin(peer, cid)).toBe(true)
       await hasStatus(peer, cid, ['pinned'])
       await rpc(peer.ipfsProxy, `pin/rm?arg=${cid}`)
