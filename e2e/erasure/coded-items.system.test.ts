@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, defaultPinOptions, PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { AddParams, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { withAddLease, convertedPinsOf } from '../../packages/core/src/state/child-pin-metadata.ts'
+import { convertedPinsOf, leaseHolderOf, withAddLease } from '../../packages/core/src/state/child-pin-metadata.ts'
 import type { AddEntry } from '../../packages/core/src/content/import/interface.ts'
 import { readIndex, readLists } from '../../packages/lib/erasure/src/index.ts'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -74,6 +74,10 @@ describe('the shards of an erasure-coded pin', () => {
     const index = shards.values().find(({ reference }) => reference === null)!
     await peer.consensus.logPin(withAddLease(index, PEER))
     await peer.scanned()
+    // A scan only queues the key for its controller.
+    await until('the lease has ended', async () =>
+      (await peer.pinsOf('shard-pin')).values().every((pin) => leaseHolderOf(pin) === undefined)
+    )
     expect(await peer.pinsOf('shard-pin')).toEqual(shards)
   })
 })
