@@ -50,7 +50,12 @@ describe('adds', () => {
     const uploads = new Set(await Promise.all(Array.from({ length: 20 }, () => requests.reserve())))
     for (let byte = 0; byte < 100; byte++) {
       for (const upload of uploads) {
-        await Promise.try(() => upload.grow(1)).catch(() => uploads.delete(upload) && upload[Symbol.asyncDispose]())
+        try {
+          upload.grow(1)
+        } catch {
+          uploads.delete(upload)
+          await upload[Symbol.asyncDispose]()
+        }
       }
     }
     expect(uploads.size).toBe(1)

@@ -102,14 +102,20 @@ const call: fc.Arbitrary<Send> = fc.oneof(
   )
 )
 
-/** The entries of a backup, without header and footer. */
+/** The entries of a backup, without header and footer, and without the creator that a restore adds. */
 async function entriesOf({ root }: ServedPeer): Promise<unknown[]> {
   const { lines } = await root.rest('GET /backup')
   expect(lines.at(-1).warnings).toBeUndefined()
   return lines
     .slice(1, -1)
     .filter(({ versions }) => versions === undefined)
-    .map(({ key, value, pin, requests }) => [key, value, pin?.cid, pin?.name, requests])
+    .map(({ key, value, pin, requests }) => [
+      key,
+      value?.replace(',"created_via":["root"]', ''),
+      pin?.cid,
+      pin?.name,
+      requests
+    ])
 }
 
 it('stores only what it can list, back up and restore', async () => {

@@ -13,11 +13,18 @@ const IDENTITY = 0x00
 const RAW = 0x55
 const LEAVES = 5000
 
+const ON_DISK = { segments: {} } as Pick<BlockStore, 'segments'>
+
 /** A DAG with many leaves. The store responds immediately, as if the index was in memory. */
 function wideDag(): { blocks: Blocks; root: CID } {
   const leaves = Array.from({ length: LEAVES }, (_, i) => CID.createV1(RAW, digest(Buffer.from(`${i}`), SHA2_256)))
   const bytes = dagCbor.encode(leaves)
-  const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes, size: async () => 1 }
+  const store: Partial<BlockStore> = {
+    ...ON_DISK,
+    recent: new RecentBlocks(1000),
+    get: async () => bytes,
+    size: async () => 1
+  }
   return {
     blocks: new Blocks({ store: store as BlockStore }),
     root: CID.createV1(dagCbor.code, digest(bytes, SHA2_256))
@@ -63,7 +70,7 @@ describe('a walk of stored blocks', () => {
     const linking = CID.createV1(dagCbor.code, digest(dagCbor.encode([inline[0]]), IDENTITY))
     const bytes = dagCbor.encode([...inline, linking])
     const root = CID.createV1(dagCbor.code, digest(bytes, SHA2_256))
-    const store: Partial<BlockStore> = { recent: new RecentBlocks(1000), get: async () => bytes }
+    const store: Partial<BlockStore> = { ...ON_DISK, recent: new RecentBlocks(1000), get: async () => bytes }
     const visited: CID[] = []
     await walk(new Blocks({ store: store as BlockStore }), root, { onBlock: (cid) => visited.push(cid) })
     expect(visited.map(String)).toEqual([root, linking].map(String))
