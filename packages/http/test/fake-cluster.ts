@@ -138,6 +138,7 @@ export class FakeCluster implements Cluster {
   constructor() {
     this.state = {
       get: async (cid) => this.#find(cid),
+      lookup: async (cid) => this.#find(cid) ?? (this.stored.has(cidToText(cid)) ? 'damaged' : undefined),
       has: async (cid) => this.stored.has(cidToText(cid)),
       getStored: async (keys) => {
         const pins = new Map([...this.stored.values()].map((pin) => [pin.key, pin]))

@@ -147,9 +147,11 @@ export interface AllocationCounts {
 export interface PinState {
   /**
    * @returns undefined if the CID is not pinned, or if its pin is damaged. Before you release content because there is
-   * no pin, check with {@link has}.
+   * no pin, use {@link lookup}.
    */
   get(cid: CID, options?: AbortOptions): Promise<Pin | undefined>
+  /** Tells a damaged pin from an absent one. {@link get} and then {@link has} cannot: the pin may arrive in between. */
+  lookup(cid: CID, options?: AbortOptions): Promise<Pin | 'damaged' | undefined>
   has(cid: CID, options?: AbortOptions): Promise<boolean>
   /** Encoded pins by key, in the same order. Skips absent ones. */
   getStored(keys: readonly string[], options?: AbortOptions): Promise<readonly StoredPin[]>

@@ -81,6 +81,11 @@ export class DatastorePinState implements PinState {
     return value && this.#tryRead(cid, value)
   }
 
+  async lookup(cid: CID, options: AbortOptions = {}): Promise<Pin | 'damaged' | undefined> {
+    const value = await this.#datastore.get(this.#keyOf(pinKey(cid)), options)
+    return value && (this.#tryRead(cid, value) ?? 'damaged')
+  }
+
   has(cid: CID, options: AbortOptions = {}): Promise<boolean> {
     return this.#datastore.has(this.#keyOf(pinKey(cid)), options)
   }

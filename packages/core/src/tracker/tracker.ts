@@ -290,13 +290,12 @@ export class StatelessTracker implements PinTracker {
   async #statusOfPin(cid: CID, options: AbortOptions): Promise<PinInfo> {
     let pin: Pin | undefined
     try {
-      pin = await this.#components.state.get(cid, options)
+      const found = await this.#components.state.lookup(cid, options)
+      pin = found === 'damaged' ? undefined : found
       const known = this.#operationInfo(cid, pin)
       if (known !== undefined) return known
-      if (pin === undefined) {
-        if (await this.#components.state.has(cid, options)) throw unreadablePin(cid)
-        return unpinnedInfo(cid, this.#source(), Time.now())
-      }
+      if (found === 'damaged') throw unreadablePin(cid)
+      if (pin === undefined) return unpinnedInfo(cid, this.#source(), Time.now())
       const info = this.#infoWithoutIpfs(pin)
       if (info !== undefined) return info
       const held = await this.#components.ipfs.pinStatus(pin, options)

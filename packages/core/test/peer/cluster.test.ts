@@ -378,6 +378,15 @@ describe('an unreadable pin', () => {
       const pin = await get(cid)
       return pin?.name === 'unreadable' ? undefined : pin
     }
+    state.lookup = async (cid) => (await state.get(cid)) ?? (state.now(cid) && 'damaged')
+  })
+
+  it('is not mistaken for one that arrives during a read', async () => {
+    const { state } = peer.consensus
+    const lookup = state.lookup.bind(state)
+    state.lookup = (cid) => lookup(cid).finally(() => state.put(testPin(cid)))
+    await expect(peer.cluster.pinGet(testCid(2))).rejects.toMatchObject({ code: 'ERR_NOT_PINNED' })
+    expect((await peer.cluster.status(testCid(3), { local: true })).peerMap[PEER]?.status).toBe('unpinned')
   })
 
   it('is reported as such', async () => {

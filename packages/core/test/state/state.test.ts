@@ -53,6 +53,13 @@ describe('a pinset over a datastore', () => {
     expect([await state.has(cidOf(1)), await state.has(cidOf(9)), await state.count()]).toEqual([true, false, 7])
   })
 
+  it('tells a damaged pin from an absent one', async () => {
+    await store(1)
+    await datastore.batch([{ type: 'put', key: `/r/${pinKey(cidOf(1))}/v`, value: Uint8Array.of(255) }])
+    const found = await Promise.all([0, 1, 2].map((n) => state.lookup(cidOf(n))))
+    expect(found).toMatchObject([{ name: 'pin 0' }, 'damaged', undefined])
+  })
+
   it('lists all pins in the order of their keys, in batches of bounded size', async () => {
     const keys = await store(2500)
     const batches = await Array.fromAsync(state.listStored())

@@ -78,6 +78,10 @@ export class FakeState implements PinState {
     return this.now(cid)
   }
 
+  async lookup(cid: CID): Promise<Pin | 'damaged' | undefined> {
+    return this.now(cid)
+  }
+
   /** Returns the current pin. */
   now(cid: CID): Pin | undefined {
     return this.#pins.get(cid.toString())

@@ -37,7 +37,7 @@ const RECURSIVE = -1
 export interface ProvisionalPinsComponents {
   log: Logger
   peerId: PeerId
-  state: Pick<PinState, 'get' | 'has'>
+  state: Pick<PinState, 'get' | 'lookup'>
   ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus'>
   localTrash: Pick<LocalTrash, 'get' | 'beforePin' | 'discard'>
   datastore: LedgerStore
@@ -182,8 +182,8 @@ export class ProvisionalPins implements Controller, Startable {
   /** True as well for a pin that cannot be decoded. */
   async #isPinned(cid: CID, options: AbortOptions): Promise<boolean> {
     const { state } = this.#components
-    const pin = await state.get(cid, options)
-    return pin === undefined ? state.has(cid, options) : this.#isForThisPeer(pin)
+    const pin = await state.lookup(cid, options)
+    return pin === 'damaged' || (pin !== undefined && this.#isForThisPeer(pin))
   }
 
   #onPin(pin: Pin): void {

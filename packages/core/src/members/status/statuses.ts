@@ -256,8 +256,8 @@ export class Statuses {
   /** The pin of a CID. One that cannot be decoded may be allocated to any peer. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const { state } = this.#components
-    const pin = await state.get(cid, options)
-    if (pin !== undefined || !(await state.has(cid, options))) return pin
+    const pin = await state.lookup(cid, options)
+    if (pin !== 'damaged') return pin
     return { ...emptyPin(cid), replicationFactorMin: -1, replicationFactorMax: -1 }
   }
 

@@ -36,7 +36,7 @@ const EXPIRED = 'it has expired. To restore it without an expiry, add --expired'
 const AS_REPLICAS = 'restored as replicas, because its shards are not on the IPFS nodes'
 
 export interface ContentRestoreComponents {
-  state: Pick<PinState, 'get' | 'has'>
+  state: Pick<PinState, 'get' | 'lookup' | 'has'>
   records: Records
   ipfs: Pick<IpfsConnector, 'getBlock'>
   removalGate: Pick<RemovalGate, 'now'>
@@ -161,7 +161,8 @@ export class ContentRestore {
   async #pin(cid: CID, content: BackupContent, missing: Missing): Promise<Outcome> {
     const { state, records, denials, owners, pinning } = this.#components
     const [{ pin, size }, key, options] = [content, pinKey(cid), this.#options]
-    const current = await state.get(cid, options)
+    const found = await state.lookup(cid, options)
+    const current = found === 'damaged' ? undefined : found
     const saved = pin !== undefined && this.#init.includesOperator ? retentionOf(pin).claim : -Infinity
     const hasExpired = saved > -Infinity && this.#hasPassed(saved)
     const claim = hasExpired ? (this.#init.expired === true ? Infinity : -Infinity) : saved
@@ -177,7 +178,7 @@ export class ContentRestore {
     if (!lacksClaim && !lacksPin && missing.requests.length === 0)
       return { outcome: reason === '' ? 'present' : 'skipped', reason }
     if (this.#init.wasDenied(cid) || (await denials.denies(cid))) return { outcome: 'skipped', reason: 'it is denied' }
-    if (current === undefined && (await state.has(cid, options))) throw unreadablePin(cid)
+    if (found === 'damaged') throw unreadablePin(cid)
     const shards = current === undefined && pin?.type === 'meta-pin' ? await this.#findShards(pin, content) : undefined
     const outcome: Outcome = { outcome: 'restored', reason: shards?.length === 0 ? AS_REPLICAS : reason }
     if (this.#init.dryRun === true) return outcome

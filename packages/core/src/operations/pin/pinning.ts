@@ -117,11 +117,10 @@ export class Pinning {
 
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   async get(cid: CID, options?: AbortOptions): Promise<Pin> {
-    return (await this.#components.consensus.state.get(cid, options)) ?? this.#throwMissing(cid, options)
-  }
-
-  async #throwMissing(cid: CID, options?: AbortOptions): Promise<never> {
-    throw (await this.#components.consensus.state.has(cid, options)) ? unreadablePin(cid) : notPinned()
+    const pin = await this.#components.consensus.state.lookup(cid, options)
+    if (pin === undefined) throw notPinned()
+    if (pin === 'damaged') throw unreadablePin(cid)
+    return pin
   }
 
   async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {
@@ -187,7 +186,7 @@ export class Pinning {
     const { writer, denials } = this.#components
     if (create) await denials.check(cid)
     const edit = async (existing: Pin | undefined): Promise<Pin> => {
-      const current = existing ?? (create ? emptyPin(cid) : await this.#throwMissing(cid))
+      const current = existing ?? (create ? emptyPin(cid) : await this.get(cid))
       // The expiry of an operator applies to their claim, and creates one.
       const { claim, end } = retentionOf(current)
       const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
@@ -276,7 +275,8 @@ export class Pinning {
     )
     const edit = async (read: Pin | undefined): Promise<Pin> => {
       // An unreadable pin may be that of an operator.
-      const existing = read ?? ((await consensus.state.has(cid, options)) ? await this.get(cid, options) : undefined)
+      const existing = read ?? (await consensus.state.lookup(cid, options))
+      if (existing === 'damaged') throw unreadablePin(cid)
       if (existing !== undefined) {
         const kept = keptForRequest(existing, origins)
         // The policy of former owners does not apply to the new one.
@@ -452,7 +452,7 @@ export class Pinning {
   /** Replaces a converted pin. Options that changed during the conversion are kept. */
   async #convert(rootPin: Pin, options: AbortOptions): Promise<void> {
     const edit = async (read: Pin | undefined): Promise<Pin> => {
-      const existing = read ?? (await this.#throwMissing(rootPin.cid, options))
+      const existing = read ?? (await this.get(rootPin.cid, options))
       const { replacedBy } = controlOf(existing)
       const labeled = withControl(withLabels({ ...rootPin, timestamp: Time.now() }, existing), { replacedBy })
       const wanted = this.#pinPolicies.converted(labeled, rootPin)

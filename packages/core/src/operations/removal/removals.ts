@@ -30,7 +30,7 @@ const MAX_NAMED = 5
 
 export interface RemovalsComponents {
   log: Logger
-  state: Pick<PinState, 'get' | 'has'>
+  state: Pick<PinState, 'get' | 'lookup' | 'has'>
   records: Records
   writer: PinWriter
   removalGate: Pick<RemovalGate, 'allows' | 'sync' | 'now'>
@@ -74,8 +74,9 @@ export class Removals {
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
       for (;;) {
-        const [read, owners] = await Promise.all([state.get(cid, options), this.#components.owners.list(cid)])
-        const isPinned = read !== undefined || (await state.has(cid, options))
+        const [found, owners] = await Promise.all([state.lookup(cid, options), this.#components.owners.list(cid)])
+        const isPinned = found !== undefined
+        const read = found === 'damaged' ? undefined : found
         if (!isPinned && !(force && owners.length > 0)) throw notPinned()
         const pin: Pin = read ?? { ...emptyPin(cid), type: 'bad-type' }
         checkUnpin(pin)

@@ -10,8 +10,8 @@ export function whyUnstorable(pin: Pin): string | undefined {
     assertDigestLimit(pin.cid)
     const bytes = encodePin(pin)
     const stored = decodePin(bytes, pinKeyToCid(pinKey(pin.cid)))
-    if (stored.replicationFactorMin !== pin.replicationFactorMin) return 'a replication factor is out of range'
-    if (stored.replicationFactorMax !== pin.replicationFactorMax) return 'a replication factor is out of range'
+    const factors = ['replicationFactorMin', 'replicationFactorMax'] as const
+    if (factors.some((factor) => stored[factor] !== pin[factor])) return 'a replication factor is out of range'
     const restored = Pin.fromJSON(parseJSON(Pin.toText(stored)))
     return Buffer.compare(encodePin(restored), bytes) === 0 ? undefined : 'a value changes when it is decoded'
   } catch (err) {

@@ -64,7 +64,7 @@ export type ReleaseCheck = (
 export interface OperationRunnerComponents {
   log: Logger
   peerId: PeerId
-  state: Pick<PinState, 'get' | 'has'>
+  state: Pick<PinState, 'get' | 'lookup'>
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'ready'>
   checkRelease: ReleaseCheck
   share?: PinShare | undefined
@@ -292,8 +292,9 @@ export class OperationRunner {
   async #release(operation: Operation, cid: CID, signal: AbortSignal): Promise<string | undefined> {
     const { state, ipfs, checkRelease, share } = this.#components
     if (share !== undefined && (await share.release(cid, { signal: this.#stopped.signal }))) return undefined
-    const pin = await state.get(cid, { signal })
-    if (pin === undefined) return (await state.has(cid, { signal })) ? 'its pin cannot be decoded' : undefined
+    const pin = await state.lookup(cid, { signal })
+    if (pin === undefined) return undefined
+    if (pin === 'damaged') return 'its pin cannot be decoded'
     const isHeld = async (maxDepth: number): Promise<boolean> =>
       isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal }), maxDepth)
     // The content of a sharded pin was pinned recursively. An earlier pin may have had another depth than this one.
@@ -343,11 +344,11 @@ export class OperationRunner {
     if (retryStore === undefined) return
     this.#hasStoredUnpins = false
     for await (const stored of retryStore.load(options)) {
-      const pins = await Promise.all(stored.map(({ key }) => state.get(cidOfKey(key), options)))
+      const pins = await Promise.all(stored.map(({ key }) => state.lookup(cidOfKey(key), options)))
       for (const [i, each] of stored.entries()) {
         const pin = pins[i]
         // A pin that cannot be decoded is reported elsewhere; its record is kept.
-        if (pin === undefined && (await state.has(cidOfKey(each.key), options))) continue
+        if (pin === 'damaged') continue
         options.signal?.throwIfAborted()
         this.#resume(each, pin)
       }

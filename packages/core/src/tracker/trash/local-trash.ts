@@ -55,7 +55,7 @@ const SHARD_OWNER = '_shards'
 export interface LocalTrashComponents {
   peerId: PeerId
   datastore: Datastore
-  state: Pick<PinState, 'get' | 'has' | 'getStored'>
+  state: Pick<PinState, 'get' | 'lookup' | 'has' | 'getStored'>
   records: Pick<Records, 'get' | 'getMany' | 'has' | 'hasDenials'>
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'pins' | 'getBlock' | 'dagSize'>
   /** True while an upload needs the pin of the IPFS node. */
@@ -207,8 +207,9 @@ export class LocalTrash implements Startable {
   /** True unless the pinset has a pin that takes the place of an entry. */
   async #isUnreplaced(cid: CID, entry: LocalEntry): Promise<boolean> {
     const { state } = this.#components
-    const current = await state.get(cid)
-    return current === undefined ? !(await state.has(cid)) : isLesser(current) && !isLesser(trashedPin(cid, entry.pin))
+    const current = await state.lookup(cid)
+    if (current === undefined) return true
+    return current !== 'damaged' && isLesser(current) && !isLesser(trashedPin(cid, entry.pin))
   }
 
   /** Frees the content of an entry. @returns the entry, unless it is absent or has not met the condition */

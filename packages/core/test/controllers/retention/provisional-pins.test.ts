@@ -116,7 +116,7 @@ it.each<[string, (isActive: boolean) => unknown]>([
   await pins.putBlocks([block(2, true)], { uploader: OTHER_PEER })
   await pins.putBlocks([block(2, true)])
   await stop()
-  const lookups = jest.spyOn(state, 'has')
+  const lookups = jest.spyOn(state, 'lookup')
   await start(1)
   await until('the pin is checked after its timeout', () => lookups.mock.calls.length > 3 || node.unpinned.length > 0)
   expect(node.unpinned).toEqual([])
