@@ -10,13 +10,9 @@ const OWNED = 'imported'
 const SOURCE = 'imported-from:'
 /** The expiry that pruning has set, in Unix seconds. */
 const PRUNED = 'imported-expiry'
-const VIA = 'imported-via'
-
-/** Metadata of a pin whose content was uploaded from a gateway. */
-export const UPLOADED: Readonly<Record<string, string>> = { [VIA]: 'gateway' }
 
 /** Keys that control a cluster, and that a source therefore must not set. */
-const NOT_COPIED = new Set([POLICY_KEY, OWNED, PRUNED, VIA, ''])
+const NOT_COPIED = new Set([POLICY_KEY, OWNED, PRUNED, ''])
 
 /** The metadata of a new pin. */
 export function metadataFor({ cid, metadata }: SourcePin, label: string): Record<string, string> {
@@ -35,10 +31,6 @@ export function isListedBy(pin: Pin, label: string): boolean {
   return pin.metadata?.[SOURCE + label] === 'listed' && isImported(pin)
 }
 
-export function isUploaded(pin: Pin): boolean {
-  return pin.metadata?.[VIA] !== undefined && isImported(pin)
-}
-
 /** True if the pin keeps all blocks that a pin with this mode would keep. */
 export function covers(pin: Pin, mode: PinMode): boolean {
   return pin.type === 'meta-pin' || (pin.type === 'pin' && (pin.mode === 'recursive' || mode === 'direct'))
@@ -49,7 +41,7 @@ export function changesIfListed(pin: Pin, label: string, mode: PinMode): PinChan
   const pruned = pin.metadata?.[PRUNED]
   if (!isImported(pin) || (isListedBy(pin, label) && pruned === undefined && covers(pin, mode))) return undefined
   return {
-    metadata: { [SOURCE + label]: 'listed', [PRUNED]: null, ...(!covers(pin, mode) && { [VIA]: null }) },
+    metadata: { [SOURCE + label]: 'listed', [PRUNED]: null },
     ...(pruned === String(pin.expireAt.seconds) && { expireAt: Time.ZERO }),
     ...(!covers(pin, mode) && { mode })
   }

@@ -1,4 +1,4 @@
-import { plainReason, withPinChanges } from '@ipfs-cluster/api'
+import { plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { TransportError } from '@ipfs-cluster/client'
@@ -7,7 +7,7 @@ import pMap from 'p-map'
 import { messageOf } from '../arguments/parse.ts'
 import type { Gateway } from './gateway.ts'
 import type { ImportRun } from './interface.ts'
-import { changesIfListed, covers, isImported, isListedBy, isUploaded, UPLOADED } from './ownership.ts'
+import { changesIfListed, covers, isImported, isListedBy } from './ownership.ts'
 
 /** Pins in memory, and in one batch request. */
 export const BATCH_SIZE = 1000
@@ -54,9 +54,8 @@ async function transferOne(run: ImportRun, wanted: Pin): Promise<void> {
   }
 }
 
-async function upload(run: ImportRun, gateway: Gateway, wanted: Pin): Promise<void> {
+async function upload(run: ImportRun, gateway: Gateway, pin: Pin): Promise<void> {
   const { destination } = run
-  const pin = withPinChanges(wanted, { metadata: UPLOADED })
   // An upload always pins recursively, so a direct pin needs a second request.
   const noPin = pin.mode === 'direct'
   if (noPin && !destination.isOperator) throw new Error('the role "user" cannot create direct pins. Ask an operator')
@@ -86,8 +85,8 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
     if (!isDryRun) pin = await destination.change(pin, changes)
     report.record('updated', pin)
   }
-  // The peers of a pending upload have the blocks already.
-  const hasSource = gateway === undefined ? !lacksOrigins(pin, wanted) : isUploaded(pin)
+  // An earlier upload is no source: after a restore, its blocks are gone.
+  const hasSource = gateway === undefined && !lacksOrigins(pin, wanted)
   const needsContent = shortfall === 'missing' || (shortfall === 'pending' && !hasSource)
   if (!needsContent || pin.type !== 'pin') return
   if (!isDryRun) await retry(run, wanted, pin)
@@ -99,8 +98,7 @@ async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
   await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
   const current = await destination.get(pin.cid)
   // The addresses of the source may have changed.
-  if (current !== undefined && isImported(current))
-    await destination.change(current, { ...(origins?.length && { origins }), ...(gateway && { metadata: UPLOADED }) })
+  if (current !== undefined && isImported(current) && origins?.length) await destination.change(current, { origins })
   else if (current !== undefined && gateway === undefined && lacksOrigins(current, wanted))
     await destination.change(current, { origins: [...(origins ?? []), ...(current.origins ?? [])] })
   await destination.recover(pin)

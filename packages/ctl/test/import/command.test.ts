@@ -229,7 +229,7 @@ describe('--gateway', () => {
       return attempts++ === 0 ? reply(429, '', { 'retry-after': '0' }) : car(leaf, leaf)
     })
     const flags = `--gateway ${urlOf(gateway)}`
-    expect(await imported(flags, lines, token)).toMatchObject({ stderr: '', added: 1, retried: 1 })
+    expect(await imported(`${flags} --wait`, lines, token)).toMatchObject({ stderr: '', added: 1, retried: 1 })
     expect(await imported(`${flags} --wait`, lines, token)).toMatchObject({ status: 0, complete: 2, bytes: 0 })
     for (const leaf of leaves) expect(await contentOf(leaf)).toBe(Buffer.from(leaf.data).toString())
   })
