@@ -55,7 +55,7 @@ const PACKAGES = {
   http: ['api', 'config', 'core', 'dag', 'ipfs-node', 'multipart', 'p2p', 'runtime'],
   ctl: ['api', 'cli-kit', 'client', 'dag', 'runtime'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],
-  service: ['api', 'cli-kit', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
+  service: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
   follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime'],
   simulator: [
     'api',

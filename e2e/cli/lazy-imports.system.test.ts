@@ -50,6 +50,7 @@ const SCENARIOS: Record<string, Scenario> = {
     expect((await peer.service(['doctor'])).stdout).toContain('service.json is valid')
     const raft = await cluster.make(OUR_BINS, { init: ['--consensus', 'raft'] })
     await output(raft.service(['state', 'export']))
+    expect((await peer.service(['--config', 'joined', 'init', '--join', 'icj_cut'])).stderr).toContain('mistyped')
 
     const { path } = stack.use(temporaryDirectory())
     const url = stack.use(await Publisher.start(path)).publish('template.json', templateOf(peer))

@@ -5,7 +5,6 @@ import { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ipfsPins, pin, pinnedCids } from '../harness/pins.ts'
-import type { Outcome } from '../harness/process.ts'
 import { Program } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
 
@@ -31,7 +30,7 @@ describe('a peer that trusts only one of the others', () => {
   it('logs the missing trust once, as do the other peers', async () => {
     await careful.daemon.waitFor(new RegExp(`this peer does not trust .*${untrusted.id}`))
     for (const peer of [untrusted, leaving]) {
-      await peer.daemon.waitFor(new RegExp(`not trusted by peer3 \\(${careful.id}\\).* trust ${peer.id}`))
+      await peer.daemon.waitFor(new RegExp(`not trusted by peer3 \\(${careful.id}\\).*--trust ${peer.id}`))
       expect(peer.daemon.stderr.match(/not trusted by/g)).toHaveLength(1)
     }
     expect(friend.daemon.stderr).not.toContain('trusted by')
@@ -49,7 +48,7 @@ describe('a peer that trusts only one of the others', () => {
     expect(status.stderr).toContain(`allocated to ${careful.id}, which did not respond`)
 
     const { stdout } = await untrusted.ctl('status', '--why', cid)
-    expect(stdout).toMatch(/\npeer3 .*\n? +the peer does not trust peer1, .*ipfs-cluster-service trust 12D3/)
+    expect(stdout).toMatch(/\npeer3 .*\n? +the peer does not trust peer1, .*ipfs-cluster-ctl peers set --trust 12D3/)
     expect(stdout).toMatch(/peer1 +yes +already has a replica/)
     expect(stdout).toMatch(/peer3 +yes +already allocated/)
     expect(stdout).toMatch(/\npeer0 +\w+ +pinned on peer1\n/)
@@ -71,10 +70,10 @@ describe('a peer that trusts only one of the others', () => {
 
   it('is reported by doctor on both sides', async () => {
     const own = await careful.service(['doctor'])
-    expect(own.stdout).toMatch(new RegExp(`warn {2}trust +this peer does not trust .*${untrusted.id}`))
+    expect(own.stdout).toMatch(new RegExp(`warn {2}trust +peer3 does not trust .*\n.*${untrusted.id}`))
     expect(own.stdout).toMatch(/\n\d+ problems?: \d+ fail, \d+ warn\n$/)
     const other = await untrusted.service(['doctor'])
-    expect(other.stdout).toMatch(/warn {2}trust +peer3 \(12D3\w+\) does not trust this peer/)
+    expect(other.stdout).toMatch(/warn {2}trust +peer3 does not trust .*peer1/)
   })
 
   it('blocks a drain with an explanation until it trusts all peers', async () => {
@@ -88,11 +87,11 @@ describe('a peer that trusts only one of the others', () => {
     for (const peer of [careful, leaving]) await until(async () => holdsAll(peer, cids))
 
     const draining = ctl(friend, 'peers', 'drain', '--wait', leaving.id)
-    await draining.waitFor(/delayed: peer3 \(12D3\w+\) does not trust peer[12] .*ipfs-cluster-service trust 12D3/)
+    await draining.waitFor(
+      /delayed: peer3 \(12D3\w+\) does not trust peer[12] .*ipfs-cluster-ctl peers set --trust 12D3/
+    )
     expect(draining.running).toBe(true)
-    expect(await trustAll(careful)).toMatchObject({ code: 0 })
-    await careful.stop()
-    await careful.start()
+    expect(await careful.ctl('peers', 'set', '--trust', untrusted.id, leaving.id)).toMatchObject({ code: 0 })
     expect(await draining.exited).toBe(0)
     expect(draining.stdout).toMatch(/^peer2: 12 of 12 pins moved/m)
     await until(async () => holdsAll(careful, cids))
@@ -103,10 +102,6 @@ describe('a peer that trusts only one of the others', () => {
 
 async function holdsAll(peer: Peer, cids: readonly string[]): Promise<boolean> {
   return new Set(cids).isSubsetOf(new Set(await ipfsPins(peer.ipfsRpc)))
-}
-
-async function trustAll(peer: Peer): Promise<Outcome> {
-  return peer.service(['trust', 'all'])
 }
 
 /** A command that is watched while it runs. */

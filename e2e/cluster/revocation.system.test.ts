@@ -11,15 +11,17 @@ import { until } from '../harness/until.ts'
 
 // These tests follow docs/how-to/revoke-a-peer.md and the guides that it links to.
 
-it('CRDT: revokes a peer without a restart although all are trusted, and trusts it again', async () => {
+it('CRDT: revokes a peer without a restart although all are trusted', async () => {
   await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
-  const [own, other] = [await cluster.add(), await cluster.add()]
+  const [own, third, other] = [await cluster.add(), await cluster.add(), await cluster.add()]
   await replicate(other, own, 'before')
 
-  await untrust(own, other.id)
+  await revoke(own, other.id)
+  await third.daemon.waitFor(/is now revoked/)
   const refused = rawCid('refused').toString()
-  await pin(other, refused)
   const expectRefused = async (name: string): Promise<void> => {
+    // The peer refuses the pin itself once it has learned of its revocation.
+    await pin(other, refused).catch(() => {})
     // The revoked peer still follows. Its earlier change would have arrived by then.
     await replicate(own, other, name)
     expect(await pinnedCids(own)).not.toContain(refused)
@@ -29,9 +31,7 @@ it('CRDT: revokes a peer without a restart although all are trusted, and trusts 
   await own.stop()
   await cluster.join(own)
   await expectRefused('after the restart')
-
-  expect(await own.service(['trust', other.id])).toMatchObject({ code: 0 })
-  await until(async () => (await pinnedCids(own)).has(refused))
+  expect((await own.ctl('peers', 'set', '--trust', other.id)).stdout).toContain('permanent')
 })
 
 it('CRDT: applies trust to a running peer, and keeps its pins with a new secret and identity', async () => {
@@ -41,12 +41,11 @@ it('CRDT: applies trust to a running peer, and keeps its pins with a new secret 
   await own.start()
   const kept = await replicate(first, own, 'kept')
 
-  const old = first.id
-  await untrust(own, old)
+  await revoke(own, first.id)
   await first.stop()
   await replaceIdentity(first)
   await first.start('ready', ['--bootstrap', own.swarmAddress])
-  expect(await own.service(['trust', first.id])).toMatchObject({ code: 0 })
+  expect(await own.ctl('peers', 'set', '--trust', first.id)).toMatchObject({ code: 0 })
   await replicate(first, own, 'new identity')
 
   await replaceSecret([first, own])
@@ -61,9 +60,8 @@ it('Raft: a revoked member cannot return, until it has the new secret and a new 
   const [a, b, revoked] = [await add(), await add(), await add()]
   const kept = await replicate(revoked, a, 'kept')
 
-  for (const peer of [a, b]) await untrust(peer, revoked.id)
+  await revoke(a, revoked.id)
   await expect(pin(revoked, rawCid('refused'))).rejects.toThrow()
-  expect(await a.ctl('peers', 'rm', revoked.id)).toMatchObject({ code: 0 })
   await revoked.dispose()
   await revoked.start('rest', ['--bootstrap', a.swarmAddress])
   await revoked.daemon.waitFor(/was not added: it is revoked/)
@@ -88,9 +86,8 @@ async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
   return cid
 }
 
-async function untrust(peer: Peer, id: string): Promise<void> {
-  expect(await peer.service(['untrust', id])).toMatchObject({ code: 0 })
-  await peer.daemon.waitFor(new RegExp(`revoked peers: ${id}`))
+async function revoke(peer: Peer, id: string): Promise<void> {
+  expect(await peer.ctl('peers', 'rm', '--revoke', id)).toMatchObject({ code: 0 })
 }
 
 async function replaceIdentity(peer: Peer): Promise<void> {
@@ -113,10 +110,9 @@ function setSecret(peer: Peer): void {
 
 it('keeps all revocations of commands that run at the same time', async () => {
   await using cluster = new TestCluster()
-  const peer = await cluster.make()
+  const peer = await cluster.add()
   const ids = await Promise.all(Array.from({ length: 8 }, async () => (await createIdentity()).id))
-  const runs = await Promise.all(ids.map((id) => peer.service(['untrust', id])))
-  expect(runs.map(({ code }) => code)).toEqual(ids.map(() => 0))
-  const revoked = readFileSync(join(peer.directory, 'peer', 'revoked_peers'), 'utf8')
+  await Promise.all(ids.map((id) => revoke(peer, id)))
+  const revoked = readFileSync(join(peer.directory, 'peer', 'facts.json'), 'utf8')
   expect(ids.filter((id) => !revoked.includes(id))).toEqual([])
 })

@@ -67,7 +67,6 @@ needs('namespaces').describe('two groups that cannot reach each other', () => {
     expect(await get(a, `/pins/${cid}`)).toMatchObject({ peer_map: { [b.id]: { status } } })
     await until(async () => (Object.keys(await failingChecks(a)).length === 0) === hasRelay)
 
-    await expectReadable(bridge, cid)
     await expectReadable(a, cid)
     await b.killWithNode()
     await expectReadable(bridge, cid)

@@ -1,5 +1,4 @@
 /** Runs the commands of the guides on simulated machines, and compares their output with the pages. */
-import { randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
@@ -8,6 +7,7 @@ import { GuideMachines } from '../harness/guide-machines.ts'
 import { readSteps } from '../harness/guide.ts'
 import { until } from '../harness/until.ts'
 import { readExamples } from './examples.ts'
+import type { Example } from './examples.ts'
 import { DEPLOYMENT_GUIDE, SCENARIOS } from './scenarios.ts'
 
 const NODES = ['node1', 'node2', 'node3']
@@ -18,6 +18,13 @@ const CLOSED_FIREWALL = `
   nft add chain inet filter input '{ type filter hook input priority 0; policy drop; }'
   nft add rule inet filter input iif lo accept
   nft add rule inet filter input ct state established accept`
+
+const OTHER_SECRET = `
+  sed -i 's/"secret": ".*"/"secret": "${'0123'.repeat(16)}"/' /var/lib/ipfs-cluster/service.json
+  systemctl restart ipfs-cluster-service`
+
+/** The sections of the deployment guide that create the cluster. */
+const SETUP = ['Create the first peer', 'Invite the other peers', 'Add users and a default policy']
 
 /** Provides a DNS name and a trusted certificate for the reverse proxy. */
 const PROXY_HOST = `
@@ -32,7 +39,7 @@ const MIRRORED_NODE = `
   ipfs pin ls -q -t recursive | xargs -r ipfs pin rm
   echo demo | ipfs add -Q --pin-name demo
   ipfs config Addresses.API /ip4/10.0.0.5/tcp/5001
-  ipfs config --json Addresses.Swarm '["/ip4/10.0.0.5/tcp/4001"]'
+  ipfs config Addresses.Gateway /ip4/10.0.0.5/tcp/8080
   ipfs config --json API.Authorizations \\
     '{"mirror": {"AuthSecret": "bearer:secret", "AllowedPaths": ["/api/v0/id", "/api/v0/pin/ls"]}}'
   ipfs daemon > kubo.log 2>&1 &
@@ -41,7 +48,7 @@ const MIRRORED_NODE = `
 /** Creates users, a policy, an alias with two versions, and encrypted and erasure-coded content. */
 const DRILL_CONTENT = `
   ctl() { ipfs-cluster-ctl "$@"; }
-  for user in ops:admin primary:viewer alice:user; do
+  for user in primary:viewer alice:user; do
     ctl user add \${user%:*} --role \${user#*:}
     ctl token create --user \${user%:*} > \${user%:*}.token
   done
@@ -65,10 +72,13 @@ let machines: GuideMachines
 const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promise<unknown>>>>> = {
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
-  'how-to/add-a-peer': { 'Start the new peer': () => install('node4') },
+  'how-to/add-a-peer': { 'Invite the peer': () => install('node4') },
   'how-to/backup': {
     'Create a backup': fillCluster,
-    'Copy the content offsite': () => exposeApis('node1'),
+    'Copy the content offsite': async () => {
+      await exposeApis('node1')
+      await machines.write('node1', 'offsite.token', await createToken('node4', 'viewer'))
+    },
     'Restore from the trash': removePin,
     'Restore from a backup': removePin,
     'Recover from total loss': () => machines.run('node1', 'ipfs-cluster-ctl pin ls --name hello | grep hello'),
@@ -76,7 +86,7 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Restore the content': () => machines.run('node1', 'export CLUSTER_TOKEN=$(cat ops.token)')
   },
   'how-to/cluster-of-clusters': {
-    'Create the parent peers': () => deploy('node4', asSinglePeer)
+    'Create the parent peers': () => deployAlone('node4')
   },
   'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
@@ -84,14 +94,14 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
   'how-to/leave-a-pinning-service': {
     'Preview the import': async () => {
-      await deploy('node4', asSinglePeer)
+      await deployAlone('node4')
       await exposeApis('node4')
       await machines.write('node4', 'hello', (await machines.run('node1', 'cat hello.txt')).trimEnd())
       await machines.run(
         'node4',
         'echo logo > logo; for name in hello logo; do ipfs-cluster-ctl add --name $name --wait $name; done'
       )
-      await machines.write('node1', 'service.token', 'secret')
+      await machines.write('node1', 'service.token', await createToken('node4', 'admin'))
     }
   },
   'how-to/mirror-a-node': {
@@ -101,31 +111,33 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     }
   },
   'how-to/pinning-service': {
-    'Create a user': () => machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
+    'Register the service in Kubo': () =>
+      machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
   },
   'how-to/plugins': { 'Enable the plugins': () => Promise.all(NODES.map(installPlugins)) },
   'how-to/private-network': { 'Install the key': () => copy('swarm.key', 'swarm.key') },
   'how-to/quorum-loss': {
-    'Choose the most up-to-date survivor': () => Promise.all(['node2', 'node4'].map((name) => machines.destroy(name)))
+    'Choose the most up-to-date survivor': () => Promise.all(['node2', 'node3'].map((name) => machines.destroy(name)))
   },
   'how-to/raft': {
-    'Create the peers': async () => {
-      await Promise.all(NODES.map(install))
-      await followDeployment('Generate the cluster secret', 'node1')
-    }
+    'Create the first peer': () => Promise.all(NODES.map(install)),
+    'Verify the cluster': () => followSections(DEPLOYMENT_GUIDE, SETUP.slice(1))
   },
   'how-to/replace-a-peer': {
     'Identify the failed peer': () => machines.destroy('node2'),
-    'Verify the replicas': () => deploy('node2')
-  },
-  'how-to/replace-a-raft-member': {
-    'Remove the old member': () => machines.destroy('node3'),
-    'Add the new member': () => install('node4')
+    'Add the new machine': () => install('node2')
   },
   'how-to/reverse-proxy': { 'Configure nginx': () => machines.run('node2', PROXY_HOST) },
-  'how-to/tls': { 'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt') },
+  'how-to/tls': {
+    'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt'),
+    'Save a context': () => copy('ops.token', 'ops.token')
+  },
   'how-to/troubleshoot': {
-    'Check the cluster secret': () => deploy('node5', withOtherSecret),
+    'Check the cluster secret': async () => {
+      await install('node5')
+      await followSections('how-to/add-a-peer', ['Invite the peer', 'Start the new peer'], { node4: 'node5' })
+      await machines.run('node5', OTHER_SECRET)
+    },
     'Check the firewall': async () => {
       await untilUp('node5')
       await Promise.all(NODES.map((name) => machines.run(name, CLOSED_FIREWALL)))
@@ -143,7 +155,12 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 }
 
 /** Checks of the result of a guide that its own commands do not make. */
-const CHECKS: Readonly<Record<string, () => Promise<void>>> = { 'how-to/backup': checkRecovery }
+const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
+  [DEPLOYMENT_GUIDE]: checkHealth,
+  'how-to/raft': checkHealth,
+  'how-to/replace-a-peer': checkHealth,
+  'how-to/backup': checkRecovery
+}
 
 needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
   describe.each(Object.entries(SCENARIOS))('about %s', (_, guides) => {
@@ -170,37 +187,59 @@ needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'ope
   })
 })
 
-/** Runs one section of the deployment guide on one machine, after `edit` has changed its commands. */
-async function followDeployment(section: string, machine: string, edit = (code: string) => code): Promise<void> {
-  const step = readSteps(DEPLOYMENT_GUIDE).find((each) => each.section === section)
-  if (step === undefined) throw new Error(`${DEPLOYMENT_GUIDE} has no section "${section}"`)
-  await machines.reader.follow({ ...step, machines: [machine], code: edit(step.code) })
+it.each([
+  [DEPLOYMENT_GUIDE, SETUP, 14],
+  ['how-to/replace-a-peer', ['Remove the failed peer', 'Add the new machine'], 4]
+])('%s needs few commands, and no edit or restart', (guide, sections, count) => {
+  const lines = stepsIn(guide, sections).flatMap(({ code }) => code.replaceAll('\\\n', '').split('\n'))
+  const commands = lines.filter((line) => !/^(#|$)/.test(line))
+  expect(commands).toHaveLength(count)
+  for (const command of commands)
+    expect(command).toMatch(/^(ipfs-cluster-ctl|runuser .* init|systemctl enable) [^;&|]*$/)
+})
+
+function stepsIn(guide: string, sections: readonly string[]): Example[] {
+  const steps = readSteps(guide).filter(({ section }) => sections.includes(section))
+  expect(new Set(steps.map(({ section }) => section))).toEqual(new Set(sections))
+  return steps
+}
+
+/** @param substitutes - machines to use, by those that the guide names */
+async function followSections(
+  guide: string,
+  sections: string[],
+  substitutes: Record<string, string> = {}
+): Promise<void> {
+  for (const step of stepsIn(guide, sections))
+    await machines.reader.follow({ ...step, machines: step.machines.map((name) => substitutes[name] ?? name) })
 }
 
 async function install(machine: string): Promise<void> {
-  await followDeployment('Install the programs', machine)
+  for (const step of stepsIn(DEPLOYMENT_GUIDE, ['Install the programs']))
+    await machines.reader.follow({ ...step, machines: [machine] })
 }
 
-async function deploy(machine: string, edit?: (code: string) => string): Promise<void> {
+/** Creates another cluster, with one peer. */
+async function deployAlone(machine: string): Promise<void> {
   await install(machine)
-  await followDeployment('Start the peers', machine, edit)
+  await followSections(DEPLOYMENT_GUIDE, SETUP.slice(0, 1), { node1: machine })
 }
 
-function withOtherSecret(code: string): string {
-  return code.replace(/(?<=CLUSTER_SECRET=)\S+/, '0123'.repeat(16))
+async function createToken(machine: string, role: string): Promise<string> {
+  await machines.run(machine, `ipfs-cluster-ctl user add ${role}-guest --role ${role}`)
+  return (await machines.run(machine, `ipfs-cluster-ctl token create --user ${role}-guest`)).trim()
 }
 
-function asSinglePeer(code: string): string {
-  return code
-    .replace(/(?<=CLUSTER_SECRET=)\S+/, randomBytes(32).toString('hex'))
-    .replace(/CLUSTER_PEERADDRESSES=\S+/, '')
-    .replaceAll('=2 ', '=1 ')
+async function checkHealth(): Promise<void> {
+  const step = { place: 'health checks', machines: NODES, code: 'ipfs-cluster-ctl health checks', output: undefined }
+  await machines.reader.follow(step)
 }
 
 /** Makes the REST API, the Pinning Service API and the gateway reachable, each on its port plus 10,000. */
 async function exposeApis(machine: string): Promise<void> {
   const servers = [9094, 9097, 8080].map(
-    (port) => `server { listen 1${port}; location / { proxy_pass http://127.0.0.1:${port}; } }`
+    (port) =>
+      `server { listen 1${port}; location / { proxy_pass http${port === 9094 ? 's' : ''}://127.0.0.1:${port}; } }`
   )
   await machines.write(machine, 'apis.conf', `events {} http { proxy_http_version 1.1; ${servers.join(' ')} }`)
   await machines.run(machine, 'nginx -c /root/apis.conf')
@@ -222,18 +261,15 @@ async function fillCluster(): Promise<void> {
   await machines.write('node4', 'primary.token', await machines.run('node1', 'cat primary.token'))
 }
 
-/** Deploys a new cluster that requires credentials. Only the backup, the key, the tokens and the offsite cluster survive. */
+/** Deploys a new cluster. Only the backup, the key, the tokens and the offsite cluster survive. */
 async function replaceAllMachines(): Promise<void> {
   const saved = await machines.run('node1', 'tar -cz backup.json key.txt *.token *.cid SHA256SUMS | base64')
   await Promise.all([...NODES, 'node5'].map((name) => machines.destroy(name)))
-  const init = 'echo "$PASSWORD" | ipfs-cluster-service --config /var/lib/ipfs-cluster access init --password-file -'
-  const edit = (code: string): string =>
-    withOtherSecret(code).replace(/^systemctl/m, () => `PASSWORD=the-new-password\n${init}\nsystemctl`)
-  await Promise.all(NODES.map((name) => deploy(name, edit)))
+  await Promise.all(NODES.map(install))
+  await followSections(DEPLOYMENT_GUIDE, SETUP.slice(0, 2))
   await machines.write('node1', 'saved', saved)
-  await machines.run('node1', 'base64 -d saved | tar -xz; echo secret > offsite.token')
-  const overview = 'ipfs-cluster-ctl --basic-auth "admin:$PASSWORD" --force-http overview'
-  await until(async () => (await machines.run('node1', overview)).includes('3 of 3 peers up'))
+  await machines.run('node1', 'base64 -d saved | tar -xz')
+  await until(async () => (await machines.run('node1', 'ipfs-cluster-ctl overview')).includes('3 of 3 peers up'))
 }
 
 /** Reads all content without the offsite cluster, so that only the new IPFS nodes can supply it. */

@@ -34,12 +34,11 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   backups: [DEPLOYMENT_GUIDE, ...howTo('leave-a-pinning-service', 'mirror-a-node', 'backup')],
   security: [
     DEPLOYMENT_GUIDE,
-    ...howTo('private-network', 'revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'replace-an-identity'),
-    ...howTo('tls', 'reverse-proxy')
+    ...howTo('revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'tls', 'reverse-proxy', 'private-network')
   ],
   followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster', 'pinning-ring')],
   topology: [DEPLOYMENT_GUIDE, ...howTo('placement-policies', 'multi-region', 'cluster-of-clusters', 'plugins', 'nat')],
-  Raft: howTo('raft', 'troubleshoot-raft', 'replace-a-raft-member', 'quorum-loss')
+  Raft: howTo('raft', 'troubleshoot-raft', 'replace-a-peer', 'quorum-loss')
 }
 
 function howTo(...names: readonly string[]): string[] {

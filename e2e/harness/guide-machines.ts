@@ -45,6 +45,9 @@ export class GuideMachines implements AsyncDisposable {
         ['https://backup.example.org', 'http://10.0.0.4:19094'],
         ['https://pins.example.com', 'http://10.0.0.4:19097'],
         ['https://gateway.example.com', 'http://10.0.0.4:18080'],
+        ['http://primary.internal:8080', 'http://10.0.0.1:18080'],
+        ['http://backup.internal:8080', 'http://10.0.0.4:18080'],
+        ['https://gateway.example.org', 'http://10.0.0.5:8080'],
         ['https://kubo.example.org', 'http://10.0.0.5:5001'],
         // The mock of systemd does not support the unit of nginx.
         ['systemctl reload nginx', 'nginx'],

@@ -36,6 +36,8 @@ export function readSteps(guide: string): Example[] {
   return readExamples(`docs/${guide}.md`).filter(isStep)
 }
 
+type Step = Pick<Example, 'place' | 'machines' | 'code' | 'output'>
+
 /** Dependencies of a {@link Reader}. */
 export interface ReaderInit {
   /** Returns a terminal of the machine with this name. */
@@ -59,13 +61,13 @@ export class Reader {
    *
    * @throws Error if the output differs from the page, or if commands without expected output fail
    */
-  async follow(step: Example): Promise<void> {
+  async follow(step: Step): Promise<void> {
     const run = async (name: string): Promise<void> => this.#run(await this.#init.terminalOf(name), step)
     if (/^# .* then /.test(step.code)) for (const name of step.machines) await run(name)
     else await Promise.all(step.machines.map(run))
   }
 
-  async #run(terminal: Terminal, { place, code: commands, output }: Example): Promise<void> {
+  async #run(terminal: Terminal, { place, code: commands, output }: Step): Promise<void> {
     const shown = output?.trimEnd()
     let typed = commands.replaceAll(ABBREVIATION, (word) => {
       const copied = this.#copied.get(word)

@@ -173,7 +173,7 @@ export class Peer {
   /** Starts the daemon and waits until it is ready, or only until the REST API listens. */
   async start(until: 'ready' | 'rest' = 'ready', args: readonly string[] = []): Promise<void> {
     this.#daemon = new Program(join(this.bins, 'ipfs-cluster-service'), ['daemon', ...args], this.#runOptions())
-    await this.#daemon.waitFor(until === 'ready' ? /IPFS Cluster is READY/ : /RESTAPI \(HTTP\): /, START_TIMEOUT)
+    await this.#daemon.waitFor(until === 'ready' ? /IPFS Cluster is READY/ : /RESTAPI \(HTTP.*\): /, START_TIMEOUT)
   }
 
   async stop(): Promise<number | string> {

@@ -257,7 +257,7 @@ export const ERRORS = {
   /** A peer rejected a call because it does not trust the calling peer. */
   ERR_NOT_TRUSTED: {
     status: 500,
-    next: 'On the peer that rejected the call, run `ipfs-cluster-service trust` with the ID of the calling peer.'
+    next: 'On the peer that rejected the call, run `ipfs-cluster-ctl peers set --trust` with the ID of the calling peer.'
   },
   /** The requested content is not a UnixFS file or directory. */
   ERR_NOT_UNIXFS: {
@@ -308,6 +308,20 @@ export const ERRORS = {
   ERR_POLICY_CHANGED: { status: 412, next: 'Read the policy again, and repeat your change.' },
   /** An option of a pin contradicts its placement policy. */
   ERR_POLICY_CONFLICT: { status: 400, next: 'Omit the option, or select another policy.' },
+  /** Too few peers are available for the placement policy of a pin. */
+  ERR_POLICY_UNSATISFIED: {
+    status: 409,
+    next: 'Start the peers that are down, add eligible peers, or change the policy. See `ipfs-cluster-ctl policy ls`.'
+  },
+  /** The peer refuses changes, because the cluster does not trust it or because its IPFS node would publish private content. */
+  ERR_PEER_EXCLUDED: { status: 503, next: 'Use another peer, and run `ipfs-cluster-ctl health checks` there.' },
+  /** An invitation is malformed, expired, already used or unknown. */
+  ERR_BAD_INVITATION: { status: 400, next: 'Create a new invitation with `ipfs-cluster-ctl peers invite`.' },
+  /** A new peer cannot connect to the peer that has invited it. */
+  ERR_INVITER_UNREACHABLE: {
+    status: 500,
+    next: 'Check that the inviting peer is running and that no firewall blocks its port. Then repeat the command.'
+  },
   /** A placement policy cannot be removed while pins, users or other policies use it, or while it is the default. */
   ERR_POLICY_IN_USE: { status: 409, next: 'Remove the use that the error message names, and try again.' },
   /** The settings of a webhook are invalid, its name is in use, or the cluster has too many webhooks. */

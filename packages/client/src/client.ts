@@ -18,11 +18,14 @@ import {
   GlobalRepoGc,
   HealthCheck,
   Id,
+  Invitation,
+  InvitationSettings,
   KnownPeerInfo,
   LogLine,
   Metric,
   Overview,
   PeerApi,
+  PeerChanges,
   Pin,
   pinChangesToJSON,
   PinCountsInfo,
@@ -34,6 +37,7 @@ import {
   RepairProgressInfo,
   ReplacementInfo,
   ReplicaCheckInfo,
+  RestoreResult,
   RetainedPinInfo,
   Safety,
   SchedulingStateInfo,
@@ -42,7 +46,6 @@ import {
   ShardRepairInfo,
   SizedPin,
   statusFilterNames,
-  RestoreResult,
   SyncProgressInfo,
   TimelineEntry,
   Token,
@@ -242,9 +245,29 @@ export class ClusterClient {
     return this.#requester.document('POST', '/peers', Id, { ...options, content: { peer_id: peer } })
   }
 
-  /** Removes a member, which then shuts down. In a CRDT cluster, rejects unless the peer is down. */
-  async peerRemove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    await this.#requester.document('DELETE', `/peers/${encodeURIComponent(peer)}`, answers.nothing, options)
+  /** Creates an invitation for one new peer. Its token contains the cluster secret. */
+  async peerInvite(settings: Partial<InvitationSettings> = {}, options: AbortOptions = {}): Promise<Invitation> {
+    const content = InvitationSettings.toJSON({ ...InvitationSettings.zero(), ...settings })
+    return this.#requester.document('POST', '/peers/invitations', Invitation, { ...options, content })
+  }
+
+  /** Sets tags of a peer, or trusts it, on all peers. */
+  async peerChange(peer: PeerId, changes: Partial<PeerChanges>, options: AbortOptions = {}): Promise<void> {
+    const content = PeerChanges.toJSON({ ...PeerChanges.zero(), ...changes })
+    await this.#requester.document('PATCH', `${peerPath(peer)}/membership`, answers.nothing, { ...options, content })
+  }
+
+  /**
+   * Removes a member. A Raft member then shuts down. With CRDT, rejects unless the peer is down or is revoked.
+   *
+   * @param options - `revoke` ends the trust in the peer permanently, which a production cluster always does. Go peers
+   *   ignore it
+   */
+  async peerRemove(
+    peer: PeerId,
+    { revoke = false, ...options }: AbortOptions & { revoke?: boolean } = {}
+  ): Promise<void> {
+    await this.#requester.document('DELETE', peerPath(peer) + (revoke ? '?revoke=true' : ''), answers.nothing, options)
   }
 
   /**

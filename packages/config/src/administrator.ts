@@ -9,7 +9,7 @@ import { parseDocument, parseServiceConfig } from './service-config.ts'
 const KEY = 'basic_auth_credentials'
 
 /**
- * Adds an administrator to each API in a service.json, and adds the `access` section. Keeps all other content. Returns the
+ * Adds an administrator to each API in a service.json, and makes the cluster require credentials. Keeps all other content. Returns the
  * new text; undefined if nothing is missing.
  *
  * @param file - name of the document for error messages
@@ -31,5 +31,6 @@ export function withAdministrator(text: string, name: string, password: string, 
   }
   if (access === undefined)
     document = replaceIn(document, ['access'], writeSection(accessSection, defaultsOf(accessSection)))
+  if (access?.requireCredentials !== true) document = replaceIn(document, ['access', 'require_credentials'], true)
   return document === original ? undefined : stringify(document, 2)
 }

@@ -11,8 +11,10 @@ export interface PeerDirectory {
   readonly service: string
   readonly identity: string
   readonly peerstore: string
-  /** Peers that are never trusted, one ID per line. */
-  readonly revoked: string
+  /** The cluster facts: trusted and revoked peers, tags, and access requirements. */
+  readonly facts: string
+  /** Directory for the socket of the REST API, which only the account of the peer can enter. */
+  readonly run: string
   readonly lock: string
 }
 
@@ -47,7 +49,8 @@ export function peerDirectory(directory: string): PeerDirectory {
     service: join(path, 'service.json'),
     identity: join(path, 'identity.json'),
     peerstore: join(path, 'peerstore'),
-    revoked: join(path, 'revoked_peers'),
+    facts: join(path, 'facts.json'),
+    run: join(path, 'run'),
     lock: join(path, 'cluster.lock')
   }
 }

@@ -46,7 +46,9 @@ export {
   formatSource,
   parseServiceConfig
 } from './service-config.ts'
-export { loadRevokedPeers, saveRevokedPeers, trustLess, trustMore } from './trust.ts'
+export { loadFacts, saveFacts } from './facts.ts'
+export { defaultAccess } from './sections/access.ts'
+export { sharedConfig } from './shared.ts'
 export type { OptionDoc } from './schema/describe.ts'
 export type { Environment } from './env.ts'
 export type { PeerDirectory } from './directory.ts'

@@ -3,7 +3,7 @@ import type { DrainProgressInfo, Overview, PeerOverview } from '@ipfs-cluster/ap
 import { forecastDrain } from '../src/logic/drain-forecast.ts'
 
 function peer(id: string, changes: Partial<PeerOverview> = {}): Partial<PeerOverview> {
-  return { id, state: 'up', schedulingState: '', repoSize: 30n, storageMax: 100n, ...changes }
+  return { id, state: 'up', trust: 'trusted', schedulingState: '', repoSize: 30n, storageMax: 100n, ...changes }
 }
 
 function forecast(
@@ -19,6 +19,7 @@ it('forecasts where the pins of a drained peer can go', () => {
     peer('a'),
     peer('b'),
     peer('c'),
+    peer('f', { trust: 'follower' }),
     peer('d', { schedulingState: 'cordon' }),
     peer('e', { state: 'down' })
   ]

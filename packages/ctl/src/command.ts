@@ -20,7 +20,7 @@ export abstract class CtlCommand extends GoCommand<Globals> {
    * @param work - resolves with the exit status; undefined means 0
    */
   protected async ask(work: (client: ClusterClient, output: Output) => Promise<number | void>): Promise<number> {
-    const settings = readSettings(this.context)
+    const settings = await readSettings(this.context)
     const { stdout, stderr } = this.context
     const encoding = settings.encoding === 'text' && !this.hasGoOutput ? 'table' : settings.encoding
     const output = await openOutput(this.context, encoding)

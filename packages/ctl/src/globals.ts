@@ -1,12 +1,18 @@
 import { bool, int, string } from '@ipfs-cluster/cli-kit'
 import type { FlagMap } from '@ipfs-cluster/cli-kit'
 
+export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
+
 /** Options of all commands. */
 export const globals = {
   host: string({
     char: 'l',
-    default: '/ip4/127.0.0.1/tcp/9094',
+    default: DEFAULT_HOST,
     summary: 'REST API address as a multiaddress, host:port or URL. Separate failover addresses with commas'
+  }),
+  context: string({
+    env: 'CLUSTER_CONTEXT',
+    summary: 'name of a saved context, which provides the host, token and CA'
   }),
   secret: string({ summary: 'cluster secret in hex (32 bytes). Used only if --host is a libp2p address' }),
   https: bool({ char: 's', summary: 'connect over HTTPS' }),

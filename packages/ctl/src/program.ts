@@ -13,10 +13,11 @@ export const program: Program<Globals> = {
 ipfs-cluster-ctl manages a cluster through the REST API of one peer. To see
 the options of a command, run "ipfs-cluster-ctl help COMMAND".
 
-By default, the program contacts the peer at /ip4/127.0.0.1/tcp/9094. Use
---host to select another peer. If you list several addresses, the program
-tries each address until one responds. If a host name resolves to several IP
-addresses, the program tries each of them too.
+By default, the program contacts the peer on this machine: through its local
+socket if your account can open one, or else at /ip4/127.0.0.1/tcp/9094. Use
+--host or a saved context to select another peer. If you list several
+addresses, or a host name has several, the program tries each one until a peer
+responds.
 
 Commands that exist in the Go release print the same text as that release.
 Add "--enc table" for tables, or "--enc json" for scripts.
@@ -35,6 +36,12 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           isAddition: true,
           load: async () => (await import('./commands/peers/show.ts')).PeersShowCommand
         },
+        {
+          name: 'invite',
+          isAddition: true,
+          load: async () => (await import('./commands/peers/invite.ts')).PeersInviteCommand
+        },
+        { name: 'set', isAddition: true, load: async () => (await import('./commands/peers/set.ts')).PeersSetCommand },
         { name: 'rm', load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
         {
           name: 'cordon',
@@ -414,6 +421,25 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       ]
     },
     {
+      name: 'context',
+      isAddition: true,
+      summary: 'Save how to reach each of your clusters',
+      commands: [
+        {
+          name: 'set',
+          isAddition: true,
+          load: async () => (await import('./commands/context/set.ts')).ContextSetCommand
+        },
+        {
+          name: 'use',
+          isAddition: true,
+          load: async () => (await import('./commands/context/use.ts')).ContextUseCommand
+        },
+        { name: 'ls', isAddition: true, load: async () => (await import('./commands/context/ls.ts')).ContextLsCommand },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/context/rm.ts')).ContextRmCommand }
+      ]
+    },
+    {
       name: 'config',
       isAddition: true,
       summary: 'Manage saved defaults for global options',
@@ -458,7 +484,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
   hasOneLineErrors: true,
   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' },
   async before(context) {
-    const { readSettings } = await import('./connection/session.ts')
-    readSettings(context)
+    const { parseSettings } = await import('./connection/session.ts')
+    parseSettings(context.globals)
   }
 }

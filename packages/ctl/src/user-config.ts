@@ -2,7 +2,7 @@ import { ExitError, parseGo, UsageError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
-import { readSettings } from './connection/session.ts'
+import { parseSettings } from './connection/session.ts'
 import { explainSystemError } from './system-error.ts'
 import { defaultsFile, openDefaults, readDefaults } from './user-defaults.ts'
 import type { Defaults } from './user-defaults.ts'
@@ -69,7 +69,7 @@ export function findOption(word: string): keyof Globals | undefined {
  * @throws ExitError if the value is invalid, or the file cannot be written
  */
 export async function saveDefault(context: CommandContext<Globals>, name: keyof Globals, value: string): Promise<void> {
-  await checkValue(context, name, value)
+  await checkValue(name, value)
   await changeDefaults(context, (config) => config.set(name, value))
 }
 
@@ -78,14 +78,14 @@ export async function saveDefault(context: CommandContext<Globals>, name: keyof 
  *
  * @throws ExitError if no command would run with it
  */
-async function checkValue(context: CommandContext<Globals>, name: string, value: string): Promise<void> {
+async function checkValue(name: string, value: string): Promise<void> {
   try {
     const { flags } = await parseGo(
       [`--${name}=${value}`],
       { flags: globals, args: {} },
       { env: {}, interspersed: false }
     )
-    readSettings({ ...context, globals: flags })
+    parseSettings(flags)
   } catch (error) {
     if (error instanceof UsageError) throw new ExitError(`error : ${error.message}`, 1, { cause: error })
     throw error

@@ -6,7 +6,7 @@ import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 
 /** The user's defaults by the first name of the option. */
-export type Defaults = Conf<Record<string, string>>
+export type Defaults<T = string> = Conf<Record<string, T>>
 
 /** File with the user's defaults of the global options; undefined for a user without a home. */
 export function defaultsFile(io: Pick<Io, 'env'>): string | undefined {
@@ -52,7 +52,7 @@ export async function readDefaults(path: string): Promise<Record<string, string>
  *
  * @throws ExitError if the file is not a JSON object; the error of the system if it cannot be read
  */
-export async function openDefaults(path: string): Promise<Defaults> {
+export async function openDefaults<T = string>(path: string): Promise<Defaults<T>> {
   const { default: Conf } = await importWithHome(async () => import('conf'))
   try {
     return new Conf({
@@ -60,7 +60,7 @@ export async function openDefaults(path: string): Promise<Defaults> {
       configName: basename(path, '.json'),
       configFileMode: 0o600,
       accessPropertiesByDotNotation: false,
-      deserialize: parseObject
+      deserialize: parseObject<T>
     })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== undefined) throw error
@@ -71,9 +71,9 @@ export async function openDefaults(path: string): Promise<Defaults> {
 }
 
 /** conf would treat other JSON values as an empty file, and ctl would silently contact the default host. */
-function parseObject(text: string): Record<string, string> {
+function parseObject<T>(text: string): Record<string, T> {
   const document: unknown = JSON.parse(text || '{}')
   if (typeof document !== 'object' || document === null || Array.isArray(document))
     throw new Error('it is not a JSON object')
-  return document as Record<string, string>
+  return document as Record<string, T>
 }

@@ -16,12 +16,15 @@ import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/cha
 import { REFUSAL } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { NodeNetwork } from '@ipfs-cluster/core/peer'
 import { describeHolder, portHolder } from './port-holder.ts'
 
 export interface IpfsNodeProcessInit {
   /** Arguments of Node.js: its options, the program, and the arguments of the program. */
   args: readonly string[]
   env: Readonly<Record<string, string | undefined>>
+  /** Who can fetch the content of the node. @default unknown */
+  network?: NodeNetwork
   /**
    * Milliseconds until the process is restarted after it ended. The delay grows with each failure.
    *
@@ -80,6 +83,10 @@ export class IpfsNodeProcess implements Startable {
     this.#log = logger.forComponent('ipfs-node')
     // `start` may have been aborted when it rejects.
     this.#ready.promise.catch(() => {})
+  }
+
+  get network(): NodeNetwork | undefined {
+    return this.#init.network
   }
 
   /** PID of the child process; undefined if it is not running. */
@@ -223,10 +230,18 @@ export function describeProfile(profile: IpfsNodeConfig['profile']): string {
   return `embedded IPFS node with the profile "${profile}": ${exposure[profile]}.`
 }
 
+/** The settings of a peer, outside `ipfs_node`, that apply to its node. */
+interface NodePlace extends Pick<IpfsNodeProcessInit, 'env'> {
+  directory: PeerDirectory
+  limits: LimitsConfig
+  /** Credentials that the RPC API requires. @default none */
+  authSecret?: string
+}
+
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
-  { directory, env, limits }: { directory: PeerDirectory; env: IpfsNodeProcessInit['env']; limits: LimitsConfig },
+  { directory, env, limits, authSecret = '' }: NodePlace,
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
   const repo = resolve(directory.path, config.repo)
@@ -251,7 +266,14 @@ export function ipfsNodeProcess(
     ...gatewayFlags(config.gateway),
     ...s3Flags(config.s3)
   ]
-  return new IpfsNodeProcess(components, { args, env, explainFailure: (lastLine) => addressInUse(lastLine, repo) })
+  const withoutKey = config.profile === 'online' ? 'public' : 'private'
+  return new IpfsNodeProcess(components, {
+    args,
+    // Other accounts can read the arguments of a process, but not its environment.
+    env: { ...env, IPFS_NODE_AUTH_SECRET: authSecret },
+    network: existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey,
+    explainFailure: (lastLine) => addressInUse(lastLine, repo)
+  })
 }
 
 function s3Flags({ bucket, prefix, endpoint, region, cacheSize, takeOver }: IpfsNodeConfig['s3']): string[] {

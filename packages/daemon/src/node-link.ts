@@ -41,6 +41,7 @@ export class NodeLink implements Startable {
           log.debug(`could not rebuild block ${block.cid}: ${messageOf(err)}`)
           return undefined
         }),
+      fetchBlock: (cid) => cluster.content.fetchThroughBridge(parseCid(cid), { signal: this.#stopping.signal }),
       evictTrash: (bytes) =>
         cluster.trash.evict(bytes, { signal: this.#stopping.signal }).catch((err: unknown) => {
           log.warn(`the IPFS node needs disk space, but unpinning trash failed: ${messageOf(err)}`)

@@ -2,8 +2,9 @@ import { isLocalAddress } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import type { Logger } from '@ipfs-cluster/runtime'
 
-/** Logs a warning if other machines can reach the RPC API of the embedded node, which has no authentication. */
-export function warnOfOpenNodeRpc({ ipfsNode }: Pick<ServiceConfig, 'ipfsNode'>, log: Logger): void {
+/** Logs a warning if other machines can reach the RPC API of the embedded node without credentials. */
+export function warnOfOpenNodeRpc({ ipfsNode, ipfsConnector }: ServiceConfig, log: Logger): void {
+  if (ipfsConnector.ipfshttp.authSecret !== '') return
   if (ipfsNode?.enabled !== true || isLocalAddress(ipfsNode.apiMultiaddress)) return
   log.warn(
     `the RPC API of the embedded IPFS node listens at ${ipfsNode.apiMultiaddress} without authentication: anyone who ` +

@@ -10,9 +10,9 @@ import { createPeer, loadPlugins, peerInitFromConfig } from '@ipfs-cluster/core/
 import type { Peer } from '@ipfs-cluster/core/peer'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
 import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
-import type { HttpApi } from '@ipfs-cluster/http'
+import type { HttpApi, RestApiInit } from '@ipfs-cluster/http'
 import { messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
@@ -30,8 +30,8 @@ import { loadMetrics } from './metrics.ts'
 import { NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
-import { TrustReloader } from './trust-reloader.ts'
 import { registerWorkerMetrics, workerReader } from './workers.ts'
+import { LocalSocket } from './local-socket.ts'
 
 /** Milliseconds after which the shutdown fails. */
 const STOP_TIMEOUT = 30_000
@@ -113,6 +113,12 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
       log: logger.forComponent(AUDIT),
       dropped
     })
+  const { authSecret } = config.ipfsConnector.ipfshttp
+  const ownNode =
+    init.node === undefined && config.ipfsNode?.enabled === true
+      ? ipfsNodeProcess(config.ipfsNode, { directory, env: io.env, limits: config.limits, authSecret }, { logger })
+      : undefined
+  const node = init.node ?? ownNode
   const peer = await during('starting cluster', () =>
     createPeer({
       ...peerInitFromConfig(config, {
@@ -121,6 +127,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
         directory: directory.path,
         env: io.env,
         bootstrap: init.bootstrap ?? [],
+        ipfsNetwork: node?.network,
         awaitPinset: datastore.missing?.message,
         losses
       }),
@@ -140,50 +147,47 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
   )
   const services: Startable[] = [...(metrics?.services ?? []), new IdleCollector(), ...tracing]
   if (audit !== undefined) services.push(audit)
-  services.push(new TrustReloader({ ...init, env: io.env, log, setTrust: (trust) => peer.setTrust(trust) }))
-  let { node } = init
-  if (node === undefined && config.ipfsNode?.enabled === true) {
-    node = ipfsNodeProcess(config.ipfsNode, { directory, env: io.env, limits: config.limits }, { logger })
-    services.push(node)
-  }
-  services.push(guarded(peerService(peer, datastore, init), guard, { log, removed, config }))
+  if (ownNode !== undefined) services.push(ownNode)
+  services.push(guarded(peer, guard, { log, removed, config }))
   if (node !== undefined) services.push(new NodeLink({ node, cluster: peer.cluster, log }))
   const readWorkers = workerReader(workers, node)
   if (metrics !== undefined) {
     registerGatewayMetrics(metrics.registry, node)
     registerWorkerMetrics(metrics.registry, readWorkers)
   }
+  services.push(
+    ...createApis(init, { peer, metrics: metrics?.registry, readWorkers }),
+    readinessService(peer, datastore, init)
+  )
+  return { services, removed, halted }
+}
+
+function createApis(
+  init: DaemonInit,
+  { peer, metrics, readWorkers }: { peer: Peer; metrics: Metrics | undefined; readWorkers: RestApiInit['workers'] }
+): Startable[] {
+  const { config, directory, logger } = init
   const { restapi, pinsvcapi, ipfsproxy } = config.api
-  const components = { cluster: peer.cluster, logger, metrics: metrics?.registry, tracer: logger.tracer }
+  const { cluster } = peer
+  const components = { cluster, logger, metrics, tracer: logger.tracer }
+  const apis: Startable[] = []
   if (restapi !== undefined) {
-    services.push(
-      apiService(
-        'REST API',
-        restApi({
-          ...withAbsolutePaths(restapi, directory.path),
-          consoleDirectory: consoleDirectory(),
-          oidc: config.access?.oidc,
-          workers: readWorkers,
-          settings: () => publicSettings(init)
-        })({
-          ...components,
-          log: logger,
-          ...(peer.apiHost && { libp2p: peer.apiHost })
-        })
-      )
-    )
+    const shared = { oidc: config.access?.oidc, workers: readWorkers, settings: () => publicSettings(init) }
+    const createApi = (address: Multiaddr): HttpApi =>
+      restApi({ ...shared, httpListenMultiaddress: [address], isLocalSocket: true })({ ...components, log: logger })
+    const settings = { ...withAbsolutePaths(restapi, directory.path), ...shared, consoleDirectory: consoleDirectory() }
+    const api = restApi(settings)({ ...components, log: logger, ...(peer.apiHost && { libp2p: peer.apiHost }) })
+    const log = logger.forComponent('service')
+    apis.push(new LocalSocket({ directory, facts: cluster.facts, createApi, log }), apiService('REST API', api))
   }
-  if (pinsvcapi !== undefined) {
-    services.push(
-      apiService('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components))
-    )
-  }
+  if (pinsvcapi !== undefined)
+    apis.push(apiService('Pinning Service API', pinsvcApi(withAbsolutePaths(pinsvcapi, directory.path))(components)))
   if (ipfsproxy !== undefined) {
     const logFile = absolute(ipfsproxy.logFile, directory.path)
     const nodeAuthSecret = config.ipfsConnector.ipfshttp.authSecret
-    services.push(apiService('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeAuthSecret })(components)))
+    apis.push(apiService('IPFS Proxy', ipfsProxy({ ...ipfsproxy, logFile, nodeAuthSecret })(components)))
   }
-  return { services, removed, halted }
+  return apis
 }
 
 /** Settings of the peer without the values of secrets. */
@@ -210,22 +214,17 @@ async function startTracing({ config, identity, logger, io }: DaemonInit): Promi
   return [service]
 }
 
-function peerService(peer: Peer, datastore: PreparedDatastore, init: DaemonInit): Startable {
+/** Reports readiness once the APIs listen too, because the service manager then starts their clients. */
+function readinessService({ cluster }: Peer, datastore: PreparedDatastore, init: DaemonInit): Startable {
   const log = init.logger.forComponent('service')
-  const start = async (options?: AbortOptions): Promise<void> => {
-    await peer.start(options)
-    // Rejects if the peer is stopped before.
-    peer.cluster.ready(init.stop).then(
-      () => {
-        init.onReady?.()
-        datastore
-          .confirm()
-          .catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
-      },
-      () => {}
-    )
+  const onReady = (): void => {
+    init.onReady?.()
+    datastore
+      .confirm()
+      .catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
   }
-  return { start, stop: () => peer.stop() }
+  // Rejects if the peer is stopped before.
+  return { start: () => void cluster.ready(init.stop).then(onReady, () => {}) }
 }
 
 /** Renews the stamps of the stores while the peer runs. By the end of its start, it has recorded any loss itself. */

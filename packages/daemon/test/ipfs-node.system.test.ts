@@ -86,6 +86,7 @@ describe('the process of the embedded IPFS node', () => {
       evictTrash: () => false,
       settledPins: () => [],
       pinScopes: () => [],
+      fetchBlock: () => undefined,
       resolveAlias: () => undefined,
       rebuildBlock: async ({ cid, indexShard }) => {
         if (cid === 'broken') throw new Error('too many shards are lost')

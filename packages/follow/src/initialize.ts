@@ -7,6 +7,7 @@ import type { FollowerDirectory } from './directory.ts'
 import { PROGRAM } from './globals.ts'
 import { writeSettings } from './settings.ts'
 import { readSource } from './template/source.ts'
+import { join } from './join.ts'
 
 /** Options of {@link initialize}. */
 export interface InitializeInit {
@@ -14,21 +15,26 @@ export interface InitializeInit {
   readonly directory: FollowerDirectory
   /** Source of the configuration, as given by the user. */
   readonly source: string
+  /** The token that `source` names, if it is an invitation. */
+  readonly invitation?: string | undefined
   readonly gateway: string
   readonly io: Io
 }
 
 /**
- * Creates the directory of a follower, with an identity and the source of its configuration. Fetches nothing.
+ * Creates the directory of a follower, with an identity and the source of its configuration. Contacts the cluster only for
+ * an invitation.
  *
- * @throws ExitError if the directory exists
+ * @throws ExitError if the follower exists
  */
-export async function initialize({ cluster, directory, source, gateway, io }: InitializeInit): Promise<void> {
-  if (await exists(directory.path)) {
+export async function initialize(init: InitializeInit): Promise<void> {
+  const { cluster, directory, source, invitation, gateway, io } = init
+  if (await isInitialized(init)) {
     throw new ExitError(
       `Configuration for this cluster already exists.\nPlease delete ${directory.path} if you wish to re-initialize.`
     )
   }
+  if (invitation !== undefined) return join(invitation, init)
   const { url, notice = '' } = readSource(source, gateway)
   io.stdout.write(notice)
   const created = await createIdentity()
@@ -44,10 +50,13 @@ export async function initialize({ cluster, directory, source, gateway, io }: In
   io.stdout.write(`Configuration written to ${directory.service}.\nCluster "${cluster}" follower peer initialized.\n`)
 }
 
-/** Instructions for the user after {@link initialize}, if Kubo is used. */
-export function nextStep(cluster: string): string {
-  return (
-    `\nYou can now use "${PROGRAM} ${cluster} run" to start a follower peer for this cluster.\n` +
-    '(Remember to start your IPFS daemon before)'
-  )
+/** A join that was interrupted can be repeated. */
+export function isInitialized({ directory, invitation }: InitializeInit): Promise<boolean> {
+  return exists(invitation === undefined ? directory.path : directory.service)
+}
+
+/** Instructions for the user after {@link initialize}. */
+export function nextStep(cluster: string, mayUseKubo = true): string {
+  const reminder = mayUseKubo ? '\n(Remember to start your IPFS daemon before)' : ''
+  return `\nYou can now use "${PROGRAM} ${cluster} run" to start a follower peer for this cluster.${reminder}`
 }

@@ -1,8 +1,10 @@
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import type { Logger } from '@ipfs-cluster/runtime'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { FollowerDirectory } from './directory.ts'
 import { writeSettings } from './settings.ts'
+import type { NodeChoice } from './ipfs/node.ts'
 
 /** Context of {@link listenOnFreePorts}. */
 export interface ListenContext {
@@ -28,4 +30,12 @@ export async function listenOnFreePorts(
   log.info(`the address ${busy.join(', ')} is in use: listening on ${free.join(', ')} from now on`)
   cluster.listenMultiaddress = free
   await writeSettings(directory, { listenMultiaddress: free })
+}
+
+/** True if a start has failed because of a port in use that the next start would replace. */
+export function canChooseOtherPort(err: unknown, choice: NodeChoice, env: Environment): boolean {
+  const cause = err instanceof Error ? err.cause : undefined
+  if (!(cause instanceof ClusterError) || !cause.message.includes('in use')) return false
+  if (cause.code === 'ERR_IPFS_NODE_START') return choice.kind === 'embedded' && choice.isNew
+  return cause.message.includes('/tcp/') && env['CLUSTER_LISTENMULTIADDRESS'] === undefined
 }

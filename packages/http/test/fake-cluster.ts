@@ -97,6 +97,8 @@ export class FakeCluster implements Cluster {
   declare aliases: Cluster['aliases']
   declare backup: Cluster['backup']
   declare trash: Cluster['trash']
+  declare invite: Cluster['invite']
+  readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
@@ -224,6 +226,7 @@ export class FakeCluster implements Cluster {
     list: (options) => this.state.list(options)
   }
   readonly members: Cluster['members'] = {
+    change: async () => {},
     trends: () => [],
     timeline: () => [],
     logs: async () => [],
@@ -280,6 +283,7 @@ export class FakeCluster implements Cluster {
   readonly content: Cluster['content'] = {
     open: () => this.source,
     openIncomplete: async (root) => this.incomplete.get(cidToText(root)),
+    fetchThroughBridge: async () => undefined,
     rebuildBlock: async () => undefined
   }
   readonly denylist = { checkPath: async (_path: string) => {} } as Cluster['denylist']
@@ -485,6 +489,7 @@ export class FakeCluster implements Cluster {
           repoSize: 100n,
           storageMax: 10_000_000_000n,
           schedulingState: '',
+          trust: 'trusted',
           distrusts: [],
           problems: {}
         }

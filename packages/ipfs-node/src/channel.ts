@@ -11,6 +11,8 @@ import type { GatewayStats, PinScope } from './hosting/interface.ts'
 export interface PeerCalls {
   /** Rebuilds a block of the erasure-coded group with this index shard. @returns undefined if that is not possible */
   rebuildBlock(block: { cid: string; indexShard: string }): Uint8Array | undefined
+  /** See `FetchThroughPeer`. */
+  fetchBlock(cid: string): Uint8Array | undefined
   /** Looks up exactly these CIDs in the pinset. */
   pinScopes(cids: string[]): PinScope[]
   /** @returns the current CID; undefined if the alias has none */

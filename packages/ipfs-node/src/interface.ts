@@ -4,6 +4,7 @@ import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { StaticNames } from './names/static-names.ts'
 import type { EvictTrash } from './pins/watermark-collector.ts'
 import type { AnnounceStrategy, Profile } from './repo/config.ts'
+import type { FetchThroughPeer } from './dag/blocks.ts'
 
 export type { EvictTrash } from './pins/watermark-collector.ts'
 export type { S3Init, SettledPins } from './bucket/interface.ts'
@@ -91,6 +92,10 @@ export interface IpfsNodeInit {
    * sends them. If absent, such blocks are not found.
    */
   rebuildBlock?: RebuildBlock | undefined
+  /** Absent: readers get only the blocks of nodes that this one can reach. */
+  fetchThroughPeer?: FetchThroughPeer | undefined
+  /** Credentials that the RPC API requires, in the format of Kubo's `AuthSecret`. @default none */
+  apiAuthSecret?: string | undefined
   /** Receives log messages for operators. */
   log?: (message: string) => void
   /**

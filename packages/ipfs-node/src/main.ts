@@ -35,6 +35,8 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --upload-rate BYTES    maximum bytes per second to send to other nodes (default 0: no limit)
   --download-rate BYTES  maximum bytes per second to fetch from other nodes (default 0: no limit)
 
+If IPFS_NODE_AUTH_SECRET is set, such as to bearer:TOKEN, the RPC API requires these credentials.
+
 When the node is ready, it prints its addresses as one line of JSON. The node shuts down on SIGTERM or SIGINT, or when
 standard input closes.
 `
@@ -133,7 +135,9 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     downloadRate: readNumber('--download-rate', values['download-rate']),
     evictTrash: parent?.evictTrash,
     settledPins: parent?.settledPins,
-    rebuildBlock: parent?.rebuildBlock
+    rebuildBlock: parent?.rebuildBlock,
+    fetchThroughPeer: parent?.fetchThroughPeer,
+    apiAuthSecret: process.env.IPFS_NODE_AUTH_SECRET
   }
 }
 

@@ -91,7 +91,11 @@ export class Node implements IpfsNode {
   async #listen(): Promise<void> {
     const { repo } = this.#components
     const { API, Gateway } = repo.config.Addresses
-    this.#apiMultiaddr = await this.#serve(rpcServer(this.#components), this.#init.api ?? API, '--api')
+    this.#apiMultiaddr = await this.#serve(
+      rpcServer(this.#components, this.#init.apiAuthSecret),
+      this.#init.api ?? API,
+      '--api'
+    )
     const gateway = this.#init.gateway ?? Gateway
     if (gateway !== '') {
       const server = gatewayServer(this.#components, this.#components.hosting.gatewayInit)
@@ -137,7 +141,10 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   bucket?.start(store)
   const { swarm, problems } = await startSwarm({ ...init, log }, { repo, identity, store, denylist }, cleanups)
   const makeSpace = (bytes: number): Promise<boolean> => watermark.makeSpace(bytes)
-  const blocks = new Blocks({ store, denylist, swarm, makeSpace, blockBroker: swarm?.exchange }, init.gc?.watermark)
+  const blocks = new Blocks(
+    { store, denylist, swarm, makeSpace, blockBroker: swarm?.exchange, fetchThroughPeer: init.fetchThroughPeer },
+    init.gc?.watermark
+  )
   const leases = new Leases()
   const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm, denylist }, cleanups)
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })

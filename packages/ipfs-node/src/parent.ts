@@ -6,6 +6,7 @@ import { CID } from 'multiformats/cid'
 import { Channel } from './channel.ts'
 import type { NodeCalls, PeerCalls, Port } from './channel.ts'
 import type { Catalog, EvictTrash, IpfsNode, PinScope, RebuildBlock, SettledPins } from './interface.ts'
+import type { FetchThroughPeer } from './dag/blocks.ts'
 
 /** Milliseconds to wait for a lookup. */
 const LOOKUP_TIMEOUT = 5000
@@ -39,6 +40,9 @@ export class Parent implements Catalog {
     const block = { cid: cid.toString(), indexShard: indexShard.toString() }
     return this.#channel.call('rebuildBlock', block, { signal }).catch(() => undefined)
   }
+
+  readonly fetchThroughPeer: FetchThroughPeer = (cid, signal) =>
+    this.#channel.call('fetchBlock', cid.toString(), { signal })
 
   readonly settledPins: SettledPins = async (before, options) => {
     const cids = await this.#channel.call('settledPins', before, options).catch(() => [])

@@ -23,6 +23,7 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
     evictTrash: () => false,
     settledPins: () => [],
     pinScopes: () => ['dag'],
+    fetchBlock: () => undefined,
     rebuildBlock: () => undefined
   }
   return { parent, peer, disconnect: () => nodeEnd.emit('disconnect') }

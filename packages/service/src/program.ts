@@ -17,10 +17,13 @@ The "init" command creates both files.
 
 To start the first peer of a new cluster with the embedded IPFS node:
 
-  ipfs-cluster-service init --embedded-ipfs
+  ipfs-cluster-service init --production --embedded-ipfs
   ipfs-cluster-service daemon
 
-To join an existing cluster, set CLUSTER_SECRET to the cluster's secret
+To add a peer, run "ipfs-cluster-ctl peers invite" beside a running peer. Run
+the command that it prints on the new machine, and start the daemon.
+
+To join a cluster of Go peers, set CLUSTER_SECRET to the cluster's secret
 before you run "init". Then start the peer with the address of an existing
 peer:
 
@@ -111,8 +114,6 @@ export const program: Program<Globals> = {
         { name: 'init', isAddition: true, load: async () => (await import('./commands/access/init.ts')).AccessInit }
       ]
     },
-    { name: 'trust', isAddition: true, load: async () => (await import('./commands/trust.ts')).Trust },
-    { name: 'untrust', isAddition: true, load: async () => (await import('./commands/untrust.ts')).Untrust },
     { name: 'doctor', isAddition: true, load: async () => (await import('./commands/doctor.ts')).Doctor },
     { name: 'version', load: async () => (await import('./commands/version.ts')).Version }
   ],

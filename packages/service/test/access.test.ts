@@ -28,7 +28,11 @@ it('closes all three APIs, enables the audit log, and can be repeated', async ()
   expect(stdout).toMatch(/^[0-9a-f]{32}\n$/)
   expect(await service('access init')).toMatchObject({ status: 0, stdout: '' })
   expect(await credentials()).toEqual(Array(3).fill({ admin: stdout.trim() }))
-  expect(JSON.parse(await configText()).access).toEqual({ audit_log: '', unpin_after: '1h0m0s' })
+  expect(JSON.parse(await configText()).access).toEqual({
+    audit_log: '',
+    require_credentials: true,
+    unpin_after: '1h0m0s'
+  })
 })
 
 it('reads the password of another peer, and keeps existing passwords', async () => {

@@ -250,13 +250,13 @@ describe('doctor', () => {
         check: 'trust',
         level: 'warn',
         message: `this peer does not trust careful (${careful.id}) (changes from untrusted peers are ignored)`,
-        advice: expect.stringContaining(`ipfs-cluster-service trust ${careful.id}`)
+        advice: expect.stringContaining(`ipfs-cluster-ctl peers set --trust ${careful.id}`)
       },
       {
         check: 'trust',
         level: 'warn',
         message: `careful (${careful.id}) does not trust this peer (changes from untrusted peers are ignored)`,
-        advice: expect.stringContaining(`ipfs-cluster-service trust ${own}`)
+        advice: expect.stringContaining(`ipfs-cluster-ctl peers set --trust ${own}`)
       }
     ])
     const text = await runHere(['-c', directory, 'doctor'], env)

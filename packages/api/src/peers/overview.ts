@@ -114,6 +114,11 @@ export const PeerOverview = struct('PeerOverview', {
   schedulingState: optional('scheduling_state', text),
   /** Last known tags of the peer, such as its `region`. Omitted if it has none. */
   tags: optional('tags', absentable(record(text))),
+  /**
+   * Whether the reporting peer trusts this one. A `follower` is not meant to change the pinset. An `untrusted` peer is, but
+   * its changes are ignored.
+   */
+  trust: field('trust', word('trusted', 'follower', 'untrusted', 'revoked')),
   /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
   /** How far the peer has caught up, as a position in the change history of the pinset. */
@@ -125,7 +130,7 @@ export const PeerOverview = struct('PeerOverview', {
   problems: optional('problems', record(time)),
   /** URL that the peer advertises for its REST API. Omitted if the peer is untrusted or not ready. */
   apiUrl: optional('api_url', absentable(text)),
-  /** APIs that fail the `api` health check: `restapi`, `pinsvcapi` or `ipfsproxy`. Omitted if the peer reports none. */
+  /** APIs that fail the `api` health check: `restapi`, `pinsvcapi`, `ipfsproxy` or `ipfs_node`. Omitted if the peer reports none. */
   openApis: optional('open_apis', absentable(list(text)))
 })
 

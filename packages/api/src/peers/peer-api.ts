@@ -3,6 +3,9 @@ import { peerId } from '../json/kinds.ts'
 import { field, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
+/** Path of the Unix socket in the peer directory at which the REST API needs no credentials. */
+export const LOCAL_SOCKET = 'run/api.sock'
+
 /** The REST API that a peer advertises to clients. */
 export interface PeerApi extends Infer<typeof PeerApi> {}
 export const PeerApi = struct('PeerApi', {

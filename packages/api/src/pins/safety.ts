@@ -1,4 +1,4 @@
-import { absentable, integer, list } from '../json/codec.ts'
+import { absentable, integer, list, text } from '../json/codec.ts'
 import { peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -32,6 +32,8 @@ export const Safety = struct('Safety', {
    * another peer failure.
    */
   underReplicated: field('under_replicated', integer),
+  /** Reasons why new pins would fail without the peers in `without`. Omitted if there are none. */
+  blockedWrites: optional('blocked_writes', absentable(list(text))),
   /** Number of pins in each replication state. */
   pins: field('pins', PinsOverview),
   /** Total size of all pins, including erasure-coded pins. Omitted on followers. */

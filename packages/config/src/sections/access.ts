@@ -1,9 +1,13 @@
-import { duration, path } from '../schema/kinds.ts'
+import { bool, duration, path } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { oidcIssuers } from './oidc.ts'
+import { defaultsOf } from '../schema/read.ts'
 
 export type AccessConfig = ConfigOf<typeof accessSection>
+
+const SPREADS =
+  'The setting spreads to the other peers, which store it in `facts.json`. Removing it does not undo that.'
 
 export const accessSection = section({
   key: 'access',
@@ -26,6 +30,21 @@ export const accessSection = section({
         'How long a CID stays pinned after its last pin request is removed. The delay gives requests from other ' +
         'peers time to arrive.'
     }),
+    require_credentials: option(bool, {
+      default: false,
+      written: 'changed',
+      doc: `If true, the APIs of all trusted peers require credentials. ${SPREADS}`
+    }),
+    require_invitation: option(bool, {
+      default: false,
+      written: 'changed',
+      doc: `If true, the cluster secret alone grants no trust, and removing a peer revokes it. ${SPREADS}`
+    }),
+    require_private_nodes: option(bool, {
+      default: false,
+      written: 'changed',
+      doc: `If true, a peer whose embedded IPFS node is public gets no content. ${SPREADS}`
+    }),
     oidc: option(oidcIssuers, {
       default: [],
       written: 'filled',
@@ -39,3 +58,8 @@ export const accessSection = section({
     })
   }
 })
+
+/** The section `access` with its defaults. */
+export function defaultAccess(): AccessConfig {
+  return defaultsOf(accessSection)
+}

@@ -122,7 +122,7 @@ function httpApi(key: string, listen: string, doc: string) {
       cors_allowed_origins: option(list, {
         default: ['*'],
         absent: 'zero',
-        doc: 'Origins that may send cross-origin (CORS) requests.'
+        doc: 'Origins that may send cross-origin (CORS) requests. An empty list allows all, and `["none"]` allows none.'
       }),
       cors_allowed_methods: option(list, {
         default: ['GET'],

@@ -28,7 +28,7 @@ export const ipfshttpSection = section({
       range: 'in the form bearer:TOKEN or basic:USER:PASSWORD',
       doc:
         'Credentials for the RPC API of the IPFS node, if it requires authentication. Use an `AuthSecret` from ' +
-        "Kubo's `API.Authorizations` that allows `/api/v0`."
+        "Kubo's `API.Authorizations` that allows `/api/v0`. The embedded node requires these credentials from all clients."
     }),
     connect_swarms_delay: option(duration, {
       default: 30_000,

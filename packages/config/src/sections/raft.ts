@@ -1,4 +1,4 @@
-import { duration, int, lenientPeers, path, positiveDuration, text, uint } from '../schema/kinds.ts'
+import { bool, duration, int, lenientPeers, path, positiveDuration, text, uint } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
@@ -23,6 +23,13 @@ export const raftSection = section({
       default: [],
       absent: 'zero',
       doc: 'Peer IDs of the initial members of a new cluster.'
+    }),
+    join: option(bool, {
+      default: false,
+      written: 'changed',
+      doc:
+        'If true, a peer that is not a member asks the peers in its peerstore to add it, instead of creating a cluster. ' +
+        '`init --join` sets this option. The Go release does not have it.'
     }),
     wait_for_leader_timeout: option(positiveDuration, {
       default: 15_000,

@@ -106,21 +106,26 @@ export function DialogButton({
 export function SecretDialog({
   title,
   secret,
-  onClose
+  onClose,
+  children
 }: {
   title: string
   secret: string
   onClose: () => void
+  /** Instructions for a secret that is a command. */
+  children?: ComponentChildren
 }): JSX.Element {
   const t = texts.value
   const heading = useId()
+  const onFocus = (event: { currentTarget: { select(): void } }): void => event.currentTarget.select()
+  const field = { class: 'cid', readOnly: true, value: secret, onFocus }
   return (
     <dialog ref={useModal()} aria-labelledby={heading} onClose={onClose}>
       <h2 id={heading}>{title}</h2>
-      <p>{t.secret.once}</p>
+      {children ?? <p>{t.secret.once}</p>}
       <label>
-        {t.secret.label}
-        <input class="cid" readOnly value={secret} onFocus={({ currentTarget }) => currentTarget.select()} />
+        {children === undefined ? t.secret.label : t.secret.command}
+        {children === undefined ? <input {...field} /> : <textarea rows={7} {...field} />}
       </label>
       <footer>
         <button type="button" class="main" onClick={onClose}>

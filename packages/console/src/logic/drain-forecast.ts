@@ -17,7 +17,8 @@ export interface DrainForecast {
 /** @param progress - of a drain that has not begun: it counts the pins */
 export function forecastDrain({ peers, pins }: Overview, { peer, left }: DrainProgressInfo): DrainForecast {
   const receivers = peers.filter(
-    ({ id, state, schedulingState }) => id !== peer && state === 'up' && schedulingState === ''
+    ({ id, state, trust, schedulingState }) =>
+      id !== peer && trust === 'trusted' && state === 'up' && schedulingState === ''
   )
   const stuck = Object.entries(pins.byReplicas)
     .filter(([replicas]) => Number(replicas) > receivers.length)

@@ -159,6 +159,26 @@ export const de: Texts = {
     usedWithoutLimit: (used) => `${used}, ohne Grenze`,
     distrusts: (names) => `übergeht Änderungen von ${names.join(', ')}`
   },
+  membership: {
+    level: 'Vertrauen',
+    levels: { trusted: 'vertraut', follower: 'Follower', untrusted: 'nicht vertraut', revoked: 'widerrufen' },
+    invite: 'Peer einladen',
+    invited: 'Einladung erstellt.',
+    asFollower: 'Als Follower, der keine Pins ändern kann',
+    runBefore: (time) =>
+      `Führen Sie diesen Befehl vor ${time} auf dem neuen Rechner aus. Er enthält das Geheimnis des Clusters.`,
+    tag: 'Tags ändern',
+    tagTitle: (name) => `Tags von ${name}`,
+    tagHint:
+      'Etwa region=eu, durch Leerzeichen getrennt. Ein entferntes Tag erhält wieder seinen Wert aus service.json.',
+    tagged: 'Tags gespeichert.',
+    trust: 'Peer vertrauen',
+    trustTitle: (name) => `${name} vertrauen?`,
+    trustMeaning:
+      'Der Peer kann dann alle Pins und Benutzer ändern. Jeder Peer wählt seinen Namen selbst. Prüfen Sie seine ID:',
+    trusted: 'Dem Peer wird jetzt vertraut.',
+    revoke: 'Diesem Peer nie wieder vertrauen (in einem Produktionscluster gilt das immer)'
+  },
   losses: {
     title: 'Wenn er ausfällt',
     none: 'kein Pin betroffen',
@@ -381,7 +401,8 @@ export const de: Texts = {
   },
   secret: {
     once: 'Kopieren Sie das Geheimnis jetzt. Es wird nicht noch einmal angezeigt.',
-    label: 'Geheimnis'
+    label: 'Geheimnis',
+    command: 'Befehl'
   },
   health: {
     title: 'Pins nach Zustand',
@@ -477,8 +498,7 @@ export const de: Texts = {
     removeTitle: (name) => `${name} aus dem Cluster entfernen?`,
     removed: (name) => `${name} wurde entfernt.`,
     removeFromRaft: 'Der Peer verlässt den Raft-Cluster und hält an. Um zurückzukehren, muss er erneut beitreten.',
-    removeFromCrdt:
-      'Der Cluster meldet diesen Peer nicht mehr als ausgefallen. Damit er nicht zurückkehrt, entfernen Sie ihn auch aus trusted_peers.',
+    removeFromCrdt: 'Der Cluster meldet diesen Peer nicht mehr. Einen laufenden Peer entfernt nur ein Widerruf.',
     notDrained: (number) =>
       `Der Peer ist nicht geräumt und hat ${pins(number)}. Räumen Sie ihn zuerst, um alle Kopien zu behalten.`
   },

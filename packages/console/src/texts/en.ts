@@ -168,6 +168,23 @@ export const en = {
     usedWithoutLimit: (used: string) => `${used}, no limit`,
     distrusts: (names: readonly string[]) => `ignores changes from ${names.join(', ')}`
   },
+  membership: {
+    level: 'Trust',
+    levels: { trusted: 'trusted', follower: 'follower', untrusted: 'not trusted', revoked: 'revoked' },
+    invite: 'Invite a peer',
+    invited: 'Invitation created.',
+    asFollower: 'As a follower, which cannot change pins',
+    runBefore: (time: string) => `Run this command on the new machine before ${time}. It contains the cluster secret.`,
+    tag: 'Edit tags',
+    tagTitle: (name: string) => `Tags of ${name}`,
+    tagHint: 'Such as region=eu, separated by spaces. A removed tag returns to its value in service.json.',
+    tagged: 'Tags saved.',
+    trust: 'Trust peer',
+    trustTitle: (name: string) => `Trust ${name}?`,
+    trustMeaning: 'The peer can then change all pins and users. Any peer can claim a name, so verify its ID:',
+    trusted: 'The peer is now trusted.',
+    revoke: 'Never trust this peer again (a production cluster always does that)'
+  },
   losses: {
     title: 'If it fails',
     none: 'no pins affected',
@@ -385,7 +402,8 @@ export const en = {
   },
   secret: {
     once: 'Copy the secret now. It is not shown again.',
-    label: 'Secret'
+    label: 'Secret',
+    command: 'Command'
   },
   health: {
     title: 'Pins by health',
@@ -481,8 +499,7 @@ export const en = {
     removeTitle: (name: string) => `Remove ${name} from the cluster?`,
     removed: (name: string) => `${name} was removed.`,
     removeFromRaft: 'The peer leaves the Raft cluster and shuts down. It must join again to return.',
-    removeFromCrdt:
-      'The cluster stops reporting this peer as down. To keep it from returning, also remove it from trusted_peers.',
+    removeFromCrdt: 'The cluster stops reporting this peer. A peer that is up can be removed only by revoking it.',
     notDrained: (number: number) =>
       `The peer is not drained, and has ${pins(number)}. Drain it first to keep all replicas.`
   },

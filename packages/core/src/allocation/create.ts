@@ -9,6 +9,7 @@ import { skipFullPeers } from './allocator/skip-full-peers.ts'
 import type { SpaceGuardComponents } from './allocator/space-guard.ts'
 import { Policies } from './policies/index.ts'
 import { RecordedSizes } from './recorded-sizes.ts'
+import { skipExposedPeers } from './allocator/skip-exposed-peers.ts'
 
 export interface AllocationDependencies {
   records: Records
@@ -22,7 +23,11 @@ export interface AllocationDependencies {
 
 /** What this directory needs to know about the members, and about their content. */
 export interface AllocationPeers {
-  peers: { nameOf: (peer: PeerId) => string; isTrusted: (peer: PeerId) => boolean }
+  peers: {
+    nameOf: (peer: PeerId) => string
+    isTrusted: (peer: PeerId) => boolean
+    isExposed: (peer: PeerId) => boolean
+  }
   holdings: Pick<SpaceGuardComponents, 'limitedPeers' | 'fullPeers' | 'retainersOf'> & {
     lastMissing(peer: PeerId): ReadonlySet<string>
     latest(): { replicasOf(pin: Pin, key: string): Record<'held' | 'presumed', readonly PeerId[]> }
@@ -41,7 +46,7 @@ export function createAllocation(
   { records, metrics, allocator: ranking, reservesSpace, known }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
-  const { nameOf, isTrusted } = peers
+  const { nameOf, isTrusted, isExposed } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
   const policies = new Policies(records, () => {
     const down = new Set(known.down().map(({ id }) => id))
@@ -61,8 +66,9 @@ export function createAllocation(
     },
     reservesSpace
   )
+  const exposedPeers = (): PeerId[] => metrics.latest('ping').flatMap(({ peer }) => (isExposed(peer) ? peer : []))
   const allocator = keepHolders(
-    applyPolicies(skipFullPeers(space.wrap(ranking), fullPeers, nameOf), policies),
+    applyPolicies(skipFullPeers(space.wrap(skipExposedPeers(ranking, exposedPeers)), fullPeers, nameOf), policies),
     (pin) => {
       const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
       return [...held, ...presumed]

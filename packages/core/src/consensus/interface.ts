@@ -139,6 +139,8 @@ export interface Trust {
   readonly trusted: readonly PeerId[]
   /** Peers that are not trusted, even if they are listed or members. */
   readonly revoked: readonly PeerId[]
+  /** Set if Raft admits only the peers in `trusted`. @default false */
+  readonly requiresInvitation?: boolean
 }
 
 export interface PutOptions extends ChangeOptions {

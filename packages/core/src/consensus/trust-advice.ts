@@ -11,6 +11,6 @@ const MAX_NAMED = 10
  */
 export function trustAdvice(peer: string, others: readonly PeerId[], isRaft: boolean): string {
   if (isRaft) return `check the log of ${peer} for a diverged Raft log or a revoked peer`
-  const command = `ipfs-cluster-service trust ${others.slice(0, MAX_NAMED).join(' ')}`
+  const command = `ipfs-cluster-ctl peers set --trust ${others.slice(0, MAX_NAMED).join(' ')}`
   return `on ${peer} run "${command}" (with the Go release, edit trusted_peers and restart the peer)`
 }

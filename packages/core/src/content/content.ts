@@ -32,21 +32,29 @@ export interface ClusterContent {
    * @throws ClusterError `ERR_SHARDS_LOST` if too many shards are lost
    */
   rebuildBlock(block: LostBlock, options?: AbortOptions): Promise<Uint8Array | undefined>
+  /**
+   * Reads a block through a peer whose IPFS node reaches nodes that this peer's node cannot.
+   *
+   * @returns verified bytes; undefined if there is no such peer, or it has not sent the block
+   */
+  fetchThroughBridge(this: void, cid: CID, options?: AbortOptions): Promise<Uint8Array | undefined>
 }
 
 export class Content implements ClusterContent {
+  readonly fetchThroughBridge: ClusterContent['fetchThroughBridge']
   readonly #codedPins: CodedContentComponents
   readonly #lostBlocks: LostBlocks
   readonly #rebuilder: ShardRebuilder
 
-  constructor(components: ShardsComponents, finder: ShardFinder) {
+  constructor(components: ShardsComponents & Pick<ClusterContent, 'fetchThroughBridge'>, finder: ShardFinder) {
+    this.fetchThroughBridge = components.fetchThroughBridge
     this.#codedPins = { ...components, finder }
     this.#lostBlocks = new LostBlocks(components, finder)
     this.#rebuilder = new ShardRebuilder(components, finder)
   }
 
   open(root: CID, options?: OpenOptions): ContentSource {
-    return contentOf(this.#codedPins, root, options)
+    return contentOf(this.#codedPins, root, { ...options, fallback: this.fetchThroughBridge })
   }
 
   async openIncomplete(root: CID, options?: AbortOptions): Promise<ContentSource | undefined> {

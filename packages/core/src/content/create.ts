@@ -7,6 +7,7 @@ import type { IpfsConnector } from '../ipfs/index.ts'
 import { pinKey } from '../state/codec/index.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import { Content } from './content.ts'
+import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
 import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
 import { HoldingsWatch } from './replicas/index.ts'
@@ -24,7 +25,8 @@ export type ContentPeers = Pick<
   'peerId' | 'volunteers' | 'isTrusted' | 'isTrustedToStore' | 'member' | 'nodeOf'
 > &
   Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
-  Pick<VerifyComponents, 'everyPeer' | 'holder'>
+  Pick<VerifyComponents, 'everyPeer' | 'holder'> &
+  Pick<ClusterContent, 'fetchThroughBridge'>
 
 export interface ContentDependencies {
   logger: ComponentLogger

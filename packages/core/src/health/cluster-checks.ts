@@ -5,6 +5,8 @@ import type { Check, ClusterState, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'
 import { aliasCheck } from './alias-check.ts'
 import { policyCheck } from './policy-check.ts'
+import { writesCheck } from './writes.ts'
+import { admissionCheck, privacyCheck, settingsCheck } from './consistency-checks.ts'
 
 /** Maximum number of sentences in the text of a check. */
 const MAX_SENTENCES = 3
@@ -216,6 +218,7 @@ const versions: Check = {
 /** Checks of the cluster as a whole that a peer can make without asking others. */
 export const clusterChecks: readonly Check[] = [
   quorumCheck,
+  writesCheck,
   replicas,
   untrusted,
   shards,
@@ -226,7 +229,15 @@ export const clusterChecks: readonly Check[] = [
 ]
 
 /** Checks that compare the peers with each other. */
-export const comparisons: readonly Check[] = [trust, height, clock, versions]
+export const comparisons: readonly Check[] = [
+  trust,
+  admissionCheck,
+  privacyCheck,
+  settingsCheck,
+  height,
+  clock,
+  versions
+]
 
 /** A peer that was drained can be stopped. No problem, but something to do. */
 export function drainedPeers({ peers }: Pick<ClusterState, 'peers'>): PeerOverview[] {

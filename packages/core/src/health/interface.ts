@@ -1,10 +1,31 @@
-import type { Alias, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
+import type { Alias, ClusterFacts, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../allocation/policies/index.ts'
 import type { RepairProgress } from '../controllers/placement/index.ts'
 import type { IpfsNetworkProblems } from '../ipfs/index.ts'
+import type { NodeNetwork } from '../members/metrics.ts'
+
+/** A kind of new pin that the cluster would refuse. */
+export interface WriteFailure {
+  /** True for pins without options. */
+  readonly isDefault: boolean
+  /** True if only this peer refuses them. @default false */
+  readonly isLocal?: boolean
+  readonly reason: string
+}
 
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {
+  /**
+   * The other followers, and uninvited peers in a production cluster, that are online and have no allocations.
+   * They come and go, so they are not among the `peers`.
+   */
+  readonly followers: readonly PeerOverview[]
+  readonly facts: Pick<ClusterFacts, 'isPrivate' | 'requiresInvitation'>
+  /** The network of each embedded IPFS node, by peer. */
+  readonly networks: ReadonlyMap<PeerId, NodeNetwork | undefined>
+  /** See `PeerReport.settings`. */
+  readonly settings: ReadonlyMap<PeerId, Readonly<Record<string, string>> | undefined>
+  readonly writeFailures: readonly WriteFailure[]
   /** True if lost shards are rebuilt automatically. */
   readonly rebuildsShards: boolean
   readonly aliases: readonly Alias[]

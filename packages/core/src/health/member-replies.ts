@@ -9,7 +9,7 @@ import { API_NAMES, BUCKET_FAULTS, HISTORY_FAULTS, isGoPeer } from './index.ts'
 import * as checks from './peer-checks.ts'
 
 /** The part of a {@link PeerOverview} that the peer reports itself. */
-export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState'>
+export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState' | 'trust'>
 
 /** A peer that reported nothing. */
 export function emptyReport(peer: Pick<ReportedPeer, 'id' | 'peername' | 'state'>): ReportedPeer {
@@ -32,6 +32,8 @@ export interface MemberReply {
   readonly distrusts?: readonly PeerId[] | undefined
   /** See {@link PeerReport.stalled}. */
   readonly stalled?: readonly PeerId[] | undefined
+  /** See {@link PeerReport.settings}. */
+  readonly settings?: PeerReport['settings']
   /** True if the member refused a call, and so does not trust this peer. */
   readonly isRefusing: boolean
 }
@@ -58,6 +60,7 @@ export async function queryMember(
   return {
     peer: withReport(up, { ...facts, problems }),
     stalled: facts.stalled,
+    settings: facts.settings,
     distrusts,
     isRefusing: report.status === 'rejected' && isRefusal(report.reason)
   }
@@ -75,7 +78,12 @@ export async function ownReply(
   options: AbortOptions
 ): Promise<MemberReply> {
   const report = await member.report(options)
-  return { peer: withReport(presumedReply(self, true).peer, report), stalled: report.stalled, isRefusing: false }
+  return {
+    peer: withReport(presumedReply(self, true).peer, report),
+    stalled: report.stalled,
+    settings: report.settings,
+    isRefusing: false
+  }
 }
 
 function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
@@ -87,6 +95,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     historyFaults,
     openApis,
     stalled: _stalled,
+    settings: _settings,
     ...facts
   } = report
   return {
@@ -130,16 +139,16 @@ export function flagGoApis(peer: ReportedPeer): ReportedPeer {
 /**
  * Adds to each peer the members that it should trust but does not.
  *
- * Nobody has to trust a follower, but followers look like other members. So a peer counts as a writer if another member
- * trusts it, or if it is this peer and no follower.
+ * Nobody has to trust a follower, but Go followers look like other members. So a peer counts as a writer if another member
+ * trusts it, or if it is known not to be a follower.
  */
 export function withDistrust(
   replies: readonly MemberReply[],
-  { peerId, isFollower }: { peerId: PeerId; isFollower: boolean }
+  { peerId, isKnownWriter }: { peerId: PeerId; isKnownWriter: (peer: PeerId) => boolean }
 ): ReportedPeer[] {
   const isTrusted = (id: PeerId): boolean =>
     replies.some(({ peer, distrusts }) => peer.id !== id && distrusts?.includes(id) === false)
-  const isWriter = (id: PeerId): boolean => (id === peerId && !isFollower) || isTrusted(id)
+  const isWriter = (id: PeerId): boolean => isKnownWriter(id) || isTrusted(id)
   return replies.map(({ peer, distrusts = [], isRefusing }) => {
     const all = new Set([...distrusts, ...(isRefusing ? [peerId] : [])])
     return { ...peer, distrusts: [...all].filter(isWriter) }

@@ -2,7 +2,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import { namesOf } from './names.ts'
 
 /** The HTTP APIs, by their keys in service.json. */
-export const API_NAMES = ['restapi', 'pinsvcapi', 'ipfsproxy'] as const
+export const API_NAMES = ['restapi', 'pinsvcapi', 'ipfsproxy', 'ipfs_node'] as const
 
 /** An API that requires no credentials. */
 export interface OpenApi {
@@ -32,8 +32,11 @@ export function describeOpenApis(peers: readonly PeerOverview[]): string {
 
 /** The fix for {@link describeOpenApis}. */
 export function openApisAdvice(peers: readonly PeerOverview[]): string {
-  const open = namesOf(peers.filter((peer) => !isGoPeer(peer)))
-  return open === ''
-    ? `keep users away from the APIs of ${namesOf(peers)} until you have migrated from the Go release`
-    : `run "ipfs-cluster-service access init" on ${open}, then restart the daemon`
+  const ours = peers.filter((peer) => !isGoPeer(peer))
+  if (ours.length === 0)
+    return `keep users away from the APIs of ${namesOf(peers)} until you have migrated from the Go release`
+  const [open] = ours.filter(({ openApis }) => openApis?.join() !== 'ipfs_node')
+  return open === undefined
+    ? `set ipfs_connector.ipfshttp.auth_secret to "bearer:" and a random text on ${namesOf(ours)}, then restart the daemon`
+    : `run "ipfs-cluster-service access init" on ${namesOf([open])}, then restart the daemon`
 }

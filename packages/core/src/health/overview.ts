@@ -29,6 +29,10 @@ import type { MemberReply, ReportedPeer } from './member-replies.ts'
 import type { HealthRegistry } from './registry.ts'
 import { assessSafety } from './safety.ts'
 import type { SafetyComponents } from './safety.ts'
+import type { PeerDirectory } from '../members/directory.ts'
+import type { Facts } from '../members/trust/facts.ts'
+import type { WriteTrialOptions } from './writes.ts'
+import type { WriteFailure } from './interface.ts'
 
 export interface OverviewComponents {
   peerId: PeerId
@@ -36,6 +40,9 @@ export interface OverviewComponents {
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
+  peers: Pick<PeerDirectory, 'trustOf'>
+  facts: Pick<Facts, 'current'>
+  findWriteFailures: (options: WriteTrialOptions) => Promise<WriteFailure[]>
   records: { readonly hasUsers: boolean }
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
@@ -75,30 +82,51 @@ export async function readState(
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, down } = components
   const members = await consensus.peers(options)
-  const [{ pins, erasure }, replicas, policies, replies] = await Promise.all([
+  const [{ pins, erasure }, replicas, policies, writeFailures, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
     components.policySurvey.report(options),
+    components.findWriteFailures(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
   const allocated = new Map(replicas)
   for (const [peer, shards] of components.erasure.shardsPerPeer())
     allocated.set(peer, (replicas.get(peer) ?? 0) + shards)
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
-  const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isFollower })
+  const { trustOf } = components.peers
+  const isKnownWriter = (peer: PeerId): boolean => (peer === peerId ? !isFollower : trustOf(peer) === 'untrusted')
+  const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isKnownWriter })
   const shares = reportedShares(metrics)
-  const peers = [...online, ...downPeers(down, members, allocated)]
-    .map((peer) => (components.records.hasUsers && isTrusted(peer.id) ? flagGoApis(peer) : peer))
+  const facts = components.facts.current
+  const needsCredentials = components.records.hasUsers || facts.requiresCredentials
+  const deservesTrust = (peer: PeerId): boolean =>
+    facts.requiresInvitation ? trustOf(peer) === 'trusted' : trustOf(peer) !== 'revoked'
+  // Raft lists its members. With CRDT, a peer can be trusted without ever having started.
+  const expected = consensus.quorum === undefined && facts.requiresInvitation ? facts.trusted : []
+  const all = [...online, ...downPeers(down, members, allocated, expected)]
+    .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
       peername: peer.peername || pingOf(metrics, peer.id).peername,
       allocated: allocated.get(peer.id) ?? 0,
       problems: components.health.known(peer.problems),
+      trust: trustOf(peer.id),
+      distrusts: peer.distrusts.filter(deservesTrust),
       share: shares.get(peer.id),
       schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
     }))
-    .sort((a, b) => compareText(a.peername, b.peername) || compareText(a.id, b.id))
+    .sort(byName)
+  const isOptional = (peer: PeerOverview): boolean =>
+    (peer.trust === 'follower' || (peer.trust === 'untrusted' && facts.requiresInvitation)) &&
+    peer.allocated === 0 &&
+    peer.id !== peerId
+  const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
   return {
+    followers,
+    facts,
+    networks: new Map(members.map((peer) => [peer, pingOf(metrics, peer).ipfsNetwork])),
+    settings: new Map(replies.map(({ peer, settings }) => [peer.id, settings])),
+    writeFailures,
     peer: peerId,
     cluster: clusterName,
     repinning: isRepinning,
@@ -107,11 +135,11 @@ export async function readState(
     pins,
     erasure,
     volunteers: shares.size === 0 ? undefined : coverageOf(shares),
-    peers,
+    peers: all.filter((peer) => !isOptional(peer)),
     policies,
     aliases: await components.aliases.describe(),
     repair: components.repair.progress(),
-    clocks: components.clocks(),
+    clocks: new Map([...components.clocks()].filter(([peer]) => isTrusted(peer) || allocated.has(peer))),
     peerChecks: components.health.checks,
     isComplete: !isLocal,
     isSettled: components.isSettled()
@@ -121,6 +149,11 @@ export async function readState(
 /** The part of a state that users see, with recommendations. */
 export function overviewOf(state: ClusterState): Overview {
   const {
+    followers,
+    facts: _facts,
+    networks: _networks,
+    settings: _settings,
+    writeFailures: _writeFailures,
     policies: _policies,
     aliases: _aliases,
     peerChecks: _peerChecks,
@@ -131,7 +164,11 @@ export function overviewOf(state: ClusterState): Overview {
     isSettled: _isSettled,
     ...overview
   } = state
-  return { ...overview, next: nextSteps(state) }
+  return { ...overview, peers: [...overview.peers, ...followers].sort(byName), next: nextSteps(state) }
+}
+
+function byName(a: PeerOverview, b: PeerOverview): number {
+  return compareText(a.peername, b.peername) || compareText(a.id, b.id)
 }
 
 /**
@@ -175,11 +212,12 @@ async function knownReplies(
   return members.map((peer) => (peer === peerId ? own : presumedReply(peer, online.has(peer))))
 }
 
-/** Former members, and unknown peers that pins are allocated to. */
+/** Former members, and unknown peers that are expected or that pins are allocated to. */
 function downPeers(
   known: readonly DownMember[],
   members: readonly PeerId[],
-  allocated: ReadonlyMap<PeerId, number>
+  allocated: ReadonlyMap<PeerId, number>,
+  expected: readonly PeerId[]
 ): ReportedPeer[] {
   const former = known
     .filter(({ id }) => !members.includes(id))
@@ -188,7 +226,7 @@ function downPeers(
       lastSeen: Time.fromDate(new Date(lastSeen))
     }))
   const knownIds = new Set([...members, ...former.map(({ id }) => id)])
-  const unknown = [...allocated]
+  const unknown = [...new Map([...expected.map((id) => [id, 0] as const), ...allocated])]
     .filter(([id]) => !knownIds.has(id) && isPeerId(id))
     .sort(([, a], [, b]) => b - a)
     .slice(0, MAX_DOWN_PEERS)

@@ -15,9 +15,11 @@ import type { Member } from './member.ts'
 import { labelOf, peernameOf, pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
+import { Bridges } from './bridges.ts'
+import type { BridgesComponents } from './bridges.ts'
 
-export interface ContentPeersComponents {
-  ipfs: Pick<IpfsConnector, 'getBlock'>
+export interface ContentPeersComponents extends Omit<BridgesComponents, 'peers'> {
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'swarmPeers'>
   metrics: ClusterMetrics
   known: Pick<KnownMembers, 'down'>
   schedulingStates: Pick<SchedulingStates, 'kindOf'>
@@ -25,12 +27,14 @@ export interface ContentPeersComponents {
 
 /** Gives the `content` directory its access to the members of the cluster. */
 export function contentPeers(
-  { ipfs, metrics, known, schedulingStates }: ContentPeersComponents,
+  { ipfs, metrics, known, schedulingStates, extensionRpc }: ContentPeersComponents,
   peers: PeerDirectory
 ): ContentPeers {
   const { member } = peers
+  const bridges = new Bridges({ peers, metrics, ipfs, extensionRpc })
   return {
     ...peers,
+    fetchThroughBridge: (cid, options) => bridges.fetch(cid, options),
     isMaintained: (peer) => schedulingStates.kindOf(peer) === 'maintenance',
     label: (peer) => labelOf(metrics, peer, known.down()),
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
@@ -50,9 +54,10 @@ export function contentPeers(
       return domains.join(', ').replaceAll('tag:', '')
     },
     everyPeer: () => {
-      // A volunteer stores only a share of these pins.
+      // A volunteer stores only a share of these pins, and followers come and go.
       const volunteers = reportedShares(metrics)
-      return [...peers.livePeers(), ...known.down().map(({ id }) => id)].filter((id) => !volunteers.has(id))
+      const all = [...peers.livePeers(), ...known.down().map(({ id }) => id)]
+      return all.filter((id) => id === peers.peerId || (!volunteers.has(id) && peers.trustOf(id) === 'trusted'))
     }
   }
 }

@@ -14,12 +14,17 @@ import { RemovalGate } from './removal-gate.ts'
 import { RemovalWatch } from './removal-watch.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import { Statuses } from './status/statuses.ts'
-import { TrustWatch } from './trust-watch.ts'
+import { TrustWatch } from './trust/trust-watch.ts'
+import { Exclusion } from './trust/exclusion.ts'
+import type { Facts } from './trust/facts.ts'
+import type { KnownMembers } from './known-members.ts'
 
 export interface MembersDependencies extends Omit<RemovalGateComponents, 'log' | 'peers'> {
   logger: ComponentLogger
   events: EventBus<ClusterEvents>
   consensus: Consensus
+  facts: Facts
+  known: RemovalGateComponents['known'] & Pick<KnownMembers, 'down'>
   metrics: ClusterMetrics
   schedulingStates: SchedulingStates
 }
@@ -27,6 +32,7 @@ export interface MembersDependencies extends Omit<RemovalGateComponents, 'log' |
 /** Watches and queries the other peers, and divides work among them. */
 export interface MembersParts {
   readonly trust: TrustWatch
+  readonly exclusion: Exclusion
   readonly removal: RemovalWatch
   readonly removalGate: RemovalGate
   readonly ownership: Ownership
@@ -38,14 +44,18 @@ export function createMembers(
   { peers, content }: { peers: PeerDirectory; content: ContentParts },
   init: { followerMode?: boolean; peerWatchInterval?: number; monitorPingInterval?: number }
 ): MembersParts {
-  const { logger, events, consensus, metrics, schedulingStates } = dependencies
+  const { logger, events, consensus, metrics, schedulingStates, facts, known } = dependencies
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
   const { peerId, member, livePeers, onCutOff, limits } = peers
   const { holdings, erasure } = content
   const log = logger.forComponent('cluster')
   const label = (peer: PeerId): string => labelOf(metrics, peer)
+  const isFollower = (peer: PeerId): boolean => peers.trustOf(peer) === 'follower'
+  const down = (): PeerId[] => known.down().map(({ id }) => id)
+  const trust = new TrustWatch({ log, peerId, consensus, member, label, isFollower, down }, { interval, followerMode })
   return {
-    trust: new TrustWatch({ log, peerId, consensus, member, label }, { interval, followerMode }),
+    trust,
+    exclusion: new Exclusion({ facts, peers, trust }),
     removal: new RemovalWatch({ log, peerId, consensus, events }, interval),
     removalGate: new RemovalGate({ ...dependencies, log, peers }, { interval, isFollower: followerMode }),
     ownership: new Ownership(

@@ -9,10 +9,11 @@ import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import type { KnownMembers } from './known-members.ts'
 import type { ClusterNetwork, Member } from './member.ts'
-import { livePeers, peernameOf } from './metrics.ts'
+import { isExposed, livePeers, peernameOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import { limitUntrusted } from './untrusted-member.ts'
+import type { Facts } from './trust/facts.ts'
 
 /** The peers of the cluster as this one sees them. The functions are bound, so they can be passed on separately. */
 export interface PeerDirectory {
@@ -24,6 +25,10 @@ export interface PeerDirectory {
   readonly volunteers: () => PeerId[]
   readonly isTrusted: (peer: PeerId) => boolean
   readonly isTrustedToStore: StorageTrust
+  /** How this peer regards another one, or itself. */
+  readonly trustOf: (peer: PeerId) => PeerTrust
+  /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
+  readonly isExposed: (peer: PeerId) => boolean
   /** False for Go peers and followers, which cannot rebuild shards. */
   readonly canRebuild: (peer: PeerId) => boolean
   /** Name of a peer for messages; its ID if it has none. */
@@ -33,21 +38,25 @@ export interface PeerDirectory {
   readonly onCutOff: (peer: PeerId, reason: string) => void
 }
 
+/** See `PeerOverview.trust`. */
+export type PeerTrust = 'trusted' | 'follower' | 'untrusted' | 'revoked'
+
 export interface DirectoryComponents {
   peerId: PeerId
   logger: ComponentLogger
   network: ClusterNetwork
-  consensus: Pick<Consensus, 'state' | 'isTrusted'>
+  consensus: Pick<Consensus, 'state' | 'isTrusted' | 'quorum'>
   metrics: ClusterMetrics
-  known: Pick<KnownMembers, 'down'>
+  facts: Pick<Facts, 'current' | 'isRevoked'>
+  known: Pick<KnownMembers, 'down' | 'roleOf'>
   schedulingStates: Pick<SchedulingStates, 'subscribers'>
 }
 
 /** @param local - returns this peer, which is created last */
 export function peerDirectory(
-  { peerId, logger, network, consensus, metrics, known, schedulingStates }: DirectoryComponents,
+  { peerId, logger, network, consensus, metrics, facts, known, schedulingStates }: DirectoryComponents,
   local: () => Member,
-  init: { pinOnlyOnUntrustedPeers?: boolean | undefined }
+  init: { pinOnlyOnUntrustedPeers?: boolean | undefined; followerMode?: boolean }
 ): PeerDirectory {
   const warnOnce = peerWarnings(logger.forComponent('cluster'))
   const onCutOff = (peer: PeerId, reason: string): void =>
@@ -55,8 +64,18 @@ export function peerDirectory(
   const limits = init.pinOnlyOnUntrustedPeers === true ? RELIED_ON_LIMITS : UNTRUSTED_LIMITS
   const remote = limitUntrusted({ network, consensus, onCutOff }, limits)
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
+  const trustOf = (peer: PeerId): PeerTrust => {
+    if (facts.isRevoked(peer)) return 'revoked'
+    if (peer === peerId) return init.followerMode === true ? 'follower' : 'trusted'
+    // Followers and Go peers do not subscribe. Nothing reveals whether an untrusted Go peer is meant to write.
+    if (schedulingStates.subscribers().includes(peer)) return isTrusted(peer) ? 'trusted' : 'untrusted'
+    const isFollower = isTrusted(peer) ? known.roleOf(peer) === 'follower' : consensus.quorum === undefined
+    return isFollower ? 'follower' : isTrusted(peer) ? 'trusted' : 'untrusted'
+  }
   return {
     peerId,
+    trustOf,
+    isExposed: (peer) => isExposed({ metrics, facts }, peer),
     member: (peer) => (peer === peerId ? local() : remote(peer)),
     livePeers: () => livePeers(metrics, peerId),
     volunteers: () => [...reportedShares(metrics).keys()],

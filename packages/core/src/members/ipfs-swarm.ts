@@ -33,6 +33,8 @@ export interface IpfsSwarmComponents {
   metrics: Pick<ClusterMetrics, 'latest'>
   ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect' | 'addMembers'>
   isTrusted: (peer: PeerId) => boolean
+  /** True if the cluster keeps its content from public IPFS nodes. @default false */
+  isPrivate?: () => boolean
   /** Remote addresses of the direct connections to a cluster peer. */
   connectedAddresses: (peer: PeerId) => readonly Multiaddr[]
   member: (peer: PeerId) => Pick<Member, 'id'>
@@ -141,8 +143,10 @@ export class IpfsSwarm implements Startable {
   #updateLinks(): Map<PeerId, Link> {
     const links = new Map<PeerId, Link>()
     for (const { peer, value } of this.#components.metrics.latest('ping')) {
-      const { ipfsId } = parsePing(value)
-      if (peer === this.#components.peerId) continue
+      const { ipfsId, ipfsNetwork } = parsePing(value)
+      // Only the first real ping shows whether a node is public.
+      const mayPublish = ipfsNetwork === 'public' || ipfsId === ''
+      if (peer === this.#components.peerId || (mayPublish && this.#components.isPrivate?.() === true)) continue
       const known = this.#links.get(peer)
       links.set(peer, known?.ipfsId === ipfsId ? known : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0 })
     }

@@ -7,6 +7,7 @@ import type { LedgerStore } from '../state/index.ts'
 import { parsePing } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
+import type { Facts } from './trust/facts.ts'
 
 /** A former member of the cluster, or one that is offline. */
 export interface DownMember {
@@ -37,6 +38,8 @@ export interface KnownMembersComponents {
   metrics: Pick<ClusterMetrics, 'latest' | 'names'>
   schedulingStates: Pick<SchedulingStates, 'hasLeft'>
   isTrusted(peer: PeerId): boolean
+  /** Absent: no peer is revoked, or has assigned tags. */
+  facts?: Pick<Facts, 'isRevoked' | 'tagsOf'>
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
   datastore: LedgerStore
@@ -136,6 +139,10 @@ export class KnownMembers implements Startable {
     )
   }
 
+  roleOf(peer: PeerId): MemberRole | undefined {
+    return this.#known.get(peer)?.role
+  }
+
   /** Remembers a member that has just been reached, even if clock skew invalidates its pings. */
   async setRole(id: PeerId, role: MemberRole): Promise<void> {
     const before = this.#known.get(id)
@@ -158,6 +165,8 @@ export class KnownMembers implements Startable {
   tags(): ReadonlyMap<PeerId, Tags> {
     const all = this.#publishedTags()
     for (const { id, tags } of this.#known.values()) all.set(id, { ...tags, ...all.get(id) })
+    // A peer that is down cannot publish its assigned tags.
+    for (const [id, tags] of all) all.set(id, { ...tags, ...this.#components.facts?.tagsOf(id) })
     return all
   }
 
@@ -239,6 +248,7 @@ export class KnownMembers implements Startable {
   }
 
   #isForgotten({ id, lastSeen, role, absentFor = 0 }: KnownMember): boolean {
+    if (this.#components.facts?.isRevoked(id) === true) return true
     const isCounted = !this.#isFollower && role !== 'follower' && this.#components.isTrusted(id)
     const absence = isCounted ? absentFor : this.#now() - lastSeen
     return absence > FORGET_AFTER || this.#components.schedulingStates.hasLeft(id, lastSeen)

@@ -1,5 +1,5 @@
 import { isPeerId } from '@ipfs-cluster/api'
-import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import type { Alert, ClusterFacts, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { clip } from './member-claims.ts'
@@ -14,11 +14,18 @@ export interface ClusterMetrics {
   alerts(): Alert[]
 }
 
+const NODE_NETWORKS = ['public', 'private', 'swarm-key'] as const
+
+/** Who can fetch the content of an embedded IPFS node: anyone, the nodes of the cluster, or those with its `swarm.key`. */
+export type NodeNetwork = (typeof NODE_NETWORKS)[number]
+
 /** Value of the metric `ping`. */
 export interface PingValue {
   peername: string
   ipfsId: PeerId
   ipfsAddresses: Multiaddr[]
+  /** Only peers with an embedded IPFS node report it. Go peers ignore it. */
+  ipfsNetwork?: NodeNetwork | undefined
 }
 
 /** Several times as many as a node with many interfaces and relays has. */
@@ -27,11 +34,12 @@ const MAX_PING_ADDRESSES = 128
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
 /** Encodes a ping, without empty fields (docs/spec/wire.md#5-metrics). */
-export function formatPing({ peername, ipfsId, ipfsAddresses }: PingValue): string {
+export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork }: PingValue): string {
   return JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
     ...(ipfsId !== '' && { ipfs_id: ipfsId }),
-    ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses })
+    ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
+    ipfs_network: ipfsNetwork
   })
 }
 
@@ -46,7 +54,8 @@ export function parsePing(text: string): PingValue {
     return {
       peername: typeof peername === 'string' ? clip(peername) : '',
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
-      ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : []
+      ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
+      ipfsNetwork: NODE_NETWORKS.find((each) => each === value?.['ipfs_network'])
     }
   } catch {
     return UNKNOWN
@@ -71,6 +80,14 @@ export function pingOf(metrics: ClusterMetrics, peer: PeerId): PingValue {
   const ping = decoded.get(metric) ?? parsePing(metric.value)
   decoded.set(metric, ping)
   return ping
+}
+
+/** True if a peer would publish the content of a private cluster, and so must not get any. */
+export function isExposed(
+  { metrics, facts }: { metrics: ClusterMetrics; facts: { current: Pick<ClusterFacts, 'isPrivate'> } },
+  peer: PeerId
+): boolean {
+  return facts.current.isPrivate && pingOf(metrics, peer).ipfsNetwork === 'public'
 }
 
 /** Peers that are online according to their pings, this one first. */

@@ -26,6 +26,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   historyFaults?: string[] | undefined
   /** See `PeerOverview.openApis`. */
   openApis?: string[] | undefined
+  /** The options that should be equal on all peers, as text by their keys in service.json. */
+  settings?: Record<string, string> | undefined
 }
 
 const { absentable, int, ipfsRepoStatMsgpack, list, optional, record, struct, text, time } = msgpack
@@ -44,5 +46,6 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   bucketFault: optional('bf', absentable(text)),
   removalObstacle: optional('ro', absentable(text)),
   historyFaults: optional('hf', absentable(list(text))),
-  openApis: optional('oa', absentable(list(text)))
+  openApis: optional('oa', absentable(list(text))),
+  settings: optional('se', absentable(record(text)))
 })

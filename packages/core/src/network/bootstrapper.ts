@@ -18,6 +18,8 @@ export interface BootstrapperInit {
   joinsThrough?: ReadonlySet<PeerId>
   /** True for peers that are dialled even with enough connections, which may all be hostile. Absent: no peer. */
   isRequired?(peer: PeerId): boolean
+  /** Absent: every peer is trusted. */
+  isTrusted?(peer: PeerId): boolean
   connectionCount(): number
   isConnected(peer: PeerId): boolean
   dial(known: KnownPeer, options: { signal: AbortSignal }): Promise<void>
@@ -122,6 +124,8 @@ export class Bootstrapper implements Startable {
     const message = `${messageOf(err)}.${next}`
     if (this.#failures.get(peer) === message || this.#init.joinsThrough?.has(peer) === true) return
     this.#failures.set(peer, message)
-    this.#init.log.warn(message)
+    // Followers and former members stay in the address book.
+    const isOptional = this.#init.isTrusted?.(peer) === false && this.#init.connectionCount() > 0
+    this.#init.log[isOptional ? 'debug' : 'warn'](message)
   }
 }

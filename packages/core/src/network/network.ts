@@ -307,6 +307,7 @@ export class Libp2pNetwork implements HostNetwork {
         lowWater: marks.lowWater,
         hasPriorityPeers: (this.#init.peerAddresses ?? []).length > 0,
         joinsThrough,
+        isTrusted: this.#isTrusted,
         isRequired,
         connectionCount: () => libp2p.getConnections().length,
         isConnected: (peer) => libp2p.getConnections(peerIdFromString(peer)).length > 0,

@@ -30,12 +30,16 @@ import { Removals } from './removal/removals.ts'
 import { TrashPeers } from './removal/trash-peers.ts'
 import { Trash } from './removal/trash.ts'
 import { PinRequests, RecentUploads, Reservations } from './requests/index.ts'
+import { Invitations } from './invitations.ts'
+import type { InvitationsComponents, InvitationsInit } from './invitations.ts'
 
 export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
   logger: ComponentLogger
   events: EventBus<ClusterEvents>
   ipfs: IpfsConnector
-  consensus: Pick<Consensus, 'state' | 'versions' | 'caughtUp' | 'hasLoss'>
+  consensus: Pick<Consensus, 'state' | 'versions' | 'caughtUp' | 'hasLoss'> & InvitationsComponents['consensus']
+  facts: InvitationsComponents['facts']
+  network: InvitationsComponents['network']
   datastore: LedgerStore
   writer: PinWriter
   records: Records
@@ -72,12 +76,13 @@ export interface OperationsParts {
   readonly trashPeers: TrashPeers
   readonly trash: Trash
   readonly backups: Backups
+  readonly invitations: Invitations
 }
 
 export function createOperations(
   dependencies: OperationsDependencies,
   parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
-  init: Partial<PinningInit> & { unpinAfter?: number | undefined }
+  init: Partial<PinningInit> & { unpinAfter?: number | undefined; invitations?: InvitationsInit | undefined }
 ): OperationsParts {
   const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, blockWriter } = dependencies
   const {
@@ -173,6 +178,7 @@ export function createOperations(
     removals,
     trashPeers,
     trash,
-    backups
+    backups,
+    invitations: new Invitations({ ...dependencies, log, peers }, init.invitations)
   }
 }

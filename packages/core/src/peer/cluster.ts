@@ -1,4 +1,4 @@
-import { defaultPinOptions, emptyPin, withPinChanges } from '@ipfs-cluster/api'
+import { creatorsOf, defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
@@ -49,6 +49,13 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     verify: (cid, options) => gate.stream({ kind: 'verify', cid }, options, () => useCases.verify(cid, options)),
     local: localView(useCases, gate),
     members: membersView(useCases, gate),
+    facts: factsView(useCases),
+    invite: (settings, options) =>
+      gate.call({ kind: 'invite-peer' }, options, () => {
+        useCases.pinning.checkWritable()
+        const inviter = { creators: creatorsOf(creatorFor(caller)), notAfter: caller.expiresAt ?? Infinity }
+        return useCases.invitations.create({ ...InvitationSettings.zero(), ...settings }, inviter)
+      }),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
     backup: backupView(useCases, gate),
@@ -161,14 +168,38 @@ function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'
   }
 }
 
-function membersView({ members, sizes }: UseCases, { call }: Gate): Cluster['members'] {
+function factsView({ facts, records }: UseCases): Cluster['facts'] {
+  return {
+    get requiresCredentials() {
+      return facts.requiresCredentials
+    },
+    events: facts.events,
+    // Without users, an API that is open for a moment longer cannot hand out their tokens.
+    untilCurrent: async (options) => (records.hasUsers ? facts.untilCurrent(options) : undefined)
+  }
+}
+
+function membersView({ members, sizes, facts, pinning }: UseCases, { call }: Gate): Cluster['members'] {
   return {
     ...reads(members, 'down', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
     ...reads(members, 'trends', 'timeline', 'logs'),
     overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
-    add: (peer, options) => call({ kind: 'add-peer', peer }, options, () => members.add(peer, options)),
-    remove: (peer, options) => call({ kind: 'remove-peer', peer }, options, () => members.remove(peer, options)),
+    add: (peer, options) =>
+      call({ kind: 'add-peer', peer }, options, async () => {
+        if (facts.current.requiresInvitation) await members.change(peer, { trust: true })
+        return members.add(peer, options)
+      }),
+    change: (peer, changes, options) =>
+      call({ kind: changes.trust === true ? 'trust-peer' : 'tag-peer', peer }, options, () => {
+        pinning.checkWritable()
+        return members.change(peer, changes)
+      }),
+    remove: (peer, options) =>
+      call({ kind: 'remove-peer', peer }, options, () => {
+        if (options?.revoke === true || facts.current.requiresInvitation) pinning.checkWritable()
+        return members.remove(peer, options)
+      }),
     release: (peer, cid, options) =>
       call({ kind: 'release', peer, cid }, options, () => members.release(peer, cid, options)),
     repoGc: (options) => call({ kind: 'repo-gc' }, options, () => members.repoGc(options))

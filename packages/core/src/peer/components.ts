@@ -19,6 +19,7 @@ import type { ClusterMetrics } from '../members/metrics.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import type { LocalTrash } from '../tracker/trash/local-trash.ts'
+import type { Facts } from '../members/trust/facts.ts'
 
 /** The components that the use cases of a peer are built on. */
 export interface PeerComponents {
@@ -28,6 +29,7 @@ export interface PeerComponents {
   consensus: Consensus
   writer: PinWriter
   records: Records
+  facts: Facts
   freshness: Freshness
   ipfs: IpfsConnector
   tracker: PinTracker
@@ -40,7 +42,7 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'setRole' | 'countAbsence'>
+  known: Pick<KnownMembers, 'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'roleOf' | 'setRole' | 'countAbsence'>
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash

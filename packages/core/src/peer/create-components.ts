@@ -1,7 +1,7 @@
 /** The first step of `createPeer`: the components that `PeerInit.overrides` can replace, in three groups. */
 import { readFile } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -26,10 +26,12 @@ import { KnownMembers } from '../members/known-members.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import type { Member } from '../members/member.ts'
 import { formatPing } from '../members/metrics.ts'
+import type { PingValue } from '../members/metrics.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import type { Connections } from '../members/rpc/connections.ts'
 import { SchedulingStates } from '../members/scheduling-states.ts'
 import { parsePeerstore } from '../network/index.ts'
+import type { KnownPeer, NetworkInit } from '../network/index.ts'
 import { pinTracker } from '../tracker/index.ts'
 import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
 import { LocalTrash } from '../tracker/trash/local-trash.ts'
@@ -43,6 +45,8 @@ import { PinTraces, tracesTopic } from './pin-traces.ts'
 import { recordsSetup } from './records-setup.ts'
 import type { UseCases } from './use-cases.ts'
 import { reads } from './views/bound-methods.ts'
+import { Facts } from '../members/trust/facts.ts'
+import { exposedNode } from '../members/trust/exclusion.ts'
 
 /** Parts that are created after one that calls them. They are usable once the peer starts. */
 export interface LaterParts {
@@ -53,7 +57,7 @@ export interface LaterParts {
 
 interface Stores extends Pick<
   PeerComponents,
-  'network' | 'extensionRpc' | 'datastore' | 'disk' | 'consensus' | 'writer' | 'records' | 'freshness'
+  'network' | 'extensionRpc' | 'datastore' | 'disk' | 'consensus' | 'writer' | 'records' | 'facts' | 'freshness'
 > {
   connections: Connections | undefined
   setup: ConsensusSetup
@@ -90,7 +94,6 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     init.connections &&
     openConnections(init.connections, { logger, metrics, peerId, tracer, isTrusted, pinCount }, overrides.network)
   const network = connections?.network
-  for (const peer of configuredPeers(init)) network?.protect(peer)
   const { datastore, files } = createDatastore(init, (reason) => setup.onDamage?.(reason))
   const setup: ConsensusSetup = (overrides.consensus ?? defaultConsensus(init, files))({
     datastore,
@@ -103,6 +106,12 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     members: (metric) => Array.from(later.monitoring().metrics.latest(metric), ({ peer }) => peer)
   })
   const { consensus } = setup
+  const { monitorPingInterval: interval = DEFAULT_PING_INTERVAL, followerMode: isFollower = false } = init.cluster
+  const trustedPeers = (init.raft === undefined ? init.crdt?.trustedPeers : init.raft.initPeerset) ?? []
+  const facts = new Facts(
+    { log: logger.forComponent('cluster'), peerId, consensus, datastore, connections },
+    { ...init.facts, trustedPeers, interval, isFollower }
+  )
   const checkWritable = (): void => later.useCases().pinning.checkWritable()
   const { records, store: recordsStore } = recordsSetup(init, {
     datastore,
@@ -119,6 +128,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     datastore,
     consensus,
     records,
+    facts,
     recordsStore,
     traces,
     network: connections?.members ?? NO_NETWORK,
@@ -137,7 +147,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
 export function createTracking(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { datastore, consensus, records, freshness, traces }: Stores,
+  { datastore, consensus, records, facts, freshness, traces }: Stores,
   later: LaterParts
 ): Tracking {
   const { peerId, logger = nullLogger, metrics, tracer, overrides = {} } = init
@@ -177,6 +187,7 @@ export function createTracking(
   const pinCalls: PinTrackerComponents['ipfs'] = {
     ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready'),
     async pin(pin, options = {}) {
+      if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
       await localTrash.beforePin(pin, options)
       await (share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, options))
     },
@@ -216,7 +227,7 @@ export function createTracking(
 export function createMonitoring(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { connections, datastore, consensus, setup: { peerset } }: Stores,
+  { connections, datastore, consensus, facts, setup: { peerset } }: Stores,
   { ipfs, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
@@ -229,21 +240,24 @@ export function createMonitoring(
     const stat = await ipfs.repoStat(options)
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
   }
+  const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
     peerset,
     isTrusted,
+    isRevoked: (peer) => peer !== peerId && facts.isRevoked(peer),
     pubsub: connections?.network.pubsub,
-    ping: (options) => readPing(peername, identity, pingInterval / 2, options),
+    ping: (options) => readPing({ peername, ipfsNetwork: init.ipfsNetwork }, identity, pingInterval / 2, options),
     informers: [
-      ...informersOf(init.informers, { ipfs: { ...reads(ipfs, 'pins'), repoStat }, tracker, share }),
+      ...informersOf(init.informers, { ipfs: { ...reads(ipfs, 'pins'), repoStat }, tracker, share, assignedTags }),
       ...(share ? [shareInformer(share, pingTtl(pingInterval))] : []),
       ...(overrides.informers ?? []).map((make) => make({ ipfs, tracker, log: logger.forComponent('informer') }))
     ]
   })
   // Metrics measured before the IPFS node was available are invalid, and the next pin needs valid ones.
   events.on('ready', () => metrics.measureNow())
+  facts.events.on('change', () => metrics.measureNow())
   metrics.on('alert', (alert) => events.emit('alert', alert))
   const ranking = (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted })
   const allocator = new StartupAllocator(ranking, () => knowsOthers(init))
@@ -252,14 +266,19 @@ export function createMonitoring(
   // A Raft peer trusts no other peer until it has joined.
   if (init.raft !== undefined) events.on('ready', () => void schedulingStates.requestAll())
   const known = new KnownMembers(
-    { log, metrics, schedulingStates, datastore, isTrusted, peerset },
+    { log, metrics, schedulingStates, datastore, facts, isTrusted, peerset },
     { interval, pingTtl: pingTtl(pingInterval), isFollower: followerMode }
   )
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
   const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
   const { connectSwarmsDelay: delay = IPFS_HTTP_DEFAULTS.connectSwarmsDelay } = init.ipfsHttp ?? {}
+  // The node of a revoked peer can have the only replica of a pin that is moving away from it.
+  const isNeighbor = ({ peer }: Metric): boolean =>
+    peerset?.().includes(peer) !== false || facts.isRevoked(peer) || facts.current.trusted.includes(peer)
+  const pings = { latest: (name: string) => metrics.latestOfAll(name).filter(isNeighbor) }
+  const isPrivate = (): boolean => facts.current.isPrivate
   const swarm = new IpfsSwarm(
-    { log, peerId, metrics, ipfs, isTrusted, member, connectedAddresses },
+    { log, peerId, metrics: pings, ipfs, isTrusted, isPrivate, member, connectedAddresses },
     { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
   )
   return {
@@ -269,7 +288,7 @@ export function createMonitoring(
     known,
     swarm,
     clocks: () => metrics.clockWarnings(),
-    configuredPeers: () => namedPeers(init)
+    configuredPeers: async () => [...(await namedPeers(init)), ...facts.listedPeers]
   }
 }
 
@@ -300,18 +319,18 @@ async function retryFailed(tracker: PinTracker): Promise<void> {
   for await (const _ of tracker.recoverAll());
 }
 
-/** Peers that the configuration names. Their connections are protected, since the cluster relies on them. */
-function configuredPeers({ peerId, raft, crdt }: PeerInit): PeerId[] {
-  const peers = (raft === undefined ? crdt?.trustedPeers : raft.initPeerset) ?? []
-  return peers.filter((peer) => peer !== EVERYBODY && peer !== peerId)
+/** The peers that the configuration or the peerstore names by their IDs. */
+async function namedPeers({ peerId, raft, crdt, connections }: PeerInit): Promise<PeerId[]> {
+  const listed = (raft === undefined ? crdt?.trustedPeers : raft.initPeerset) ?? []
+  const others = listed.filter((peer) => peer !== EVERYBODY && peer !== peerId)
+  return [...others, ...(await addressedPeers(connections)).map(({ peer }) => peer)]
 }
 
-/** The peers that the configuration or the peerstore names by their IDs. */
-async function namedPeers(init: PeerInit): Promise<PeerId[]> {
-  const { bootstrap = [], peerAddresses = [], peerstorePath } = init.connections ?? {}
+/** The peers whose addresses the configuration or the peerstore has. */
+export async function addressedPeers(init: NetworkInit = {}): Promise<KnownPeer[]> {
+  const { bootstrap = [], peerAddresses = [], peerstorePath } = init
   const peerstore = peerstorePath === undefined ? '' : await readFile(peerstorePath, 'utf8').catch(() => '')
-  const addressed = parsePeerstore([...bootstrap, ...peerAddresses, peerstore].join('\n'))
-  return [...configuredPeers(init), ...addressed.map(({ peer }) => peer)]
+  return parsePeerstore([...bootstrap, ...peerAddresses, peerstore].join('\n'))
 }
 
 /** True if the configuration or the peerstore names other peers, or their addresses. */
@@ -358,7 +377,7 @@ function defaultConsensus(
  * @param timeout - milliseconds to wait for the IPFS node
  */
 async function readPing(
-  peername: string,
+  labels: Pick<PingValue, 'peername' | 'ipfsNetwork'>,
   identity: IpfsIdentity,
   timeout: number,
   options: AbortOptions
@@ -366,5 +385,5 @@ async function readPing(
   const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
   // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
   await withDeadline(timeout, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
-  return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
+  return formatPing({ ...labels, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
 }

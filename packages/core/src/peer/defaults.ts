@@ -2,6 +2,7 @@ import type { OpenApi } from '../health/index.ts'
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { DenialsInit } from '../access/denylist/index.ts'
 import type { RepairInit } from '../controllers/placement/index.ts'
+import type { InvitationsInit } from '../operations/invitations.ts'
 
 /** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
 export interface ClusterInit extends RepairInit {
@@ -37,6 +38,10 @@ export interface ClusterInit extends RepairInit {
    * @default none
    */
   denylists?: DenialsInit | undefined
+  /** What an invited peer inherits. Absent: this peer cannot invite others. */
+  invitations?: InvitationsInit | undefined
+  /** The options that should be equal on all peers, as text by their keys in service.json. @default none */
+  comparedSettings?: Readonly<Record<string, string>>
   /** Name of the cluster, shown in overviews. */
   clusterName?: string
   /**

@@ -1,5 +1,6 @@
-import { isLocalAddress } from '@ipfs-cluster/api'
-import type { Multiaddr } from '@ipfs-cluster/api'
+import { formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
+import type { ClusterFacts, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { formatServiceConfig, peerDirectory, sharedConfig } from '@ipfs-cluster/config'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { clusterDenylistPath, denylistDirectories } from '@ipfs-cluster/denylist'
 import { resolve } from 'node:path'
@@ -26,6 +27,8 @@ export interface PeerPlace {
   bootstrap?: readonly Multiaddr[]
   /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
   awaitPinset?: string | undefined
+  /** See {@link PeerInit.ipfsNetwork}. */
+  ipfsNetwork?: PeerInit['ipfsNetwork']
   /** The directories that are missing or older than at the last run. @default none */
   losses?: { datastore: boolean; raft: boolean }
 }
@@ -48,8 +51,17 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
       openApis: openApisOf(config),
       advertiseUrl: config.api.restapi?.advertiseUrl || undefined,
       reservedUserNames: administratorsOf(config),
-      unpinAfter: config.access?.unpinAfter
+      unpinAfter: config.access?.unpinAfter,
+      comparedSettings: comparedSettingsOf(config),
+      invitations: {
+        secret: config.cluster.secret,
+        sharedConfig: () => formatServiceConfig(sharedConfig(config)),
+        clusterName: config.consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
+        hasSwarmKey: place.ipfsNetwork === 'swarm-key'
+      }
     },
+    facts: { path: peerDirectory(place.directory).facts, configured: factsOf(config, place.identity.id) },
+    ipfsNetwork: place.ipfsNetwork,
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     recordsHistory: config.consensus.raft?.recordsHistory,
     datastore: { location: place.location },
@@ -73,6 +85,32 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
   }
 }
 
+/** A production peer lists itself, so that it stays trusted where `trusted_peers` is ignored or absent. */
+function factsOf({ access, cluster }: ServiceConfig, peerId: PeerId): Partial<ClusterFacts> {
+  const { requireCredentials = false, requireInvitation = false, requirePrivateNodes = false } = access ?? {}
+  return {
+    trusted: requireInvitation && !cluster.followerMode ? [peerId] : [],
+    requiresCredentials: requireCredentials,
+    requiresInvitation: requireInvitation,
+    isPrivate: requirePrivateNodes
+  }
+}
+
+/** The options with which a request or a failure would have different results on different peers. */
+function comparedSettingsOf({ cluster, allocator }: ServiceConfig): Record<string, string> {
+  const { after = 0 } = cluster.repair
+  return {
+    'cluster.replication_factor_min': String(cluster.replicationFactorMin),
+    'cluster.replication_factor_max': String(cluster.replicationFactorMax),
+    'cluster.disable_repinning': String(cluster.disableRepinning),
+    ...(!cluster.disableRepinning && { 'cluster.repair.after': formatGoDuration(after) }),
+    'cluster.trash_retention': formatGoDuration(cluster.trashRetention ?? 0),
+    'cluster.pin_only_on_trusted_peers': String(cluster.pinOnlyOnTrustedPeers),
+    'cluster.pin_only_on_untrusted_peers': String(cluster.pinOnlyOnUntrustedPeers),
+    'allocator.balanced.allocate_by': allocator.balanced.allocateBy.join()
+  }
+}
+
 /** Peers that share a bucket fail together, so they form a group, unless the operator has chosen one. */
 function tagsOf({ informer: { tags }, ipfsNode }: ServiceConfig): ServiceConfig['informer']['tags'] {
   if (ipfsNode?.enabled !== true || ipfsNode.s3.bucket === '' || tags?.tags?.['group'] !== 'default') return tags
@@ -91,8 +129,12 @@ function administratorsOf({ api: { restapi, pinsvcapi, ipfsproxy } }: ServiceCon
   return [restapi, pinsvcapi, ipfsproxy].flatMap((api) => Object.keys(api?.basicAuthCredentials ?? {}))
 }
 
-function openApisOf({ api }: ServiceConfig): OpenApi[] {
-  return API_NAMES.flatMap((name) => {
+function openApisOf({ api, ipfsNode, ipfsConnector }: ServiceConfig): OpenApi[] {
+  return API_NAMES.flatMap((name): OpenApi[] => {
+    if (name === 'ipfs_node') {
+      const isOpen = ipfsNode?.enabled === true && ipfsConnector.ipfshttp.authSecret === ''
+      return isOpen ? [{ name, isExposed: !isLocalAddress(ipfsNode.apiMultiaddress) }] : []
+    }
     const section = api[name]
     if (section?.basicAuthCredentials !== null) return []
     const addresses =

@@ -16,6 +16,8 @@ import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../tracke
 import type { VolunteerInit } from '../tracker/volunteer/index.ts'
 import type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
 import type { ClusterInit } from './defaults.ts'
+import type { FactsInit } from '../members/trust/facts.ts'
+import type { NodeNetwork } from '../members/metrics.ts'
 
 /** Settings of the components of a peer, named like the sections of service.json. */
 export interface PeerInit {
@@ -36,6 +38,10 @@ export interface PeerInit {
    * @default `crdt.history`
    */
   recordsHistory?: number | undefined
+  /** The file for the cluster facts, and those that the configuration adds. @default none, stored in the datastore */
+  facts?: Pick<FactsInit, 'path' | 'configured'>
+  /** Network of the embedded IPFS node. Absent: it is unknown, as for Kubo. */
+  ipfsNetwork?: NodeNetwork | undefined
   /** Absent: changes and refusals are not audited. */
   audit?: AuditLog | undefined
   crdt?: CrdtInit

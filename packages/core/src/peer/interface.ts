@@ -1,9 +1,12 @@
 import type {
   AddedOutput,
   AddParams,
+  ClusterFacts,
   EmptiedTrash,
   GlobalPinInfo,
   Histories,
+  Invitation,
+  InvitationSettings,
   PeerId,
   Pin,
   PinChanges,
@@ -16,9 +19,9 @@ import type {
   RemovedPin,
   ReplacementInfo,
   ReplicaCheckInfo,
-  StatusFilter,
   RestoreOptions,
   RestoreResult,
+  StatusFilter,
   TrashEntry,
   UntrackedPin,
   VersionedPolicy
@@ -50,6 +53,7 @@ import type { PinState } from '../state/interface.ts'
 import type { ListPinsOptions } from '../tracker/interface.ts'
 import type { StatusEntry } from '../tracker/listing/status-entry.ts'
 import type { ClusterMembers, LocalPeer } from './members/interface.ts'
+import type { Facts } from '../members/trust/facts.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -64,6 +68,10 @@ export interface Cluster {
   /** This peer alone. */
   readonly local: LocalPeer
   readonly members: ClusterMembers
+  /** The settings that all peers share. */
+  readonly facts: Pick<Facts, 'requiresCredentials' | 'untilCurrent'> & {
+    readonly events: EventSource<{ change: ClusterFacts }>
+  }
   readonly metrics: ClusterMetrics
   /** What the IPFS nodes of the peers hold. */
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
@@ -191,6 +199,13 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
    */
   convert(root: CID, redundancy: Redundancy, options?: AbortOptions): AsyncIterable<AddedOutput>
+
+  /**
+   * Creates an invitation for one new peer.
+   *
+   * @throws ClusterError `ERR_NOT_SUPPORTED` without a cluster secret, and for a follower that could change pins
+   */
+  invite(settings: Partial<InvitationSettings>, options?: AbortOptions): Promise<Invitation>
 
   /** Resolves when the peer is READY: its consensus and its IPFS node are available. */
   ready(options?: AbortOptions): Promise<void>

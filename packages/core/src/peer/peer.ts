@@ -1,7 +1,6 @@
 import { EventBus, messageOf, nullLogger, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { countRefusals } from '../access/admission/count-refusals.ts'
-import type { Trust } from '../consensus/interface.ts'
 import { adder } from '../content/import/index.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { Network } from '../network/index.ts'
@@ -22,8 +21,6 @@ export interface Peer {
   readonly cluster: Cluster
   /** The libp2p host, if everybody who knows the cluster secret may use the REST API over libp2p. */
   readonly apiHost?: Pick<Network, 'addresses' | 'handle'>
-  /** Replaces the trusted and revoked peers, before the start or while the peer runs. */
-  setTrust(trust: Trust): void
   /** Starts all components, without waiting until the peer is READY. If one fails, the others are stopped again. */
   start(options?: AbortOptions): Promise<void>
   /**
@@ -85,6 +82,8 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
     // Deletes the pinset of a peer that has left: after all components that write have stopped, before the store closes.
     { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) },
     { start: () => (init.isDatastoreOutdated === true ? dropOutdatedLedgers(stores.datastore) : undefined) },
+    // Before anything that accepts the changes of other peers.
+    stores.facts,
     ...helpers,
     // Loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
@@ -116,19 +115,20 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
           useCases,
           metrics,
           ipfsSwarm,
-          services
+          services,
+          joinsKnownPeers: init.raft?.join === true
         })
       : [])
   ].filter((part) => part !== undefined)
 
   if (registry !== undefined) registerGauges(registry, { useCases, tracker, isIpfsUp: () => identity.isUp })
   const audit = registry === undefined ? init.audit : countRefusals(registry, init.audit)
-  const checks = [useCases.rates.check, useCases.removalGate.checkExpiry, ...(overrides.admission ?? [])]
+  const { rates, exclusion, removalGate } = useCases
+  const checks = [rates.check, exclusion.check, removalGate.checkExpiry, ...(overrides.admission ?? [])]
   return {
     cluster: clusterFor(useCases, { checks, audit }, { api: 'library' }),
     // With CRDT, followers know the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
-    setTrust: (trust) => consensus.setTrust?.(trust),
     async start(options) {
       try {
         await workers.collect(() => startAll(inStartOrder, options))

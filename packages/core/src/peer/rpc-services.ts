@@ -1,4 +1,4 @@
-import { ClusterError, VERSION } from '@ipfs-cluster/api'
+import { ClusterError, ClusterFacts, VERSION } from '@ipfs-cluster/api'
 import type { Id, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
@@ -6,15 +6,17 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import type { PeerHoldings } from '../content/replicas/index.ts'
 import type { Block } from '../ipfs/interface.ts'
 import type { Member } from '../members/member.ts'
-import type { RemovalGate } from '../members/removal-gate.ts'
 import { EXTENSIONS } from '../members/rpc/extensions.ts'
 import { encodeListing } from '../members/rpc/listing-messages.ts'
 import { SERVICES } from '../network/rpc/services.ts'
 import type { msgpack } from '../state/codec/index.ts'
 import type { ClusterMembers } from './members/interface.ts'
+import { exposedNode } from '../members/trust/exclusion.ts'
+import { parseFacts } from '../members/trust/facts.ts'
+import type { UseCases } from './use-cases.ts'
+import type { LocalMember } from './members/local-member.ts'
 
 /** The components of a peer that other peers call. */
 export interface RpcServicesComponents {
@@ -49,25 +51,40 @@ export function rpcServices(components: RpcServicesComponents): ServedService[] 
 }
 
 /** The services for peers of this implementation only. */
-export function extensionServices(
-  local: { holdings(options: AbortOptions): Promise<PeerHoldings> } & Member,
-  consensus: Pick<Consensus, 'syncFrom'>,
-  removalGate: Pick<RemovalGate, 'answer'>
-): ServedService[] {
+export function extensionServices({
+  local,
+  consensus,
+  removalGate,
+  facts,
+  invitations,
+  peers
+}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'peers'> & {
+  consensus: Pick<Consensus, 'syncFrom'>
+}): ServedService[] {
+  const forPrivateNode = (caller: PeerId): LocalMember => {
+    if (peers.isExposed(caller)) throw exposedNode()
+    return local
+  }
   return [
     serve(EXTENSIONS.Cluster, {
       Report: (_, { signal }) => local.report({ signal }),
       Sync: (message, { caller }) => removalGate.answer(message, caller),
+      Facts: () => ClusterFacts.toText(facts.current),
+      AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
+      Join: (code, { caller }) => invitations.redeem(code, caller),
       Logs: (_, { signal }) => local.logs({ signal })
     }),
-    serve(EXTENSIONS.IPFSConnector, { LocalBlock: (cid, { signal }) => local.getBlock(cid, { signal }) }),
+    serve(EXTENSIONS.IPFSConnector, {
+      LocalBlock: (cid, { caller, signal }) => forPrivateNode(caller).getBlock(cid, { signal }),
+      FetchBlock: (cid, { caller, signal }) => forPrivateNode(caller).fetchBlock(cid, { signal })
+    }),
     serve(EXTENSIONS.PinTracker, {
       Holdings: async (heads, { caller, signal }) => {
         const hasHeads = (await consensus.syncFrom?.(heads, caller, HEADS_TIMEOUT)) ?? true
         const holdings = await local.holdings({ signal })
         return hasHeads ? holdings : { ...holdings, isBehind: true }
       },
-      Release: ([cid], { signal }) => local.release(cid, { signal }),
+      Release: ([cid]) => local.release(cid),
       Sample: (cid, { signal }) => local.status(cid, { readsBytes: true, signal }),
       Verify: (cid, { signal }) => local.verify(cid, { signal }),
       async *Select(queries, { signal }) {
@@ -78,7 +95,7 @@ export function extensionServices(
     }),
     serve(EXTENSIONS.Shards, {
       Check: (shard, { signal }) => local.checkShard(shard, { signal }),
-      Damaged: async (_, { signal }) => [...(await local.damagedShards({ signal }))],
+      Damaged: async () => [...(await local.damagedShards())],
       Repair: (shard, { signal }) => local.repairShard(shard, { signal })
     })
   ]

@@ -12,6 +12,7 @@ import type { Connections, ConnectionsInit } from '../members/rpc/connections.ts
 import { joinThroughAll } from '../members/rpc/join.ts'
 import { extensionServices, rpcServices } from './rpc-services.ts'
 import { webhookService } from '../controllers/webhooks/index.ts'
+import { addressedPeers } from './create-components.ts'
 
 interface ServerComponents {
   useCases: UseCases
@@ -24,13 +25,15 @@ interface ServerComponents {
   ipfsSwarm: IpfsSwarm
   /** Extension services of the consensus. */
   services: readonly ServedService[]
+  /** True if a peer that is not a member asks all peers with known addresses to add it. */
+  joinsKnownPeers: boolean
 }
 
 /** Creates the RPC servers, and the task that joins the cluster. */
 export function servers(init: ConnectionsInit, components: ServerComponents): Startable[] {
   const { connections, logger, registry, tracer, peerId, useCases, metrics, ipfsSwarm, services } = components
   const { network, rpcNetwork, rpc } = connections
-  const { local, consensus } = useCases
+  const { consensus } = useCases
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const server = rpcServer(init.followerMode === true ? { closed: [SERVICES.Cluster.RepoGCLocal] } : {})({
     logger,
@@ -46,7 +49,7 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     isTrusted,
     services: measuredServices(
       [
-        ...extensionServices(local, consensus, useCases.removalGate),
+        ...extensionServices(useCases),
         trashService(useCases.localTrash),
         webhookService(useCases.webhooks),
         ...services
@@ -66,10 +69,15 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
   network.on('peer:reached', ({ peer }) => onReached(peer))
   network.on('identity:duplicate', ({ peer, addresses }) => metrics.raiseAlert(peer, 'duplicate_identity', addresses))
   const join: Startable = {
-    afterStart: () => {
+    afterStart: async () => {
       const log = logger.forComponent('cluster')
       const isMember = async (): Promise<boolean> => (await consensus.peers(joining)).includes(peerId)
-      joinThroughAll({ log, peerId, network, rpc, onJoined, isMember }, init.bootstrap ?? [], joining).catch(() => {})
+      const known = components.joinsKnownPeers && !(await isMember()) ? await addressedPeers(init) : []
+      const addresses = [
+        ...(init.bootstrap ?? []),
+        ...known.map(({ peer, addresses: [first] }) => `${first}/p2p/${peer}`)
+      ]
+      joinThroughAll({ log, peerId, network, rpc, onJoined, isMember }, addresses, joining).catch(() => {})
     },
     beforeStop: () => joining.abort()
   }

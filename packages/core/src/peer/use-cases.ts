@@ -36,13 +36,14 @@ import type { Cluster } from './interface.ts'
 import { LocalMember } from './members/local-member.ts'
 import { Members } from './members/members.ts'
 import { Readiness } from './readiness.ts'
+import { findWriteFailures } from '../health/writes.ts'
 
 /** Everything that the views of a peer expose, without admission control. Only `peer` uses it. */
 export interface UseCases
   extends
     Pick<
       PeerComponents,
-      'peerId' | 'events' | 'consensus' | 'writer' | 'freshness' | 'metrics' | 'records' | 'localTrash'
+      'peerId' | 'events' | 'consensus' | 'writer' | 'freshness' | 'metrics' | 'records' | 'facts' | 'localTrash'
     >,
     AllocationParts,
     AccessParts,
@@ -100,6 +101,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     writer,
     freshness,
     records,
+    facts: components.facts,
     localTrash: components.localTrash,
     peers,
     local,
@@ -134,15 +136,16 @@ function createReports(
 ): Pick<UseCases, 'readiness' | 'local' | 'policySurvey' | 'members'> {
   const { peerId, logger, events, consensus, ipfs, records } = components
   const {
-    peers: { member, nameOf },
+    peers,
     allocation: { policies },
     content: { shards, replicas, damaged, sampler, holdings, erasure },
-    members: { trust, removalGate },
-    operations: { pinning, childPins, aliasTable: aliases, owners },
+    members: { trust, exclusion, removalGate },
+    operations: { pinning, adder, childPins, aliasTable: aliases, owners },
     controllers: { repair, webhooks },
     health
   } = parts
   const { peername, openApis = [], followerMode: isFollower = false, clusterName = '', disableRepinning = true } = init
+  const { member, nameOf } = peers
   const log = logger.forComponent('cluster')
   const readiness = new Readiness({ log, peerId, consensus, ipfs, records, events })
   const apiUrl = (): string | undefined =>
@@ -159,6 +162,8 @@ function createReports(
     health,
     peername,
     openApis,
+    isExposed: () => peers.isExposed(peerId),
+    settings: init.comparedSettings ?? {},
     apiUrl
   })
   const shardsOf = (root: Pin, options: AbortOptions): AsyncIterable<Pin> => childPins.pinsOf(root, options)
@@ -167,7 +172,10 @@ function createReports(
     {
       ...components,
       log,
+      peers,
       member,
+      findWriteFailures: (options) =>
+        isFollower ? Promise.resolve([]) : findWriteFailures({ adder, policies, exclusion }, options),
       holdings,
       erasure,
       pinning,

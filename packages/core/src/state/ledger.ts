@@ -13,6 +13,8 @@ const LEDGERS = {
   backup: { sync: true },
   /** Pins with damage that is not repaired yet. */
   damaged: { sync: true },
+  /** Invitations for new peers, by the hash of their code. */
+  invitations: { sync: true },
   /** The pins that each peer lacked when it went down. */
   'last-missing': { sync: false },
   /** The known members, so that missing ones are noticed. */
@@ -46,10 +48,11 @@ export function ledgerPrefix(name: keyof typeof LEDGERS | BatchedLedger): string
 
 /**
  * Deletes the entries that make an outdated datastore dangerous: pending removals, whose content may be pinned again by
- * now, and the record of the first sync, without which the peer cannot be its own majority.
+ * now, invitations, which may be used, and the record of the first sync, without which the peer cannot be its own majority.
  */
 export async function dropOutdatedLedgers(datastore: Datastore): Promise<void> {
-  for (const name of ['status', 'trash', 'added'] as const) await datastore.deleteRange({ prefix: ledgerPrefix(name) })
+  for (const name of ['status', 'trash', 'added', 'invitations'] as const)
+    await datastore.deleteRange({ prefix: ledgerPrefix(name) })
   await datastore.batch([{ type: 'del', key: ledgerPrefix('members') + JOINED }], { sync: true })
 }
 

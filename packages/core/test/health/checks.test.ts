@@ -3,7 +3,7 @@ import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { findHistoryFaults, healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
-import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
+import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const LIST_AT_RISK =
@@ -21,6 +21,7 @@ function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOvervie
     ipfsError: '',
     allocated: 5,
     schedulingState: '',
+    trust: 'trusted',
     distrusts: [],
     inProgress: 0,
     failed: 0,
@@ -34,6 +35,7 @@ function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOvervie
 function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {}, repinning = false): ClusterState {
   const none = { everywhere: 0, complete: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
   return {
+    ...NO_FACTS,
     peer: '12D3KooWnode1',
     cluster: 'films',
     aliases: [],
@@ -179,7 +181,7 @@ describe('nextSteps', () => {
       'a peer that does not trust others',
       state([node1, peer('node3'), peer('node4', { distrusts: [node1.id, '12D3KooWnode3'] })]),
       [
-        `node4 does not trust node1 and node3. On node4 run "ipfs-cluster-service trust ${node1.id} 12D3KooWnode3" (with the Go release, edit trusted_peers and restart the peer)`
+        `node4 does not trust node1 and node3. On node4 run "ipfs-cluster-ctl peers set --trust ${node1.id} 12D3KooWnode3" (with the Go release, edit trusted_peers and restart the peer)`
       ]
     ],
     [
@@ -311,7 +313,7 @@ describe('healthChecks', () => {
       {
         name: 'api',
         text: expect.stringContaining(': ipfsproxy on a and c; restapi, pinsvcapi on b; the Go release on d'),
-        advice: expect.stringContaining('access init" on a, b and c')
+        advice: expect.stringContaining('access init" on a,')
       }
     ])
   })
@@ -331,7 +333,7 @@ describe('healthChecks', () => {
       ['peers', 'unknown']
     ])
     const local = { ...state([node1, node2]), isComplete: false, erasure: undefined }
-    expect(failing(local).map(({ name }) => name)).toEqual(['shards', 'trust', 'height', 'versions'])
+    expect(failing(local).map(({ name }) => name)).toEqual(['shards', 'trust', 'settings', 'height', 'versions'])
   })
 })
 

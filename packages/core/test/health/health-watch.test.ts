@@ -4,7 +4,7 @@ import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
-import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
+import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
 const pins = {
@@ -16,6 +16,7 @@ const pins = {
   untrusted: { replicas: 0, only: 0, counted: false }
 }
 const healthy: ClusterState = {
+  ...NO_FACTS,
   peer: 'a',
   cluster: '',
   aliases: [],

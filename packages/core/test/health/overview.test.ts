@@ -1,4 +1,4 @@
-import { ClusterError, Id, Time } from '@ipfs-cluster/api'
+import { ClusterError, ClusterFacts, Id, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { drainedPeers } from '../../src/health/cluster-checks.ts'
@@ -54,6 +54,9 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     holdings: { latest: () => holders },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     records: { hasUsers: false },
+    peers: { trustOf: () => 'trusted' },
+    facts: { current: ClusterFacts.zero() },
+    findWriteFailures: async () => [],
     aliases: { describe: async () => [] },
     policySurvey: { report: async () => EMPTY_POLICY_REPORT },
     health: testHealth(),

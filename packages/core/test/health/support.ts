@@ -2,6 +2,7 @@ import { PolicyUsage } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../../src/allocation/policies/index.ts'
 import { createHealth } from '../../src/health/create.ts'
 import type { HealthRegistry } from '../../src/health/index.ts'
+import type { ClusterState } from '../../src/health/interface.ts'
 
 /** The checks of a peer whose components are healthy, except for the given properties. */
 export function testHealth(faults: object = {}): HealthRegistry {
@@ -29,3 +30,12 @@ export function testHealth(faults: object = {}): HealthRegistry {
 }
 
 export const EMPTY_POLICY_REPORT: PolicyReport = { policies: [], unknown: PolicyUsage.zero() }
+
+/** The part of a cluster state that is the same unless a test is about facts, settings or writes. */
+export const NO_FACTS: Pick<ClusterState, 'followers' | 'facts' | 'networks' | 'settings' | 'writeFailures'> = {
+  followers: [],
+  facts: { isPrivate: false, requiresInvitation: false },
+  networks: new Map(),
+  settings: new Map(),
+  writeFailures: []
+}

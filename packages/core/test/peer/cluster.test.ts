@@ -386,7 +386,7 @@ describe('an unreadable pin', () => {
     const lookup = state.lookup.bind(state)
     state.lookup = (cid) => lookup(cid).finally(() => state.put(testPin(cid)))
     await expect(peer.cluster.pinGet(testCid(2))).rejects.toMatchObject({ code: 'ERR_NOT_PINNED' })
-    expect((await peer.cluster.status(testCid(3), { local: true })).peerMap[PEER]?.status).toBe('unpinned')
+    expect((await peer.cluster.status(testCid(3))).peerMap[PEER]?.status).toBe('unpinned')
   })
 
   it('is reported as such', async () => {

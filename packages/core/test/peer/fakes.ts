@@ -32,6 +32,7 @@ import { pinTracker } from '../../src/tracker/index.ts'
 import type { PinTracker, PinTrackerInit } from '../../src/tracker/index.ts'
 import { LocalTrash } from '../../src/tracker/trash/local-trash.ts'
 import { FakeIpfs, FakeState, IPFS_ID, PEER } from '../tracker/fakes.ts'
+import { Facts } from '../../src/members/trust/facts.ts'
 
 /** A consensus without other peers, whose changes take effect at once. */
 export class FakeConsensus implements Consensus {
@@ -264,6 +265,10 @@ export class TestPeer {
     const components = {
       ...shared,
       records,
+      facts: new Facts(
+        { ...shared, log: logger.forComponent('cluster'), connections: undefined },
+        { trustedPeers: [], interval: 1000, isFollower: init.followerMode === true }
+      ),
       logger,
       writer: new PinWriter(consensus),
       swarm: { hasUnconnectedMembers: false },
@@ -282,6 +287,7 @@ export class TestPeer {
         down: () => [],
         has: () => false,
         roles: () => new Map(),
+        roleOf: () => undefined,
         setRole: async () => {},
         countAbsence: () => {},
         tags: () => new Map(),

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
-import { authority } from '@ipfs-cluster/client'
+import { authority, parseEndpoint } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { readSettings } from '../connection/session.ts'
@@ -20,13 +21,24 @@ http://127.0.0.1:9094/console/.
 
   async run(): Promise<number> {
     const { flags } = this.input(ConsoleCommand)
-    const url = consoleUrl(readSettings(this.context).hosts)
+    const { hosts, isLocalSocket } = await readSettings(this.context)
+    const named = isLocalSocket ? undefined : consoleUrl(hosts)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show a web console')
+      const url = named ?? consoleUrl(await listenersOf(client))
       output.raw(`${url}\n`)
       if (!flags['print-only']) openInBrowser(url)
     })
   }
+}
+
+/** The addresses of the REST API of a peer on this machine. */
+async function listenersOf(client: ClusterClient): Promise<Host[]> {
+  const settings = await client.config()
+  const valueOf = (name: string): string => settings.find(({ key }) => key === `api.restapi.${name}`)?.value ?? ''
+  const tls = /[^"]/.test(valueOf('ssl_cert_file'))
+  const addresses = valueOf('http_listen_multiaddress').match(/\/[^"]+/g) ?? []
+  return addresses.map((address) => parseEndpoint(address.replace('0.0.0.0', '127.0.0.1'), { tls }))
 }
 
 /** @throws ExitError if no browser can reach the hosts */

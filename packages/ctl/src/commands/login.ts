@@ -28,8 +28,9 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
 
   async run(): Promise<number> {
     const { flags } = this.input(LoginCommand)
-    const saved = flags['print-only'] ? undefined : savedLogin(this.context)
-    if (!this.context.globals['force-http'] && readSettings(this.context).hosts.some(isUnencrypted)) {
+    const saved = flags['print-only'] ? undefined : await savedLogin(this.context)
+    const { hosts } = await readSettings(this.context)
+    if (!this.context.globals['force-http'] && hosts.some(isUnencrypted)) {
       throw new ExitError(
         'error : the login would cross the network unencrypted. Use an HTTPS address or --force-http.'
       )

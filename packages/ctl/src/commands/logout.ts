@@ -12,7 +12,7 @@ try again.
 
   async run(): Promise<number> {
     this.input(LogoutCommand)
-    const saved = savedLogin(this.context)
+    const saved = await savedLogin(this.context)
     const login = await saved.read()
     if (login === undefined) {
       this.context.stderr.write('No login is saved for this host.\n')

@@ -1,4 +1,4 @@
-import { isLoopback } from '@ipfs-cluster/api'
+import { isLoopback, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import { clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
 import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
 import { socketTransport } from '@ipfs-cluster/client/socket'
@@ -7,12 +7,16 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io, TextSink } from '@ipfs-cluster/cli-kit'
 import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
+import { DEFAULT_HOST } from '../globals.ts'
 import type { Globals } from '../globals.ts'
 import { hostAddress } from './host-address.ts'
 import { SavedLogin } from './logins.ts'
 import { describeProxy, proxyFor } from './proxy.ts'
 import { ENCODINGS } from '../output/form.ts'
 import type { Encoding } from '../output/form.ts'
+import { SavedContexts } from './contexts.ts'
+import type { SavedContext } from './contexts.ts'
+import { findLocalSocket } from './local-socket.ts'
 
 /** Address of a peer: an HTTP endpoint or a libp2p address. */
 export type Host = Endpoint | PeerHost
@@ -33,19 +37,61 @@ export interface Settings {
   readonly rejectUnauthorized: boolean
   /** True if TLS is used only because there are credentials. */
   readonly impliesHttps: boolean
+  /** Further certificates to trust, in PEM. */
+  readonly ca: string | undefined
+  /** True if the host is the socket of a peer on this machine, which the user has not named. */
+  readonly isLocalSocket: boolean
 }
 
 const SECRET_BYTES = 32
+/** The scheme of a URL, or the end of a multiaddress that has one. */
+const SCHEME = /^https?:\/\/|\/https?$/i
 const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Set "force-http" to disable'
 
 /**
- * Reads the global options.
+ * Selects the hosts and the credentials. The first of these applies: `--host`, a context, a saved default, the local
+ * socket, the default address.
+ *
+ * @throws ExitError for an invalid value or an unknown context
+ */
+export async function readSettings(context: CommandContext<Globals>): Promise<Settings> {
+  const { globals, given } = context
+  // The token of a context must not reach a host of another cluster.
+  if (globals.context !== '' && (given.has('context') || !given.has('host')))
+    return settingsFor(await new SavedContexts(context).get(globals.context), context)
+  const settings = parseSettings(globals)
+  const { auth, hosts } = settings
+  const isDefault = !given.has('host') && globals.host === DEFAULT_HOST && !globals.https
+  // The socket verifies the tokens of users, but would ignore other credentials, even wrong ones.
+  if (!isDefault || (auth !== undefined && !('token' in auth && auth.token.startsWith(TOKEN_PREFIX)))) return settings
+  const socket = await findLocalSocket(context)
+  if (socket === undefined || (auth === undefined && (await new SavedLogin(context, hosts).read()))) return settings
+  return { ...settings, hosts: [socket], impliesHttps: false, isLocalSocket: true }
+}
+
+/** Flags and environment variables override a context. Saved defaults do not, since they belong to another cluster. */
+function settingsFor(saved: SavedContext, { globals, given, env }: CommandContext<Globals>): Settings {
+  const explicit = (name: 'token' | 'basic-auth', variable: string): string =>
+    given.has(name) || env[variable] !== undefined ? globals[name] : ''
+  const basic = explicit('basic-auth', 'CLUSTER_CREDENTIALS')
+  const token = explicit('token', 'CLUSTER_TOKEN') || (given.has('basic-auth') ? '' : (saved.token ?? ''))
+  const host = given.has('host') ? globals.host : saved.host
+  const hasScheme = host.split(',').every((each) => SCHEME.test(each))
+  const https = (given.has('https') && globals.https) || (!hasScheme && saved.ca !== undefined)
+  const forceHttp = hasScheme || (given.has('force-http') && globals['force-http'])
+  const options = { ...globals, host, token, 'basic-auth': basic, https, 'force-http': forceHttp }
+  return { ...parseSettings(options), ca: saved.ca }
+}
+
+/**
+ * Parses the global options, without contexts.
  *
  * @throws ExitError for an invalid value
  */
-export function readSettings({ globals }: CommandContext<Globals>): Settings {
+export function parseSettings(globals: CommandContext<Globals>['globals']): Settings {
   const secret = parseSecret(globals.secret)
-  const auth = parseToken(globals.token) ?? parseCredentials(globals['basic-auth'])
+  const basic = parseCredentials(globals['basic-auth'])
+  const auth = parseToken(globals.token) ?? basic
   // The error for a malformed address would quote the password.
   if (/(^|,)[^/,]*(:\/\/.*)?@/.test(globals.host)) {
     throw new ExitError('error parsing host multiaddress: --host does not accept credentials; use --basic-auth')
@@ -54,7 +100,7 @@ export function readSettings({ globals }: CommandContext<Globals>): Settings {
   const parseHosts = (tls: boolean): Host[] =>
     globals.host.split(',').map((host) => parseHost(hostAddress(host), tls, secret))
   // With a password, the Go release uses TLS even on this machine.
-  const needsTls = auth !== undefined && !('token' in auth && parseHosts(false).every(isLocalHost))
+  const needsTls = basic !== undefined || (auth !== undefined && !parseHosts(false).every(isLocalHost))
   const impliesHttps = needsTls && !globals.https && !globals['force-http']
   return {
     encoding,
@@ -62,6 +108,8 @@ export function readSettings({ globals }: CommandContext<Globals>): Settings {
     secret: secret === '' ? undefined : Buffer.from(secret, 'hex'),
     auth,
     impliesHttps,
+    ca: undefined,
+    isLocalSocket: false,
     timeout: Math.max(0, globals.timeout) * 1000,
     rejectUnauthorized: !globals['no-check-certificate']
   }
@@ -75,7 +123,8 @@ export async function openClient(settings: Settings, context: CommandContext<Glo
   const log = debugLog(context.globals.debug ? context.stderr : undefined)
   log('debug level enabled')
   if (settings.impliesHttps) log(IMPLIED_HTTPS, 'WARN')
-  const tls = { rejectUnauthorized: settings.rejectUnauthorized, ...(await trustedAuthorities(hosts, context)) }
+  const authorities = settings.ca === undefined ? await trustedAuthorities(hosts, context) : { extraCa: settings.ca }
+  const tls = { rejectUnauthorized: settings.rejectUnauthorized, ...authorities }
   const [first, ...others] = await openTransports(settings, { tls, log, env: context.env })
   if (first === undefined) throw new ExitError('error creating API client: no host is specified')
   const init = {
@@ -93,8 +142,8 @@ export async function openClient(settings: Settings, context: CommandContext<Glo
  *
  * @throws ExitError if other credentials would override it
  */
-export function savedLogin(context: CommandContext<Globals>): SavedLogin {
-  const { auth, hosts } = readSettings(context)
+export async function savedLogin(context: CommandContext<Globals>): Promise<SavedLogin> {
+  const { auth, hosts } = await readSettings(context)
   if (auth === undefined) return new SavedLogin(context, hosts)
   throw new ExitError('error : other credentials override the saved login', 1, {
     hints: ['Remove --token and --basic-auth, including their environment variables and saved defaults.']

@@ -128,12 +128,13 @@ function ageOf(time: Time, now: number): string {
 
 /** Scheduling state and problems of a peer. */
 function notesOf(
-  { id, schedulingState, distrusts, error, ipfsError, share, retained = 0 }: PeerOverview,
+  { id, trust, schedulingState, distrusts, error, ipfsError, share, retained = 0 }: PeerOverview,
   peers: readonly PeerOverview[]
 ): string[] {
   const nameOf = (other: string): string =>
     (peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
+    trust === 'trusted' || share !== undefined ? '' : trust,
     SCHEDULING_LABELS[schedulingState] ?? schedulingState,
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,

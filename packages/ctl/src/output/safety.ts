@@ -1,4 +1,7 @@
-import { Safety } from '@ipfs-cluster/api'
+import { escapeControls, Safety } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import type { TextSink } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
 import type { NameOf } from '../peer-names.ts'
 import { countOf } from './text/humanize.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
@@ -14,6 +17,7 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
       const rows = Object.entries(pins.byReplicas)
       return [
         ...verdicts(safety),
+        ...writeWarnings(safety),
         ...(without.length === 0 ? [] : ['', `Without ${without.map(nameOf).join(', ')}:`]),
         ...pinsSummary(pins),
         ...erasureSummary(erasure),
@@ -31,6 +35,20 @@ export function isUnsafe(safety: Safety): boolean {
   return (
     unavailable - (without.length === 0 ? 0 : alreadyUnavailable) + possiblyUnavailable > 0 || erasure === undefined
   )
+}
+
+/** The new pins that the cluster would refuse without the lost peers. */
+function writeWarnings(safety: Safety): string[] {
+  return (safety.blockedWrites ?? []).map((reason) => `Warning: without these peers, ${reason}.`)
+}
+
+/** Prints what the cluster would lack without a peer. This is only advice, so a failed request is ignored. */
+export async function warnOfOutage(client: ClusterClient, peer: PeerId, stderr: TextSink): Promise<void> {
+  const safety = await client.safety({ without: [peer] }).catch(() => undefined)
+  if (safety === undefined) return
+  const lost = safety.unavailable - safety.alreadyUnavailable
+  if (lost > 0) stderr.write(`Warning: ${countOf(lost)} would be unavailable while this peer is down.\n`)
+  for (const line of writeWarnings(safety)) stderr.write(`${escapeControls(line)}\n`)
 }
 
 function verdicts(safety: Safety): string[] {

@@ -48,7 +48,7 @@ describe('defaults of the global options', () => {
   })
 
   it.each([
-    [['set', 'nope', 'x'], /^error : unknown option "nope"\. Valid options: host, secret, /],
+    [['set', 'nope', 'x'], /^error : unknown option "nope"\. Valid options: host, context, secret, /],
     [['set', 'host'], /^error : specify an option and its value\n/],
     [['set', 'host', 'node1'], /^error parsing host multiaddress: /],
     [['set', 'encoding', 'yaml'], /^error : unsupported encoding\n/],

@@ -204,6 +204,7 @@ describe('scheduling states', () => {
     expect((await run(host)).stdout).toBe(line)
     expect((await run([...host, '--end', PEER])).stdout).toBe('')
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
+      `GET /safety?without=${PEER}`,
       `POST /peers/${PEER}/maintenance?for=2h0m0s`,
       'GET /peers/scheduling',
       `DELETE /peers/${PEER}/scheduling`

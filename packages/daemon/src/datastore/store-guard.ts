@@ -10,7 +10,7 @@ import { randomUUID } from 'node:crypto'
 import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
-import { writeFileAtomic } from '@ipfs-cluster/config'
+import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { hasDatabase } from '@ipfs-cluster/datastore'
 import { findDatastore } from './find.ts'
@@ -155,7 +155,7 @@ export class StoreGuard {
   }
 }
 
-/** True if the configuration or the peerstore names a peer from which this one accepts the pinset. */
+/** True if the configuration, the facts or the peerstore name a peer from which this one accepts the pinset. */
 export async function hasOtherWriters(
   { config, identity, directory }: Pick<PeerConfig, 'config' | 'identity' | 'directory'>,
   bootstrap: readonly string[] = []
@@ -163,7 +163,9 @@ export async function hasOtherWriters(
   const { followerMode, peerAddresses, peerstoreFile } = config.cluster
   const { trustedPeers = '*' } = config.consensus.crdt ?? {}
   const named = trustedPeers === '*' ? (config.consensus.raft?.initPeerset ?? []) : trustedPeers
-  if (followerMode || named.some((peer) => peer !== identity.id)) return true
+  const { trusted, revoked } = await loadFacts(directory.facts)
+  if (followerMode || [...named, ...trusted].some((peer) => peer !== identity.id && !revoked.includes(peer)))
+    return true
   if (trustedPeers !== '*') return false
   const peerstore = await readFile(resolve(directory.path, peerstoreFile || directory.peerstore), 'utf8').catch(
     () => ''

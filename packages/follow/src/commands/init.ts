@@ -1,4 +1,5 @@
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { findInvitation } from '@ipfs-cluster/daemon'
 import { FollowCommand } from '../command.ts'
 import { initialize, nextStep } from '../initialize.ts'
 import { DEFAULT_GATEWAY } from '../template/source.ts'
@@ -14,7 +15,9 @@ export const gateway = string({
 export class Init extends FollowCommand {
   static override summary = 'initializes the follower peer'
   static override usage = '<template_URL>'
-  static override args = { source: arg({ description: "URL or IPFS path of the cluster's published configuration" }) }
+  static override args = {
+    source: arg({ description: "an invitation, or the URL or IPFS path of the cluster's published configuration" })
+  }
   static override flags = { gateway }
   static override description = `
 Creates a follower peer. The command generates an identity and saves the
@@ -26,6 +29,9 @@ or a domain with a DNSLink record. If the configuration is stored on IPFS, the
 peer downloads it through the local IPFS gateway. To use a different gateway,
 set IPFS_GATEWAY.
 
+Instead of a location, you can pass an invitation from "ipfs-cluster-ctl peers
+invite --follower": the token, a file with it, or - for standard input.
+
 The command fails if the follower's directory already exists. To start over,
 delete the directory first.
 `
@@ -34,7 +40,8 @@ delete the directory first.
     const { flags, args } = this.input(Init)
     if (args.source === undefined) throw new ExitError('configuration URL not provided')
     const { cluster, directory } = this
-    await initialize({ cluster, directory, source: args.source, gateway: flags.gateway, io: this.context })
-    this.print(nextStep(cluster))
+    const invitation = await findInvitation(args.source, this.context)
+    await initialize({ cluster, directory, source: args.source, invitation, gateway: flags.gateway, io: this.context })
+    this.print(nextStep(cluster, invitation === undefined))
   }
 }

@@ -5,7 +5,7 @@ import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/confi
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
-import { loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
+import { findInvitation, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
@@ -13,14 +13,13 @@ import { followerClient } from '../api.ts'
 import { ALLOWED_BUDGET, parseBudget, volunteerInit } from '../budget.ts'
 import { FollowCommand } from '../command.ts'
 import { correctSource } from '../correct-source.ts'
-import { exists } from '../files.ts'
 import { PROGRAM } from '../globals.ts'
-import { initialize, nextStep } from '../initialize.ts'
+import { initialize, isInitialized, nextStep } from '../initialize.ts'
 import { waitForIpfs } from '../ipfs/wait.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
 import { chooseNode } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
-import { listenOnFreePorts } from '../listen.ts'
+import { canChooseOtherPort, listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
 import { readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
@@ -34,6 +33,8 @@ const IPFS_TIMEOUT = 120_000
 
 const TIMED_OUT = `timed out waiting for IPFS to be available
   Start Kubo, or set its address in CLUSTER_IPFSHTTP_NODEMULTIADDRESS. To run without Kubo, pass --embedded-ipfs.`
+
+const MAX_STARTS = 5
 
 /** Without the access log of the REST API. */
 const LOG_LEVELS = 'info,restapilog:error'
@@ -107,22 +108,38 @@ your own.
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
     const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)
     try {
-      return await this.#runPeer({ ...settings, volunteer }, choice, stop)
+      return await this.#runOnFreePorts({ ...settings, volunteer }, choice, stop)
     } catch (err) {
       if (stop.signal.aborted) return 0
       throw err
     }
   }
 
+  /** A port that was found free can be taken before the peer listens, as by a follower that starts at the same time. */
+  async #runOnFreePorts(settings: RunSettings, first: NodeChoice, stop: StopSignals): Promise<number> {
+    const { env } = this.context
+    for (let attempt = 1, choice = first; ; attempt++) {
+      try {
+        return await this.#runPeer(settings, choice, stop)
+      } catch (err) {
+        if (attempt === MAX_STARTS || !canChooseOtherPort(err, choice, env)) throw err
+        this.print('Another program has taken a port. Starting again.')
+        if (choice.kind === 'embedded')
+          choice = await chooseNode(await readSettings(this.directory), env, { mustBeEmbedded: true })
+      }
+    }
+  }
+
   /** @returns true if the follower was created now */
   async #initialize(source: string, from: string): Promise<boolean> {
     const { cluster, directory } = this
-    const init = { cluster, directory, source, gateway: from, io: this.context }
-    if (!(await exists(directory.path))) {
+    const invitation = await findInvitation(source, this.context)
+    const init = { cluster, directory, source, invitation, gateway: from, io: this.context }
+    if (!(await isInitialized(init))) {
       await initialize(init)
       return true
     }
-    if (!(await correctSource(init))) {
+    if (invitation !== undefined || !(await correctSource(init))) {
       this.print('Configuration for this cluster already exists. Skipping initialization.')
       this.print(`If you wish to re-initialize, simply delete ${directory.path}\n`)
     }

@@ -66,7 +66,7 @@ function embedded(ipfsNode: IpfsNodeConfig, env: Environment, isNew: boolean): N
 }
 
 /** Settings of an embedded node on free ports, since each followed cluster may have one. */
-async function onFreePorts(): Promise<IpfsNodeConfig> {
+export async function onFreePorts(): Promise<IpfsNodeConfig> {
   await using ports = new FreePorts()
   const { ipfsNode: usual } = baseConfig()
   if (usual === undefined) throw new TypeError('the default configuration has no ipfs_node section')

@@ -50,9 +50,11 @@ type AuthResult = { readonly caller: Caller } | { readonly refusal: Refusal; rea
 export interface AuthInit {
   /** Name of the API, such as `restapi`. */
   readonly api: string
-  /** Passwords of the administrators by name; null: requests need no credentials. */
+  /** Passwords of the administrators by name; null: requests need no credentials, unless the cluster requires them. */
   readonly credentials: Readonly<Record<string, string>> | null
-  readonly cluster: Pick<Cluster, 'as' | 'access'>
+  /** Set if only the account of the peer can connect, which then needs no credentials. @default false */
+  readonly isLocalSocket?: boolean | undefined
+  readonly cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
   readonly log: Logger
 }
 
@@ -74,7 +76,8 @@ export class Auth {
 
   /** True if a client without credentials may do everything. A client that sends a token still acts as its user. */
   get isOpen(): boolean {
-    return this.#init.credentials === null
+    const { credentials, cluster, isLocalSocket = false } = this.#init
+    return isLocalSocket || (credentials === null && !cluster.facts.requiresCredentials)
   }
 
   /**
@@ -85,7 +88,12 @@ export class Auth {
   async check(request: HttpRequest, route: Pick<RouteDoc, 'name' | 'access'> | undefined): Promise<Refusal | Caller> {
     const { name: operation = 'unknown', access = 'identity' } = route ?? {}
     const anonymous = this.#anonymous(request.raw)
-    if (access === 'public' || (this.isOpen && userTokenOf(request.raw) === undefined)) return anonymous
+    if (access === 'public') return anonymous
+    if (this.isOpen && userTokenOf(request.raw) === undefined) {
+      // A peer that has just joined can get the users before the requirement of credentials.
+      await this.#init.cluster.facts.untilCurrent()
+      if (this.isOpen) return anonymous
+    }
     const refuse = (refusal: Refusal, caller: Caller): Refusal => {
       const target = request.url.split('?', 1)[0]
       this.#init.cluster.as(caller).audit({ operation, target, status: refusal.status, error: refusal.message })
@@ -202,7 +210,7 @@ export class Auth {
   }
 
   #anonymous({ socket }: IncomingMessage): Caller {
-    return { api: this.#init.api, address: socket.remoteAddress }
+    return { api: this.#init.api, address: this.#init.isLocalSocket === true ? 'local' : socket.remoteAddress }
   }
 }
 

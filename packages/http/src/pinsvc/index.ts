@@ -24,7 +24,7 @@ import { pinsvcRoutes } from './routes.ts'
 export { pinsvcRoutes } from './routes.ts'
 
 export interface PinsvcApiComponents extends HttpServerComponents {
-  cluster: Pick<Cluster, 'as' | 'access'>
+  cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
 }
 
 export function pinsvcApi(init: HttpApiInit): (components: PinsvcApiComponents) => HttpApi {

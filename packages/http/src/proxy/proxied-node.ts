@@ -30,14 +30,14 @@ export type Credentials = Readonly<Record<string, string>>
 export class ProxiedNode {
   readonly #endpoint: Endpoint
   readonly #pool: Pool
-  readonly #credentials: Credentials | undefined
+  readonly #authSecret: () => string | undefined
 
   /**
-   * @param authSecret - replaces the credentials of all clients; empty to send none; undefined to forward them
+   * @param authSecret - returns the secret that replaces the credentials of all clients; empty to send none; undefined to forward them
    * @throws ClusterError `ERR_BAD_MULTIADDR`
    */
-  constructor(address: Multiaddr, isHttps: boolean, authSecret: string | undefined) {
-    this.#credentials = authSecret === undefined ? undefined : credentialsOf(authorizationOf(authSecret))
+  constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined) {
+    this.#authSecret = authSecret
     this.#endpoint = parseEndpoint(address)
     const { origin, socketPath, family } = this.#endpoint
     this.#pool = new Pool(isHttps ? origin.replace(/^http:/, 'https:') : origin, {
@@ -144,7 +144,9 @@ export class ProxiedNode {
 
   /** The node never receives credentials of the cluster. Returns undefined if those of the client are for the node. */
   #replacedCredentials(request: IncomingMessage): Credentials | undefined {
-    return this.#credentials ?? (userTokenOf(request) === undefined ? undefined : {})
+    const secret = this.#authSecret()
+    if (secret !== undefined) return credentialsOf(authorizationOf(secret))
+    return userTokenOf(request) === undefined ? undefined : {}
   }
 
   #requestOptions(

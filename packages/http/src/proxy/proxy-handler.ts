@@ -62,7 +62,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly name = 'ipfsproxy'
   readonly trailingSlash = 'keep'
   readonly router = new Router(ipfsProxyRoutes.flatMap((route) => METHODS.map((method) => ({ ...route, method }))))
-  readonly openAdvice: string | undefined
+  readonly #hasNodeSecret: boolean
   readonly #allowedHosts: readonly string[] | undefined
   readonly #logger: Logger
   readonly #refusalLog: Logger
@@ -70,8 +70,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly #node: ProxiedNode
   readonly #headers: NodeHeaders
   readonly #auth: Auth
-  /** Undefined if the proxy is closed, because its clients then have no credentials for the node. */
-  readonly #access: NodeAccess | undefined
+  readonly #nodeAccess: NodeAccess
   readonly #clusterOf: CallerContexts<ProxiedCluster>
   readonly #context: Omit<ProxyContext, 'cluster' | 'setDeadline'>
   readonly #unknownOptions = new Set<string>()
@@ -82,18 +81,18 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     this.#refusalLog = limitedLogger(this.#logger, REFUSALS_PER_MINUTE, () => performance.now())
     const { basicAuthCredentials: credentials = null, nodeAuthSecret = '' } = init
     this.#auth = new Auth({ api: this.name, credentials, cluster, log: this.#logger })
-    const { isOpen } = this.#auth
-    const requiresAuth = !isOpen || nodeAuthSecret !== ''
-    this.openAdvice = requiresAuth ? undefined : 'Set ipfsproxy.basic_auth_credentials'
-    this.#allowedHosts = requiresAuth ? ['*'] : init.allowedHosts
+    this.#hasNodeSecret = nodeAuthSecret !== ''
+    this.#allowedHosts = init.allowedHosts
     this.#nodeAddress = init.nodeMultiaddress ?? DEFAULT_NODE_MULTIADDRESS
-    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false, isOpen ? undefined : nodeAuthSecret)
+    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false, () =>
+      this.#auth.isOpen ? undefined : nodeAuthSecret
+    )
     this.#headers = new NodeHeaders(this.#node, {
       extra: init.extractHeadersExtra ?? [],
       path: init.extractHeadersPath ?? DEFAULT_EXTRACT_HEADERS_PATH,
       ttl: init.extractHeadersTtl ?? DEFAULT_EXTRACT_HEADERS_TTL
     })
-    this.#access = isOpen ? new NodeAccess(this.#node, requiresAuth, this.#logger) : undefined
+    this.#nodeAccess = new NodeAccess(this.#node, this.#hasNodeSecret, this.#logger)
     this.#clusterOf = callerContexts((caller) => cluster.as(caller))
     this.#context = {
       node: this.#node,
@@ -101,6 +100,19 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       waitForPins: init.waitForPins ?? false,
       onUnknownOption: this.#warnOfOption.bind(this)
     }
+  }
+
+  get openAdvice(): string | undefined {
+    return this.#requiresAuth ? undefined : 'Set ipfsproxy.basic_auth_credentials'
+  }
+
+  get #requiresAuth(): boolean {
+    return !this.#auth.isOpen || this.#hasNodeSecret
+  }
+
+  /** Undefined if the proxy is closed, because its clients then have no credentials for the node. */
+  get #access(): NodeAccess | undefined {
+    return this.#auth.isOpen ? this.#nodeAccess : undefined
   }
 
   listenMessage(address: Multiaddr): string {
@@ -120,7 +132,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   }
 
   #checkHost(request: IncomingMessage): Reply | undefined {
-    const reason = checkBrowserHost(request, this.name, this.#allowedHosts)
+    const reason = this.#requiresAuth ? undefined : checkBrowserHost(request, this.name, this.#allowedHosts)
     return reason === undefined ? undefined : failure(proxyErrorBody, 403, reason)
   }
 

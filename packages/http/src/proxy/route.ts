@@ -18,6 +18,7 @@ export type ProxiedCluster = Pick<
   Cluster,
   | 'as'
   | 'access'
+  | 'facts'
   | 'audit'
   | 'requests'
   | 'pin'

@@ -36,7 +36,9 @@ const CLIENT_ERRORS: Readonly<Partial<Record<ErrorCode, 400 | 403 | 409>>> = {
 const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'ERR_DENIED',
   'ERR_PIN_OWNED',
+  'ERR_PEER_EXCLUDED',
   'ERR_POLICY_CONFLICT',
+  'ERR_POLICY_UNSATISFIED',
   'ERR_UNKNOWN_POLICY',
   'ERR_RATE_LIMIT',
   'ERR_OVERLOADED'
@@ -45,7 +47,8 @@ const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
 /** Level at which a failed request is logged. Errors of clients must not fill the log of a peer. */
 export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {
   // Peers may be down, which an operator has to see.
-  if (error instanceof ClusterError && error.code === 'ERR_NOT_ENOUGH_PEERS') return 'error'
+  if (error instanceof ClusterError && ['ERR_NOT_ENOUGH_PEERS', 'ERR_POLICY_UNSATISFIED'].includes(error.code))
+    return 'error'
   return isOverBudget(error) || statusOf(error, { isExtension: true }) < 500 ? 'debug' : 'error'
 }
 

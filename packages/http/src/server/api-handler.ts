@@ -31,7 +31,7 @@ export interface ApiDefinition<C> {
   readonly name: string
   readonly routes: readonly Route<C>[]
   /** Verifies the tokens of users, and audits refusals. */
-  readonly cluster: Pick<Cluster, 'as' | 'access'>
+  readonly cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
   /** Creates what the handlers of the routes receive for the requests of one caller. */
   readonly contextFor: (caller: Caller) => C
   readonly errorBody: ErrorBody
@@ -52,8 +52,8 @@ export interface ApiDefinition<C> {
 export class ApiHandler<C> implements RequestHandler<C> {
   readonly name: string
   readonly router: Router<C>
-  readonly openAdvice: string | undefined
   readonly #api: ApiDefinition<C>
+  readonly #isLocalSocket: boolean
   readonly #logger: Logger
   readonly #auth: Auth
   readonly #cors: Cors
@@ -69,10 +69,11 @@ export class ApiHandler<C> implements RequestHandler<C> {
     this.#auth = new Auth({
       api: api.name,
       credentials: init.basicAuthCredentials ?? null,
+      isLocalSocket: init.isLocalSocket,
       cluster: api.cluster,
       log: logger
     })
-    this.openAdvice = this.#auth.isOpen ? `Set ${api.name}.basic_auth_credentials` : undefined
+    this.#isLocalSocket = init.isLocalSocket === true
     this.#cors = new Cors(init)
     this.#guard = new BrowserGuard({
       section: api.name,
@@ -90,7 +91,12 @@ export class ApiHandler<C> implements RequestHandler<C> {
     }
   }
 
+  get openAdvice(): string | undefined {
+    return this.#auth.isOpen ? `Set ${this.name}.basic_auth_credentials` : undefined
+  }
+
   listenMessage(address: Multiaddr): string {
+    if (this.#isLocalSocket) return `${this.name.toUpperCase()} (local socket): ${address}`
     return `${this.name.toUpperCase()} (HTTP${this.#auth.isOpen ? '' : ' - authenticated'}): ${address}`
   }
 

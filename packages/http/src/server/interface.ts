@@ -40,6 +40,8 @@ export interface HttpApiInit {
   maxHeaderBytes?: number
   /** Passwords by user name. @default `null`: no authentication, every client may do everything */
   basicAuthCredentials?: Readonly<Record<string, string>> | null
+  /** Set if only the account of the peer can reach the addresses. Requests then never need credentials. @default false */
+  isLocalSocket?: boolean
   /** File that gets a line for each request. @default the log of the peer */
   httpLogFile?: string
   /** Headers added to every response of a route. */

@@ -34,11 +34,11 @@ const READ_ALL =
 const LOGS = names('logs logLevels healthWorkers')
 const OPERATE =
   names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
-  deny denylistRemove peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
+  deny denylistRemove peerChange peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
 const READ_ADMIN = names('config users webhooks backup')
 const ADMINISTER = names(
-  'peerAdd peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest backupRestore'
+  'peerAdd peerInvite peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest backupRestore'
 )
 
 /** Names of the routes that do not refuse the session. */

@@ -2,7 +2,7 @@ import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { DenylistFiles } from '@ipfs-cluster/denylist'
-import { withDeadline } from '@ipfs-cluster/runtime'
+import { hedge, withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { LRUCache } from 'lru-cache'
@@ -19,6 +19,9 @@ import {
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 
+/** Reads a block through another peer of the cluster. @returns verified bytes; undefined if that is not possible */
+export type FetchThroughPeer = (cid: CID, signal: AbortSignal) => Promise<Uint8Array | undefined>
+
 export interface BlocksComponents {
   store: BlockStore
   /** Blocks that are not fetched. Stored ones stay readable, because garbage collection must follow their links. */
@@ -27,6 +30,8 @@ export interface BlocksComponents {
   swarm?: { fetchFromCluster(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> } | undefined
   /** Fetches missing blocks. Absent in an offline node. */
   blockBroker?: Required<Pick<BlockBroker, 'retrieve' | 'announce'>>
+  /** A second source for readers, for content on nodes that this one cannot reach. */
+  fetchThroughPeer?: FetchThroughPeer | undefined
   /** Frees space for a refused write of this many bytes. @returns true if it has removed blocks */
   makeSpace?: (bytes: number) => Promise<boolean>
 }
@@ -37,6 +42,9 @@ const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
 const MAX_DISK_READS = 32
 /** Milliseconds for other nodes to send a block that the bucket does not return. */
 const FALLBACK_TIMEOUT = 15_000
+/** Milliseconds after which a read also uses `fetchThroughPeer`. */
+const HEDGE_DELAY = 250
+
 /** Retries of a refused write for which no blocks were removed. Concurrent writes can take the space that it was given. */
 const MAX_FUTILE_RETRIES = 3
 
@@ -48,6 +56,7 @@ export class Blocks implements DagBlocks {
   /** Percentage of the capacity up to which reads store their blocks. */
   readonly #cacheCeiling: number
   readonly #blockBroker: BlocksComponents['blockBroker']
+  readonly #fetchThroughPeer: FetchThroughPeer | undefined
   readonly #makeSpace: BlocksComponents['makeSpace']
   readonly #denylist: DenylistFiles | undefined
   readonly #swarm: BlocksComponents['swarm']
@@ -60,6 +69,7 @@ export class Blocks implements DagBlocks {
     this.#cacheCeiling = (watermark + 100) / 2
     this.store = components.store
     this.#makeSpace = components.makeSpace
+    this.#fetchThroughPeer = components.fetchThroughPeer
     this.#swarm = components.swarm
     this.#denylist = components.denylist
     this.#blockBroker = components.blockBroker
@@ -186,7 +196,7 @@ export class Blocks implements DagBlocks {
   }
 
   async #fetchAndCache(cid: CID, options: ReadOptions): Promise<Uint8Array> {
-    const bytes = await this.#fetch(cid, options)
+    const bytes = await this.#fetchForReader(cid, options)
     const { segments } = this.store
     const capacity = await segments.capacity()
     if (segments.totals().size * 100 > capacity * this.#cacheCeiling) return bytes
@@ -196,6 +206,20 @@ export class Blocks implements DagBlocks {
     } catch (err) {
       if (codeOf(err) !== 'ENOSPC') throw err
     }
+    return bytes
+  }
+
+  async #fetchForReader(cid: CID, options: ReadOptions): Promise<Uint8Array> {
+    const throughPeer = this.#fetchThroughPeer
+    if (throughPeer === undefined || this.#blockBroker === undefined || options.offline === true)
+      return this.#fetch(cid, options)
+    this.#checkAllowed(cid)
+    const bytes = await hedge(
+      (signal) => this.#fetch(cid, { ...options, signal }),
+      (signal) => throughPeer(cid, signal),
+      { signal: options.signal, delay: HEDGE_DELAY }
+    )
+    this.#checkAllowed(cid)
     return bytes
   }
 

@@ -1,6 +1,8 @@
+import { hash, randomUUID, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
+import { authorizationOf } from '@ipfs-cluster/api'
 import type { NodeComponents } from '../components.ts'
 import { allowedBlocks } from '../dag/allowed-blocks.ts'
 import { KUBO_VERSION } from '../defaults.ts'
@@ -12,14 +14,23 @@ import type { RequestContext, RpcContext } from './context.ts'
 import { isCrossOrigin, localOrigins } from './cross-origin.ts'
 import { PREFIX, runCommand } from './run-command.ts'
 
-/** [RPC API of Kubo](https://docs.ipfs.tech/reference/kubo/rpc/). It gives full control of the node. */
-export function rpcServer(node: NodeComponents): Server {
+/**
+ * [RPC API of Kubo](https://docs.ipfs.tech/reference/kubo/rpc/). It gives full control of the node.
+ *
+ * @param authSecret - the credentials that every request needs; empty for none
+ */
+export function rpcServer(node: NodeComponents, authSecret = ''): Server {
+  const expected = hash('sha256', authorizationOf(authSecret) ?? randomUUID(), 'buffer')
+  const isAuthorized = ({ headers }: IncomingMessage): boolean =>
+    authSecret === '' || timingSafeEqual(hash('sha256', headers.authorization ?? '', 'buffer'), expected)
   let origins: ReadonlySet<string> = new Set()
   // The peer reads for its users here, so all clients count as one.
   const budget = memoryBudget(shareOfHeap(1 / 2))
   const server = httpServer(async (request, response) => {
-    if (request.url?.startsWith(PREFIX) === true) await handle(node, request, response, { origins, budget })
-    else refuse(response, 404, '404 page not found')
+    if (request.url?.startsWith(PREFIX) !== true) return refuse(response, 404, '404 page not found')
+    if (isAuthorized(request)) return handle(node, request, response, { origins, budget })
+    refuse(response, 403, 'RPC Access Denied: send the credentials in ipfs_connector.ipfshttp.auth_secret')
+    await drainBody(request)
   })
   return server.once('listening', () => (origins = localOrigins(portOf(server))))
 }

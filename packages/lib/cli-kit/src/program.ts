@@ -12,6 +12,8 @@ export interface CommandContext<G extends FlagMap = FlagMap> extends Io {
   readonly commands: readonly CommandNode<G>[]
   /** Values of the global options. */
   readonly globals: FlagValues<G>
+  /** First names of the global options that are on the command line. */
+  readonly given: ReadonlySet<string>
 }
 
 /** A command class. */

@@ -81,7 +81,7 @@ class Run<G extends FlagMap> {
       this.#io.stdout.write(`${bin} version ${version}\n`)
       return 0
     }
-    const context = this.#context(parsed.flags)
+    const context = this.#context(parsed.flags, parsed.given)
     const ended = await this.#program.before?.(context)
     if (ended !== undefined) return ended
     const [name, ...rest] = line.words
@@ -94,10 +94,10 @@ class Run<G extends FlagMap> {
   }
 
   /** Creates the context of a command. Copies getters as such, since they may open a stream on first use. */
-  #context(globals: CommandContext<G>['globals']): CommandContext<G> {
+  #context(globals: CommandContext<G>['globals'], given: ReadonlySet<string>): CommandContext<G> {
     const { bin, version, commands } = this.#program
     return Object.defineProperties(
-      { bin, version, commands, globals },
+      { bin, version, commands, globals, given },
       Object.getOwnPropertyDescriptors(this.#io)
     ) as CommandContext<G>
   }

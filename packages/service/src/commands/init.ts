@@ -1,37 +1,49 @@
 import { stat } from 'node:fs/promises'
-import { parseByteSize } from '@ipfs-cluster/api'
+import { INVITATION_PREFIX, isLocalAddress } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import {
-  applyEnvironment,
   createIdentity,
   decodeSecret,
   defaultServiceConfig,
   environmentNotices,
   formatServiceConfig,
   formatSource,
-  IPFS_NODE_PROFILES,
+  loadIdentity,
   makeDirectory,
   overrideIdentity,
   saveIdentity,
   writeFileAtomic
 } from '@ipfs-cluster/config'
-import type { ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
+import type { Identity, ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
 import { describeProfile, during, failure } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
-import { randomizePorts } from '../init/random-ports.ts'
+import { join } from '../init/join.ts'
+import { configureMachine, machineFlags } from '../init/machine-flags.ts'
+import { enableRepairAndTrash, protectNode, refuseOtherOrigins, requireInvitations } from '../init/presets.ts'
 import { peersOf, readPeerAddress } from '../peer-address.ts'
 import type { PeerAddress } from '../peer-address.ts'
 import { Prompt } from '../prompt.ts'
 
 const OVERWRITE = 'The configuration file will be overwritten. Continue? [y/n]:'
-/** Milliseconds: longer than a reboot. */
-const REPAIR_GRACE_PERIOD = 10 * 60_000
-/** Milliseconds. */
-const TRASH_RETENTION = 24 * 3_600_000
 const CONSENSUS = ['raft', 'crdt'] as const
 const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
+
+/** Flags for the settings that an invitation provides. */
+const CLUSTER_FLAGS = ['production', 'consensus', 'datastore', 'custom-secret', 'peers']
+
+/** Flags whose settings a remote configuration has no place for, with the variable that replaces each. */
+const LOCAL_FLAGS: Readonly<Record<string, string>> = {
+  join: '',
+  production: '',
+  'ipfs-profile': 'CLUSTER_IPFSNODE_PROFILE',
+  storage: 'CLUSTER_LIMITS_STORAGE',
+  tag: 'CLUSTER_TAGS_TAGS',
+  'api-address': 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS',
+  'tls-cert': 'CLUSTER_RESTAPI_SSLCERTFILE',
+  'tls-key': 'CLUSTER_RESTAPI_SSLKEYFILE'
+}
 
 export class Init extends ServiceCommand {
   static override summary = 'Creates a configuration and generates an identity'
@@ -46,17 +58,23 @@ export class Init extends ServiceCommand {
     'custom-secret': bool({ char: 's', summary: 'prompt for the cluster secret (when no source specified)' }),
     peers: string({ summary: 'comma-separated list of multiaddresses to init with (see help)' }),
     force: bool({ char: 'f', summary: 'overwrite configuration without prompting' }),
-    randomports: bool({ summary: 'configure random ports to listen on instead of defaults' }),
-    'embedded-ipfs': bool({ summary: 'use the embedded IPFS node instead of a separate Kubo daemon' }),
-    'ipfs-profile': string({
-      summary: "network profile of the embedded IPFS node: 'online' (default), 'private', 'loopback' or 'offline'"
-    }),
-    storage: string({ summary: 'maximum disk space for the IPFS node, such as 500GB' })
+    production: bool({ summary: 'create a cluster that requires invitations and credentials' }),
+    join: string({ summary: 'join a cluster with this invitation: a token, a file, or - for standard input' }),
+    ...machineFlags
   }
   static override description = `
 Creates a configuration file (service.json) with default settings, and
 generates the peer's identity (identity.json). Settings from environment
 variables, such as CLUSTER_PEERNAME, are saved in service.json.
+
+Use --production for the first peer of a cluster that keeps real data. The
+peer trusts only the peers that you invite with "ipfs-cluster-ctl peers
+invite". Its APIs require credentials, except through a local socket that
+only the peer's account can open. Repair and the trash are on.
+
+Use --join to create a peer from an invitation. It gets the secret and the
+shared settings of the cluster, and the same kind of IPFS node as the inviting
+peer. If the command is interrupted, repeat it.
 
 If you pass a URL, service.json contains only that URL. The peer then
 downloads its configuration each time it starts.
@@ -72,26 +90,29 @@ trusts these peers. With Raft, they are the initial members of the cluster.
 Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
 also enables automatic repair, which reallocates the pins of any peer that has
 been down for 10 minutes, and the trash, which keeps the content of removed
-pins for 24 hours.
+pins for 24 hours. Web pages of other origins cannot use the APIs.
 
 The embedded node can use nearly all of the free disk space unless you set a
 limit with --storage.
 
 The embedded node joins the public IPFS network, where anyone who knows a CID
 can fetch its content. To keep content within the cluster, pass
---ipfs-profile private.
+--ipfs-profile private. That is the default with --production.
 
 The command never overwrites an existing identity, even with --force. To
 generate a new identity, delete identity.json first.
 `
 
   async run(): Promise<void> {
-    const { flags, args } = this.input(Init)
+    const { flags, args, given } = this.input(Init)
     const kind = readKind(flags)
+    const source = args.source ?? ''
+    checkCombination(given, source)
     const existed = {
       config: await mayExist(this.directory.service),
       identity: await mayExist(this.directory.identity)
     }
+    if (given.has('join')) return this.#join(flags, given)
     // A peer may be running in an existing directory.
     const lock = existed.config || existed.identity ? await this.lock() : undefined
     try {
@@ -100,7 +121,7 @@ generate a new identity, delete identity.json first.
         this.#print('nothing was changed')
         return
       }
-      await this.#create(kind, flags, args.source ?? '', prompt, existed.identity)
+      await this.#create(kind, flags, source, prompt, existed.identity)
     } finally {
       await lock?.release()
     }
@@ -115,39 +136,67 @@ generate a new identity, delete identity.json first.
   ): Promise<void> {
     const log = this.openLog()
     const config = await this.#configure(kind, flags, source, prompt)
-    if (source === '')
-      for (const notice of environmentNotices(config, this.context.env)) log.forComponent('config').warn(notice)
+    if (source === '') this.#logNotices(config, log)
     const peers = readPeers(flags.peers)
     if (flags.peers !== '') trustPeers(config, peers)
+    // The configuration of a production peer lists its ID.
+    const identity = flags.production ? await this.#identity(hasIdentity) : undefined
+    if (identity !== undefined) requireInvitations(config, identity.id)
     await during('saving default configuration', () => this.#saveConfig(config, source, log))
-    if (!hasIdentity) await this.#saveIdentity(log)
+    if (!hasIdentity) await this.#saveIdentity(identity ?? (await this.#identity(false)), log)
     // A remote configuration contains the addresses of its peers.
     if (source !== '') return
     await this.#savePeerstore(peers)
-    if (config.ipfsNode?.enabled !== true) return
-    const { profile } = config.ipfsNode
-    this.#print(describeProfile(profile))
-    if (profile === 'online') this.#print('to keep content within the cluster, set ipfs_node.profile to "private".')
+    this.#describe(config, flags, flags.production)
+    if (flags.production) this.#print('start the daemon, then add peers with "ipfs-cluster-ctl peers invite".')
+  }
+
+  async #join(flags: Flags, given: ReadonlySet<string>): Promise<void> {
+    const { directory, context: io } = this
+    const log = this.openLog()
+    const isEmbedded = given.has('embedded-ipfs') ? flags['embedded-ipfs'] : given.has('ipfs-profile') || undefined
+    const configure = (base: ServiceConfig): Promise<ServiceConfig> => configureMachine(base, flags, io.env)
+    const { config, addresses } = await join(flags.join, { directory, io, isEmbedded, configure })
+    this.#logNotices(config, log)
+    await this.#savePeerstore(addresses.map(readPeerAddress))
+    // Last, because a join can be repeated until this file exists.
+    await during('saving the configuration', () => this.#saveConfig(config, '', log))
+    this.#describe(config, flags, config.access !== undefined)
+    this.#print('the cluster has accepted this peer. Start the daemon.')
   }
 
   async #configure(kind: ServiceConfigInit, flags: Flags, source: string, prompt: Prompt): Promise<ServiceConfig> {
     const defaults = defaultServiceConfig(kind)
-    if (flags['embedded-ipfs']) {
-      defaults.cluster.disableRepinning = false
-      defaults.cluster.repair.after = REPAIR_GRACE_PERIOD
-      defaults.cluster.trashRetention = TRASH_RETENTION
+    if (flags['embedded-ipfs'] || flags.production) {
+      enableRepairAndTrash(defaults)
+      refuseOtherOrigins(defaults)
     }
-    if (flags.randomports) await during('randomizing ports', () => randomizePorts(defaults))
-    const config = await during('applying environment variables to configuration', () =>
-      applyEnvironment(defaults, this.context.env)
-    )
-    if (flags.storage !== '') config.limits.storage = readStorage(flags.storage, source)
-    if (flags['ipfs-profile'] !== '') setProfile(config, flags['ipfs-profile'], source)
+    if (flags.production && defaults.ipfsNode !== undefined) defaults.ipfsNode.profile = 'private'
+    const config = await configureMachine(defaults, flags, this.context.env)
+    if (flags.production) protectNode(config)
     if (flags['custom-secret'] && source === '') {
       const text = await prompt.ask('Enter cluster secret (32-byte hex string): ')
       config.cluster.secret = await during('parsing user-provided secret', () => decodeSecret(text))
     }
     return config
+  }
+
+  #logNotices(config: ServiceConfig, log: ComponentLogger): void {
+    for (const notice of environmentNotices(config, this.context.env)) log.forComponent('config').warn(notice)
+  }
+
+  /** Prints who can reach the content and the REST API. */
+  #describe({ ipfsNode, api: { restapi } }: ServiceConfig, flags: Flags, requiresCredentials: boolean): void {
+    if (ipfsNode?.enabled === true) {
+      this.#print(describeProfile(ipfsNode.profile))
+      if (ipfsNode.profile === 'online')
+        this.#print('to keep content within the cluster, set ipfs_node.profile to "private".')
+    } else if (requiresCredentials) this.#print('Kubo publishes the content, unless it has a swarm.key.')
+    if (flags['api-address'] === '' || restapi === undefined || restapi.httpListenMultiaddress.every(isLocalAddress))
+      return
+    if (!requiresCredentials && restapi.basicAuthCredentials === null)
+      this.#print('warning: anyone who can reach the REST API can change the pinset. Run "access init".')
+    if (restapi.sslCertFile === '') this.#print('warning: without --tls-cert, the REST API is not encrypted.')
   }
 
   async #saveConfig(config: ServiceConfig, source: string, log: ComponentLogger): Promise<void> {
@@ -161,11 +210,15 @@ generate a new identity, delete identity.json first.
     this.#print(`configuration written to ${this.directory.service}.`)
   }
 
-  async #saveIdentity(log: ComponentLogger): Promise<void> {
-    const created = await createIdentity()
-    const identity = await during('applying environment variables to the identity', () =>
-      overrideIdentity(created, this.context.env)
-    )
+  async #identity(exists: boolean): Promise<Identity> {
+    const stored = exists
+      ? await during('loading identity.json', () => loadIdentity(this.directory.identity))
+      : undefined
+    const identity = stored ?? (await createIdentity())
+    return during('applying environment variables to the identity', () => overrideIdentity(identity, this.context.env))
+  }
+
+  async #saveIdentity(identity: Identity, log: ComponentLogger): Promise<void> {
     log.forComponent('config').info('Saving identity')
     await during('saving identity.json', () => saveIdentity(this.directory.identity, identity))
     this.#print(`new identity written to ${this.directory.identity}`)
@@ -215,33 +268,15 @@ function readKind(flags: Flags): ServiceConfigInit {
   return { consensus, datastore, ipfsNode: flags['embedded-ipfs'] }
 }
 
-function setProfile({ ipfsNode }: ServiceConfig, text: string, source: string): void {
-  const profile = IPFS_NODE_PROFILES.find((word) => word === text)
-  if (profile === undefined)
-    throw new ExitError(`error choosing --ipfs-profile: use one of ${IPFS_NODE_PROFILES.join(', ')}`)
-  if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile requires --embedded-ipfs')
-  if (source !== '') {
-    throw new ExitError(
-      'error: --ipfs-profile cannot be used with a remote configuration. Set CLUSTER_IPFSNODE_PROFILE when ' +
-        'you start the daemon'
-    )
-  }
-  ipfsNode.profile = profile
-}
-
-function readStorage(text: string, source: string): number {
-  if (source !== '') {
-    throw new ExitError(
-      'error: --storage cannot be used with a remote configuration. Set CLUSTER_LIMITS_STORAGE when you ' +
-        'start the daemon'
-    )
-  }
-  if (/^\s*[1-9]\d{0,5}\s*$/.test(text))
-    throw new ExitError(`error parsing --storage: add a unit, as in ${text.trim()}GB`)
-  try {
-    return parseByteSize(text)
-  } catch {
-    throw new ExitError(`error parsing --storage: ${JSON.stringify(text)} is not a size such as 500GB or 2TiB`)
+function checkCombination(given: ReadonlySet<string>, source: string): void {
+  const provided = given.has('join') ? CLUSTER_FLAGS.find((name) => given.has(name)) : undefined
+  if (provided !== undefined)
+    throw new ExitError(`error: --${provided} cannot be used with --join, which copies the settings of the cluster`)
+  // Otherwise, service.json would name the token as a URL.
+  if (source.startsWith(INVITATION_PREFIX)) throw new ExitError('error: pass the invitation with --join')
+  for (const [name, variable] of source === '' ? [] : Object.entries(LOCAL_FLAGS)) {
+    const next = variable && `. Set ${variable} when you start the daemon`
+    if (given.has(name)) throw new ExitError(`error: --${name} cannot be used with a remote configuration${next}`)
   }
 }
 

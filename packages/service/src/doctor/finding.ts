@@ -1,4 +1,5 @@
 import type { PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
+import type { ClusterFacts, PeerId } from '@ipfs-cluster/api'
 
 /** Severity of a finding: all is well, a likely mistake, or a problem that keeps the peer from working. */
 export type Level = 'ok' | 'warn' | 'fail'
@@ -17,8 +18,18 @@ export interface Finding {
 export interface CheckContext {
   readonly directory: PeerDirectory
   readonly loaded: PeerConfig
+  readonly facts: ClusterFacts
   /** True if the peer is running. */
   readonly isRunning: boolean
+  readonly health: PeerHealth
+}
+
+/** The report of a running peer. */
+export interface PeerHealth {
+  /** Its health checks that do not pass. */
+  readonly problems: readonly Finding[]
+  /** The peers that it expects, without followers. Absent if there is no report. */
+  readonly members?: ReadonlySet<PeerId>
 }
 
 /** A check. Never throws: errors are findings. */

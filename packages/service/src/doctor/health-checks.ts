@@ -1,52 +1,51 @@
-import { HealthCheck, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
-import type { ServiceConfig } from '@ipfs-cluster/config'
-import { plainLine } from '@ipfs-cluster/runtime'
+import { join } from 'node:path'
+import { LOCAL_SOCKET } from '@ipfs-cluster/api'
+import type { PeerConfig } from '@ipfs-cluster/config'
+import { clusterClient, failover, parseEndpoint } from '@ipfs-cluster/client'
+import type { ClusterClient, Transport } from '@ipfs-cluster/client'
+import { socketTransport } from '@ipfs-cluster/client/socket'
+import { messageOf, plainLine } from '@ipfs-cluster/runtime'
 import { fail, warn } from './finding.ts'
-import type { Finding, CheckContext } from './finding.ts'
+import type { Finding, PeerHealth } from './finding.ts'
 import { hostFromHere } from './ports.ts'
 
 /** Milliseconds after which a request to the peer fails. */
-const TIMEOUT = 5000
+const TIMEOUT = 30_000
 
-/** Checks that the doctor makes itself, since they matter for a peer that is not running, too. */
-const OWN_CHECKS: readonly string[] = ['quorum', 'trust', 'ipfs', 'disk', 'gateway']
-
-/** Reports the problems that a running peer knows of. */
-export async function checkHealth({ loaded: { config }, isRunning }: CheckContext): Promise<Finding[]> {
-  const url = isRunning ? restUrl(config) : undefined
-  if (url === undefined) return []
-  // checkPorts reports an API that does not respond.
-  const checks = await fetchChecks(`${url}/health/checks`, config).catch(() => [])
-  return checks.flatMap(({ name, state, text, advice }) => {
-    if (OWN_CHECKS.includes(name) || (state !== 'warning' && state !== 'critical')) return []
-    const find = state === 'critical' ? fail : warn
-    return [
-      find(
-        plainLine(name),
-        plainLine(text),
-        plainLine(advice) || 'No action is needed. The cluster recovers automatically.'
-      )
-    ]
-  })
-}
-
-async function fetchChecks(url: string, config: ServiceConfig): Promise<HealthCheck[]> {
-  const [credentials] = Object.entries(config.api.restapi?.basicAuthCredentials ?? {})
-  const headers: Record<string, string> =
-    credentials === undefined ? {} : { authorization: `Basic ${Buffer.from(credentials.join(':')).toString('base64')}` }
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT) })
-  const checks = response.ok ? parseJSON(await response.text()) : []
-  return Array.isArray(checks) ? checks.map((check) => HealthCheck.fromJSON(check)) : []
-}
-
-/** URL of the REST API on this machine; undefined if it uses TLS or only Unix sockets. */
-function restUrl({ api: { restapi } }: ServiceConfig): string | undefined {
-  if (restapi === undefined || restapi.sslCertFile !== '') return undefined
-  for (const address of restapi.httpListenMultiaddress) {
-    const [host, port] = parseMultiaddr(address)
-    if (host === undefined || port?.protocol !== 'tcp') continue
-    const name = hostFromHere(host.value)
-    return `http://${name.includes(':') ? `[${name}]` : name}:${port.value}`
+/** Reads the health checks of a running peer, so that the doctor reports the same problems. Never throws. */
+export async function readHealth(loaded: PeerConfig): Promise<PeerHealth> {
+  try {
+    const client = localClient(loaded)
+    if (client === undefined) return { problems: [] }
+    const [checks, { peers }] = await Promise.all([client.healthChecks(), client.overview()])
+    if (checks.length === 0) throw new Error('the response is empty')
+    const problems = checks.flatMap(({ name, state, text, advice }): Finding[] => {
+      if (state === 'ok') return []
+      const next = plainLine(advice) || 'No action is needed. The cluster recovers automatically.'
+      return [(state === 'critical' ? fail : warn)(plainLine(name), plainLine(text), next)]
+    })
+    return { problems, members: new Set(peers.flatMap(({ id, trust }) => (trust === 'follower' ? [] : id))) }
+  } catch (err) {
+    const message = `cannot read the health checks of the peer: ${plainLine(messageOf(err))}`
+    return { problems: [warn('health', message, 'Run "ipfs-cluster-ctl health checks".')] }
   }
-  return undefined
+}
+
+/** @returns undefined if the peer has no REST API */
+function localClient({ config, directory }: PeerConfig): ClusterClient | undefined {
+  const { restapi } = config.api
+  if (restapi === undefined) return undefined
+  const transportTo = (address: string, tls: boolean): Transport => {
+    const endpoint = parseEndpoint(address, { tls })
+    // The certificate names the public host, but the connection stays on this machine.
+    return socketTransport({
+      endpoint: { ...endpoint, host: hostFromHere(endpoint.host) },
+      tls: { rejectUnauthorized: false }
+    })
+  }
+  const listeners = restapi.httpListenMultiaddress.map((address) => transportTo(address, restapi.sslCertFile !== ''))
+  const transport = failover([transportTo(`/unix${join(directory.path, LOCAL_SOCKET)}`, false), ...listeners])
+  const [[username, password] = []] = Object.entries(restapi.basicAuthCredentials ?? {})
+  const auth = username === undefined ? {} : { auth: { username, password: password ?? '' } }
+  return clusterClient({ timeout: TIMEOUT, ...auth })({ transport })
 }

@@ -38,7 +38,7 @@ export async function checkPeers(context: CheckContext): Promise<Finding[]> {
 }
 
 async function callPeers(net: Network, context: CheckContext): Promise<Finding[]> {
-  const { isRunning, loaded } = context
+  const { isRunning, loaded, health } = context
   const rpc = rpcClient()({ peerId: net.peerId, network: net })
   const self = isRunning ? (await callPeer(net, rpc, ownAddresses(context))).id : undefined
   const dials = await Promise.all((await addressesWithoutId(context)).map((address) => identifyPeer(net, address)))
@@ -46,22 +46,47 @@ async function callPeers(net: Network, context: CheckContext): Promise<Finding[]
   const seen = [...(self?.clusterPeersAddresses ?? []), ...dials.flatMap(({ address }) => address ?? [])]
   const peers = await knownPeers(context, seen)
   if (peers.length === 0 && unreached.length === 0) {
-    const message = 'no other peers are known. To join a cluster, start the peer with --bootstrap'
+    const message = 'no other peers are known. To add one, run "ipfs-cluster-ctl peers invite"'
     return [ok('peers', message), ...quorumFindings({ loaded, self, ids: [] })]
   }
   const calls = await Promise.all(peers.slice(0, MAX_PEERS).map((peer) => callPeer(net, rpc, peer)))
-  const findings = [...calls.map(({ finding }) => finding), ...unreached]
+  const relevant = calls.filter(({ finding }, i) => finding.level === 'ok' || isExpected(context, peers[i]?.peer ?? ''))
+  const findings = [...relevant.map(({ finding }) => finding), ...unreached]
   if (peers.length > MAX_PEERS) {
     findings.push(ok('peers', `${peers.length - MAX_PEERS} additional peers were not checked`))
   }
   const ids = calls.flatMap(({ id }) => id ?? [])
+  findings.push(...quorumFindings({ loaded, self, ids }))
+  // The health checks of a running peer cover trust.
+  if (health.members !== undefined) return findings
   // If the peer is not running, the doctor calls with its identity, so a refusal concerns the peer.
   const refusing = isRunning ? (self?.refusedBy ?? []) : await refusingPeers(rpc, ids)
   return [
     ...findings,
-    ...quorumFindings({ loaded, self, ids }),
-    ...trustFindings({ loaded, self, known: peers.map(({ peer }) => peer), ids, refusing })
+    ...trustFindings({
+      own: loaded.identity.id,
+      isRaft: loaded.config.consensus.crdt === undefined,
+      isTrusted: (peer) => isTrusted(context, peer),
+      ids,
+      refusing
+    })
   ]
+}
+
+/** False for followers and former peers, whose addresses stay in the peerstore. */
+function isExpected(context: CheckContext, peer: PeerId): boolean {
+  const { loaded, facts, health } = context
+  if (facts.revoked.includes(peer)) return false
+  if (loaded.config.cluster.peerAddresses.some((address) => address.endsWith(peer))) return true
+  // A peer that has reached no other one cannot tell which of them are members.
+  const { members } = health
+  return members !== undefined && members.size > 1 ? members.has(peer) : isTrusted(context, peer)
+}
+
+function isTrusted({ loaded: { config }, facts }: CheckContext, peer: PeerId): boolean {
+  const listed = config.consensus.crdt?.trustedPeers ?? '*'
+  if (facts.revoked.includes(peer)) return false
+  return facts.trusted.includes(peer) || (listed === '*' ? !facts.requiresInvitation : listed.includes(peer))
 }
 
 /** Peers of the configuration and the peerstore, and those at further addresses. */

@@ -1,6 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { ClusterError, formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
-import { loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
+import type { ClusterFacts } from '@ipfs-cluster/api'
+import { loadFacts, loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -9,13 +10,13 @@ import { checkClock } from './clock.ts'
 import { checkDatastore, checkDisk, checkModes } from './files.ts'
 import { fail, ok, warn } from './finding.ts'
 import type { Check, Finding } from './finding.ts'
-import { checkHealth } from './health-checks.ts'
+import { readHealth } from './health-checks.ts'
 import { checkIpfs } from './ipfs.ts'
 import { checkPeers } from './peers.ts'
 import { checkPorts } from './ports.ts'
 
 const CHECKS: readonly Check[] = [
-  async ({ loaded }) => checkSecret(loaded),
+  async ({ loaded, facts }) => checkSecret(loaded, facts),
   async ({ loaded }) => checkRepair(loaded),
   async ({ loaded }) => checkGateway(loaded),
   checkModes,
@@ -24,15 +25,20 @@ const CHECKS: readonly Check[] = [
   checkClock,
   checkPorts,
   checkIpfs,
-  checkPeers,
-  checkHealth
+  checkPeers
 ]
+
+/** Checks that both the doctor and a running peer make. A problem is reported once, whichever finds it. */
+const SHARED_CHECKS: ReadonlySet<string> = new Set(['quorum', 'ipfs', 'disk', 'gateway', 'clock'])
 
 /** Runs all checks, one after the other. */
 export async function* runChecks(directory: PeerDirectory, env: Environment): AsyncGenerator<Finding> {
   let loaded: PeerConfig
+  let facts: ClusterFacts
   try {
     loaded = await loadPeerConfig(directory, env)
+    facts = await loadFacts(directory.facts)
+    facts.requiresInvitation ||= loaded.config.access?.requireInvitation === true
   } catch (err) {
     yield fail('config', messageOf(err), adviceFor(err))
     return
@@ -44,16 +50,25 @@ export async function* runChecks(directory: PeerDirectory, env: Environment): As
   }
   const { finding, isRunning } = await checkDirectory(directory)
   yield finding
-  for (const check of CHECKS) yield* await check({ directory, loaded, isRunning })
+  const health = isRunning ? await readHealth(loaded) : { problems: [] }
+  const reported = new Set<string>()
+  for (const check of CHECKS) {
+    for (const own of await check({ directory, loaded, facts, isRunning, health })) {
+      if (own.level !== 'ok') reported.add(`${own.level} ${own.check}`)
+      else if (SHARED_CHECKS.has(own.check) && health.problems.some(({ check: name }) => name === own.check)) continue
+      yield own
+    }
+  }
+  yield* health.problems.filter(({ level, check }) => !SHARED_CHECKS.has(check) || !reported.has(`${level} ${check}`))
 }
 
-function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig): Finding[] {
+function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig, facts: ClusterFacts): Finding[] {
   const identified = ok('identity', identity.id)
   if (cluster.secret === undefined) {
     const advice = 'Generate a secret with `openssl rand -hex 32`, and set it as cluster.secret on every peer.'
     return [identified, warn('secret', 'no secret is set: anyone who can reach this peer can join the cluster', advice)]
   }
-  const isOpen = consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*'
+  const isOpen = !facts.requiresInvitation && (consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*')
   const access = isOpen ? 'any peer with the secret can change the pinset' : 'only trusted peers can change the pinset'
   return [identified, ok('secret', `a secret is set; ${access}`)]
 }

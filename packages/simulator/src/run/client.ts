@@ -19,7 +19,7 @@ const BLOCK_SIZE = 128 * 1024
 const BLOCKS_PER_SHARD = 2
 
 /** Errors that promise that the request had no effect. After any other error, the outcome is unknown. */
-const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_NOT_ENOUGH_PEERS'])
+const REJECTIONS = new Set(['ERR_NOT_PINNED', 'ERR_NOT_ENOUGH_PEERS', 'ERR_POLICY_UNSATISFIED'])
 
 const KINDS: Record<Request['do'], Change['kind']> = {
   pin: 'pin',

@@ -135,8 +135,9 @@ function PinHealth({ overview }: { overview: Overview }): JSX.Element {
   )
 }
 
-function Capacity({ overview: { peers } }: { overview: Overview }): JSX.Element {
+function Capacity({ overview }: { overview: Overview }): JSX.Element {
   const t = texts.value
+  const peers = overview.peers.filter(({ id, trust }) => trust === 'trusted' || id === overview.peer)
   const { used, total, unknown } = capacityOf(peers)
   return (
     <Card title={t.capacity.title}>

@@ -2,16 +2,14 @@ import type { Overview, PeerOverview } from '@ipfs-cluster/api'
 import { Server } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
-import { DialogButton } from '../../components/dialog.tsx'
 import { Card, Empty, Heading } from '../../components/layout.tsx'
 import type { Column } from '../../components/layout.tsx'
 import { peerFigures } from '../../components/peer-figures.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
-import { State } from '../../components/state.tsx'
 import { Trends } from '../../components/trends.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { can, client } from '../../state/api.ts'
-import { goTo, linkTo, route } from '../../state/route.ts'
+import { linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { texts } from '../../texts/index.ts'
 import { Checks } from '../overview/checks.tsx'
@@ -21,6 +19,7 @@ import { Drains } from './drains.tsx'
 import { Loss, useLosses } from './loss.tsx'
 import { ManageButton } from './manage-peer.tsx'
 import { PeerStateWithCause } from './peers.tsx'
+import { RemovePeer, TagPeer, Trust, TrustPeer } from './membership.tsx'
 
 /** One peer: its state, checks, charts, events, log and actions. */
 export function PeerScreen(): JSX.Element {
@@ -52,6 +51,8 @@ function Peer({ peer, overview }: { peer: PeerOverview; overview: Overview }): J
           {t.peer.showPins}
         </a>
         <ManageButton peer={peer} />
+        {can('cluster:write') && peer.trust !== 'revoked' && <TagPeer peer={peer} />}
+        {can('admin:write') && peer.trust === 'untrusted' && <TrustPeer peer={peer} />}
         {can('admin:write') && <RemovePeer peer={peer} overview={overview} />}
       </Heading>
       <div class="columns">
@@ -81,6 +82,7 @@ export function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Ov
     [t.peers.state, () => <PeerStateWithCause peer={peer} peers={overview.peers} />],
     peer.state === 'up' && [t.losses.title, () => <Loss safety={losses.get(peer.id)} />],
     ...peerFigures(overview.pins.allocatedEverywhere),
+    [t.membership.level, () => <Trust peer={peer} />],
     [t.peer.tags, () => <Untrusted text={tags.join(', ') || '–'} />],
     [t.peers.version, () => <Untrusted text={peer.version || '–'} max={40} />],
     [t.peers.ipfs, () => <Untrusted text={peer.ipfsAgent || '–'} max={40} />]
@@ -91,28 +93,5 @@ export function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Ov
         .filter((fact) => fact !== false)
         .flatMap(([label, value]) => [<dt key={label}>{label}</dt>, <dd key={`${label}:`}>{value(peer)}</dd>])}
     </dl>
-  )
-}
-
-/** With CRDT consensus, the console offers this only for a peer that is drained and down. */
-function RemovePeer({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element | null {
-  const t = texts.value.peer
-  const name = peerLabel(peer.id, peer.peername)
-  const isDrained = peer.schedulingState === 'drain' && peer.allocated === 0
-  const isRaft = overview.quorum !== undefined
-  if (!isRaft && !(isDrained && peer.state === 'down')) return null
-  const remove = async (): Promise<void> => {
-    await client.value.peerRemove(peer.id)
-    goTo('peers')
-  }
-  return (
-    <DialogButton label={t.remove} title={t.removeTitle(name)} done={t.removed(name)} isDangerous onSubmit={remove}>
-      <p>{isRaft ? t.removeFromRaft : t.removeFromCrdt}</p>
-      {!isDrained && (
-        <p>
-          <State tone="warn">{t.notDrained(peer.allocated)}</State>
-        </p>
-      )}
-    </DialogButton>
   )
 }

@@ -9,6 +9,7 @@ import { can, client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { texts } from '../../texts/index.ts'
 import { ManageButton } from './manage-peer.tsx'
+import { InvitePeer, Trust } from './membership.tsx'
 
 /** All peers with their state, and what an operator can do to them. */
 export function PeersScreen(): JSX.Element {
@@ -16,7 +17,9 @@ export function PeersScreen(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
   return (
     <>
-      <Heading title={t.screens.peers} />
+      <Heading title={t.screens.peers}>
+        {can('admin:write') && <InvitePeer allowsFollowers={loaded.value?.quorum === undefined} />}
+      </Heading>
       <Data of={loaded}>
         {({ peers, pins }) => (
           <Card>
@@ -26,6 +29,7 @@ export function PeersScreen(): JSX.Element {
               columns={[
                 [t.peers.name, (peer) => <PeerName id={peer.id} name={peer.peername} />],
                 [t.peers.state, (peer) => <PeerStateWithCause peer={peer} peers={peers} />],
+                [t.membership.level, (peer) => <Trust peer={peer} />],
                 ...peerFigures(pins.allocatedEverywhere),
                 [t.peers.version, ({ version }) => <Untrusted text={version || '–'} max={30} />],
                 [t.peers.ipfs, ({ ipfsAgent }) => <Untrusted text={ipfsAgent || '–'} max={30} />]

@@ -61,7 +61,15 @@ export type Change =
       readonly cid: CID | undefined
     }
   | {
-      readonly kind: 'add-peer' | 'remove-peer' | 'maintenance' | 'cordon' | 'drain' | 'uncordon'
+      readonly kind:
+        | 'add-peer'
+        | 'remove-peer'
+        | 'trust-peer'
+        | 'tag-peer'
+        | 'maintenance'
+        | 'cordon'
+        | 'drain'
+        | 'uncordon'
       readonly peer: PeerId
     }
   | { readonly kind: 'release'; readonly peer: PeerId; readonly cid: CID | undefined }
@@ -71,7 +79,7 @@ export type Change =
   | { readonly kind: 'revoke-user-tokens'; readonly user: string }
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
-  | { readonly kind: 'add-webhook' }
+  | { readonly kind: 'add-webhook' | 'invite-peer' }
   /** `webhook` is the ID or the name. */
   | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
   | { readonly kind: 'restore-backup' }

@@ -149,7 +149,7 @@ class PolicyAllocation {
         ? `${shortage}${exclusionSummary(this.#policy, peers)}. Check whether eligible peers are down, full or cordoned`
         : `${unsatisfiable}. Add eligible peers, or change the policy`
     return new ClusterError(
-      'ERR_NOT_ENOUGH_PEERS',
+      'ERR_POLICY_UNSATISFIED',
       `cannot satisfy the policy ${quote(this.#policy.name)}: ${reason}`,
       { cause }
     )

@@ -27,13 +27,18 @@ export interface AllocationRequest {
   reserved?: ReadonlyMap<PeerId, number>
 }
 
+export interface AllocatorOptions extends AbortOptions {
+  /** Set if the result is only reported: the allocator neither waits for metrics nor logs a shortage. @default false */
+  isTrial?: boolean
+}
+
 /** Allocates pins to peers. */
 export interface Allocator {
   /**
    * @returns the peers that will hold the pin
    * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`
    */
-  allocate(request: AllocationRequest, options?: AbortOptions): Promise<PeerId[]>
+  allocate(request: AllocationRequest, options?: AllocatorOptions): Promise<PeerId[]>
 
   /**
    * Explains what {@link allocate} would currently return. Changes nothing. Absent if the allocator does not support

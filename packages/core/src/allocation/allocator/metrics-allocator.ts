@@ -5,7 +5,7 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { DEFAULT_ALLOCATE_BY, SHORTAGE_LOG_INTERVAL, SHORTAGE_LOG_PEERS } from './defaults.ts'
 import type { AllocationExplanation, ExplainedPeer, Obstacle } from './explain.ts'
 import { explainPlacement, verdictText } from './explain.ts'
-import type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './interface.ts'
+import type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit, AllocatorOptions } from './interface.ts'
 import type { Placement } from './place.ts'
 import { notEnoughPeers, placePin } from './place.ts'
 import type { MeasuredPeer } from './rank.ts'
@@ -37,11 +37,11 @@ export class MetricsAllocator implements Allocator {
     if (this.#allocateBy.length === 0) throw new ClusterError('ERR_CONFIG', 'metricalloc.allocate_by is invalid')
   }
 
-  async allocate(request: AllocationRequest, { signal }: AbortOptions = {}): Promise<PeerId[]> {
+  async allocate(request: AllocationRequest, { signal, isTrial = false }: AllocatorOptions = {}): Promise<PeerId[]> {
     signal?.throwIfAborted()
     const placement = this.#place(request)
     if (placement.outcome === 'short') {
-      this.#logShortage(placement, request)
+      if (!isTrial) this.#logShortage(placement, request)
       throw notEnoughPeers(placement)
     }
     return [...placement.allocations]

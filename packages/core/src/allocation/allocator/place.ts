@@ -70,7 +70,7 @@ export function notEnoughPeers(placement: Placement): ClusterError {
 }
 
 export function isShortage(err: unknown): err is ClusterError {
-  return err instanceof ClusterError && err.code === 'ERR_NOT_ENOUGH_PEERS'
+  return err instanceof ClusterError && (err.code === 'ERR_NOT_ENOUGH_PEERS' || err.code === 'ERR_POLICY_UNSATISFIED')
 }
 
 /** @returns an empty list if there are not enough peers */

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
 import type { AllocationRequest, Allocator } from './index.ts'
 import { isShortage } from './place.ts'
+import type { AllocatorOptions } from './interface.ts'
 
 /** Milliseconds after the start in which the metrics of other peers may not have arrived yet. */
 const STARTUP_TIME = 10_000
@@ -32,12 +33,12 @@ export class StartupAllocator implements Allocator, Startable {
     this.#endsAt = performance.now() + STARTUP_TIME
   }
 
-  async allocate(request: AllocationRequest, options: AbortOptions = {}): Promise<PeerId[]> {
+  async allocate(request: AllocationRequest, options: AllocatorOptions = {}): Promise<PeerId[]> {
     for (;;) {
       try {
         return await this.#allocator.allocate(request, options)
       } catch (err) {
-        if (!isShortage(err) || performance.now() >= this.#endsAt) throw err
+        if (!isShortage(err) || options.isTrial === true || performance.now() >= this.#endsAt) throw err
         this.#hasOthers ??= this.#findOthers()
         if (!(await this.#hasOthers)) throw err
       }

@@ -9,6 +9,7 @@ import type {
   TagsInformerInit
 } from './index.ts'
 import { diskInformer, numpinInformer, pinqueueInformer, tagsInformer } from './index.ts'
+import type { TagsInformerComponents } from './tags.ts'
 
 /** Settings of the informers, as in the sections `informer.*` of service.json. Absent ones are disabled. */
 export interface InformersInit {
@@ -20,12 +21,12 @@ export interface InformersInit {
 
 export function informersOf(
   { disk, numpin, pinqueue, tags }: InformersInit = {},
-  components: DiskInformerComponents & NumpinInformerComponents & PinqueueInformerComponents
+  components: DiskInformerComponents & NumpinInformerComponents & PinqueueInformerComponents & TagsInformerComponents
 ): Informer[] {
   return [
     ...(disk ? [diskInformer(disk)(components)] : []),
     ...(numpin ? [numpinInformer(numpin)(components)] : []),
     ...(pinqueue ? [pinqueueInformer(pinqueue)(components)] : []),
-    ...(tags ? [tagsInformer(tags)()] : [])
+    ...(tags ? [tagsInformer(tags)(components)] : [])
   ]
 }

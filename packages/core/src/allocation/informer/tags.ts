@@ -13,13 +13,22 @@ export interface TagsInformerInit {
   tags?: Readonly<Record<string, string>> | null
 }
 
+export interface TagsInformerComponents {
+  /** Returns the tags that override the configured ones. @default none */
+  assignedTags?: () => Readonly<Record<string, string>>
+}
+
 /** Publishes user-defined tags, by which the allocator spreads pins over groups of peers. */
-export function tagsInformer(init: TagsInformerInit = {}): () => Informer {
+export function tagsInformer(init: TagsInformerInit = {}): (components?: TagsInformerComponents) => Informer {
   const { metricTtl = DEFAULT_METRIC_TTL, tags } = init
-  const readings = Object.entries(tags ?? {}).map(([key, value]) => ({
-    name: `tag:${key}`,
-    value,
-    partitionable: true
-  }))
-  return () => ({ name: 'tags', ttl: metricTtl, read: async () => readings })
+  return ({ assignedTags } = {}) => ({
+    name: 'tags',
+    ttl: metricTtl,
+    read: async () =>
+      Object.entries({ ...tags, ...assignedTags?.() }).map(([key, value]) => ({
+        name: `tag:${key}`,
+        value,
+        partitionable: true
+      }))
+  })
 }

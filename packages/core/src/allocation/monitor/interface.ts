@@ -13,6 +13,8 @@ export interface MonitorEvents {
 export interface Monitor extends Startable, EventSource<MonitorEvents> {
   /** The newest valid metric of each peer, sorted by peer ID. */
   latest(name: string): Metric[]
+  /** Like {@link latest}, including the peers that are revoked or not in the peerset. */
+  latestOfAll(name: string): Metric[]
   names(): string[]
   /** The last metrics of one name and peer, newest first, including expired ones. */
   history(name: string, peer: PeerId): Metric[]
@@ -61,6 +63,8 @@ export interface MonitorComponents {
   informers: readonly Informer[]
   /** Trusted peers have higher limits, and reserved capacity. Absent: all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
+  /** The metrics of revoked peers do not count. Absent: no peer is revoked. */
+  isRevoked?(peer: PeerId): boolean
   /** Peers whose metrics count; absent: all. */
   peerset?(): readonly PeerId[]
 }

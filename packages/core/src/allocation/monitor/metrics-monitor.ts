@@ -45,7 +45,7 @@ export class MetricsMonitor implements Monitor {
   readonly #events: EventBus<MonitorEvents>
   readonly #topic: Topic | undefined
   readonly #warnOnce: ReturnType<typeof peerWarnings>
-  readonly #warnOfAlert: ReturnType<typeof peerWarnings>
+  readonly #warnOfClock: ReturnType<typeof peerWarnings>
   readonly #store = new MetricStore((peer) => this.#isTrusted(peer))
   readonly #failures = new FailureDetector()
   readonly #clocks: ClockCheck
@@ -71,7 +71,7 @@ export class MetricsMonitor implements Monitor {
     this.#alertLog = limitedLogger(this.#log, MAX_ALERT_LINES, () => performance.now())
     this.#events = new EventBus((err) => this.#log.error(messageOf(err)))
     this.#warnOnce = peerWarnings(this.#log)
-    this.#warnOfAlert = peerWarnings(this.#log)
+    this.#warnOfClock = peerWarnings(this.#log)
     this.#clocks = new ClockCheck(this.#pingTtl, (peer) => this.#isTrusted(peer))
     const shortestTtl = Math.min(this.#pingTtl, ...components.informers.map(({ ttl }) => ttl))
     this.#topic = components.pubsub?.topic(METRICS_TOPIC, { forwardDelay: FORWARD_DELAY * shortestTtl })
@@ -112,8 +112,13 @@ export class MetricsMonitor implements Monitor {
 
   latest(name: string): Metric[] {
     const peerset = this.#components.peerset?.()
-    const metrics = this.#store.latest(name, now())
-    return peerset === undefined ? metrics : metrics.filter(({ peer }) => peerset.includes(peer))
+    return this.latestOfAll(name).filter(
+      ({ peer }) => peerset?.includes(peer) !== false && this.#components.isRevoked?.(peer) !== true
+    )
+  }
+
+  latestOfAll(name: string): Metric[] {
+    return this.#store.latest(name, now())
   }
 
   names(): string[] {
@@ -226,13 +231,10 @@ export class MetricsMonitor implements Monitor {
 
   #checkClock(ping: Metric): void {
     const warning = this.#clocks.check(ping, now())
-    if (warning !== undefined) this.#warnAbout(ping.peer, warning, this.#log)
-  }
-
-  /** Untrusted peers can cause any number of alerts, so each is logged once. */
-  #warnAbout(peer: PeerId, message: string, log: Logger): void {
-    if (this.#isTrusted(peer)) log.warn(message)
-    else this.#warnOfAlert(peer, message)
+    if (warning === undefined) return
+    // Untrusted peers can cause any number of warnings, so each is logged once.
+    if (this.#isTrusted(ping.peer)) this.#log.warn(warning)
+    else this.#warnOfClock(ping.peer, warning)
   }
 
   #isTrusted(peer: PeerId): boolean {
@@ -289,10 +291,12 @@ export class MetricsMonitor implements Monitor {
     online.delete(this.#components.peerId)
     for (const metric of failed) {
       if (this.#init.followerMode === true || peerset?.includes(metric.peer) === false) continue
-      // All metrics of a peer that is offline expire: the line about its ping is enough.
-      if (metric.name === PING || online.has(metric.peer)) {
-        this.#warnAbout(metric.peer, `metric alert for ${metric.name}: Peer: ${metric.peer}.`, this.#alertLog)
-      }
+      if (this.#components.isRevoked?.(metric.peer) === true) continue
+      // All metrics of a peer that is offline expire: the line about its ping is enough. Followers come and go.
+      if (metric.name === PING || online.has(metric.peer))
+        this.#alertLog[this.#isTrusted(metric.peer) ? 'warn' : 'debug'](
+          `metric alert for ${metric.name}: Peer: ${metric.peer}.`
+        )
       this.#addAlert(metric)
     }
   }

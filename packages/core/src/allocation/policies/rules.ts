@@ -129,6 +129,34 @@ export function whyUnsatisfiable(policy: Policy, peers: PeerProfiles): string | 
   return shortfall && shortfall + exclusionSummary(policy, peers)
 }
 
+/**
+ * Reports a policy that the peers can satisfy, but not now, or not without one of them.
+ *
+ * @param unavailable - peers that get no new pins although they are up
+ */
+export function whyFragile(
+  policy: Policy,
+  peers: PeerProfiles,
+  { unavailable, nameOf }: { unavailable: readonly PeerId[]; nameOf: (peer: PeerId) => string }
+): string | undefined {
+  if (peers.size < 2 || whyUnsatisfiable(policy, peers) !== undefined) return undefined
+  const isAvailable = (peer: PeerId): boolean => peers.get(peer)?.isDown !== true && !unavailable.includes(peer)
+  const available = eligiblePeers(policy, peers).filter(isAvailable)
+  const shortfallWithout = (lost?: PeerId): string | undefined =>
+    shortfallOf(
+      policy,
+      peers,
+      available.filter((peer) => peer !== lost),
+      'available'
+    )
+  const shortfall = shortfallWithout()
+  if (shortfall !== undefined) return `new pins are refused now (${shortfall})`
+  const needed = available.filter((peer) => shortfallWithout(peer) !== undefined).map(nameOf)
+  return needed.length === 0
+    ? undefined
+    : `new pins are refused while ${needed.sort().join(' or ')} is down or under maintenance`
+}
+
 /** Counts the excluded peers by setting, in parentheses after a space. Empty if all peers are eligible. */
 export function exclusionSummary(policy: Policy, peers: PeerProfiles): string {
   const groups = Map.groupBy(peers.values(), (peer) => exclusionOf(policy, peer))

@@ -21,6 +21,12 @@ export interface RaftInit {
    */
   isStaging?: boolean
   /**
+   * Set for a peer that never creates a cluster: unless it is a member, it waits to be added.
+   *
+   * @default false
+   */
+  join?: boolean
+  /**
    * Set if the directory is empty or older than at the last run. The peer then founds no cluster, and its vote does not
    * count until it has caught up with a leader.
    *

@@ -61,6 +61,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
   readonly #recentChanges = new RecentChanges()
   readonly #admission: Admission
   #revoked: ReadonlySet<PeerId> = new Set()
+  /** The only peers that can become members. Undefined: any peer can. */
+  #invited: ReadonlySet<PeerId> | undefined
   #server: RaftServer | undefined
   /** True if this peer was a member before; otherwise it waits to be added. */
   #wasMember = false
@@ -93,7 +95,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
         gate: {
           isRevoked: (peer) => this.#revoked.has(peer),
           isAdmitted: (peer) => this.#server !== undefined && !this.#revoked.has(peer) && this.#admission.has(peer),
-          admit: (peer, request) => this.#admission.admit(peer, request),
+          admit: async (peer, request) => this.#invited?.has(peer) !== false && this.#admission.admit(peer, request),
           refuse: (peer, request) => this.#running.refuseRequest(peer, request)
         },
         handleRequest: (from, request, snapshot) => this.#running.handleRequest(from, request, snapshot)
@@ -124,7 +126,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   async start(): Promise<void> {
     if (this.#server !== undefined) return
-    this.#wasMember = this.#init.isStaging !== true || (await this.#isJoined())
+    this.#wasMember = await (this.#init.isStaging === true ? this.#isJoined() : this.#mayStart())
     if (!this.#wasMember) await this.clean()
     else if (this.#init.hasLostData === true || (await this.#isListedWithoutData())) await this.#disk.awaitLeader()
     else await this.#disk.begin()
@@ -267,14 +269,17 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return this.#revoked.has(peer)
   }
 
-  setTrust({ revoked }: Pick<Trust, 'revoked'>): void {
+  setTrust({ trusted, revoked, requiresInvitation = false }: Trust): void {
+    this.#invited = requiresInvitation ? new Set(trusted) : undefined
     this.#revoked = new Set(revoked)
   }
 
   async addPeer(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    if (this.#revoked.has(peer)) {
-      const next = `To allow it, run "ipfs-cluster-service trust ${peer}" on each member`
-      throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it is revoked. ${next}`)
+    if (this.#revoked.has(peer))
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it is revoked. Give it a new identity`)
+    if (this.#invited?.has(peer) === false && !this.isTrusted(peer)) {
+      const next = `Use "ipfs-cluster-ctl peers invite", or "ipfs-cluster-ctl peers set --trust ${peer}"`
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it was not invited. ${next}`)
     }
     await this.#onLeader(options, {
       here: async (server) => {
@@ -485,6 +490,13 @@ export class RaftConsensus implements Consensus, ImportTarget {
       others.map(async (peer) => askMembers?.(peer, { signal }).catch((): PeerId[] => []))
     )
     return lists.some((members) => members?.includes(peerId))
+  }
+
+  /** False for a peer that has to be added first. Its stored members are enough evidence, even if it is the only one. */
+  async #mayStart(): Promise<boolean> {
+    if (this.#init.join !== true || this.#init.hasLostData === true) return true
+    const { log } = await this.#disk.load()
+    return log.configuration.configuration.voters.includes(this.#components.peerId)
   }
 
   async #isJoined(): Promise<boolean> {

@@ -77,6 +77,8 @@ export interface SinkOptions extends AbortOptions {
   size?: number | undefined
   /** Peers that are not allocated. */
   exclude?: readonly PeerId[]
+  /** See `AllocatorOptions.isTrial`. */
+  isTrial?: boolean
 }
 
 export interface PinAddedOptions extends AbortOptions {

@@ -1,4 +1,4 @@
-import { abortable } from '@ipfs-cluster/runtime'
+import { abortable, hedge } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource, GetContentOptions } from '../../ipfs/interface.ts'
@@ -9,6 +9,12 @@ import { CodedBlocks } from './coded-blocks.ts'
 
 /** Bytes that a reader of an erasure-coded pin holds for its open groups. */
 const CODED_READER_BYTES = 24 << 20
+
+/** Milliseconds after which a block is also requested from the fallback. */
+const FALLBACK_DELAY = 250
+
+/** Another source of verified blocks. */
+type Fallback = (cid: CID, options: AbortOptions) => Promise<Uint8Array | undefined>
 
 export interface OpenOptions extends AbortOptions {
   /** Is charged for the caches of the reader. @default no limit */
@@ -24,7 +30,7 @@ export interface OpenOptions extends AbortOptions {
 export function contentOf(
   components: CodedContentComponents,
   root: CID,
-  { memory, ...options }: OpenOptions = {}
+  { memory, fallback, ...options }: OpenOptions & { fallback?: Fallback } = {}
 ): ContentSource {
   let codedPin: Promise<CodedBlocks | undefined> | undefined
   const open = async (): Promise<CodedBlocks | undefined> => {
@@ -32,7 +38,7 @@ export function contentOf(
     if (blocks !== undefined) memory?.charge(CODED_READER_BYTES)
     return blocks
   }
-  return new CodedContent(components.ipfs, () => (codedPin ??= open()), memory)
+  return new CodedContent(components.ipfs, () => (codedPin ??= open()), { memory, fallback })
 }
 
 /**
@@ -53,13 +59,15 @@ class CodedContent implements ContentSource {
   readonly #ipfs: CodedContentComponents['ipfs']
   readonly #codedPin: () => Promise<CodedBlocks | undefined>
   readonly #memory: Account | undefined
+  readonly #fallback: Fallback | undefined
   #exported: ExportedBlocks | undefined
 
   constructor(
     ipfs: CodedContentComponents['ipfs'],
     codedPin: () => Promise<CodedBlocks | undefined>,
-    memory?: Account
+    { memory, fallback }: Pick<OpenOptions, 'memory'> & { fallback?: Fallback | undefined } = {}
   ) {
+    this.#fallback = fallback
     this.#memory = memory
     this.#ipfs = ipfs
     this.#codedPin = codedPin
@@ -73,11 +81,16 @@ class CodedContent implements ContentSource {
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
-    return readContent(cid, options, async (signal) => {
-      const codedPin = await abortable(this.#codedPin(), { signal })
-      const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
-      if (codedPin !== undefined) return (await codedPin.getBlock(cid, { signal })) ?? fetch()
-      return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
-    })
+    const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
+    return readContent(cid, options, (signal) =>
+      hedge((each) => this.#read(cid, each), fallback, { signal, delay: FALLBACK_DELAY })
+    )
+  }
+
+  async #read(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
+    const codedPin = await abortable(this.#codedPin(), { signal })
+    const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
+    if (codedPin !== undefined) return (await codedPin.getBlock(cid, { signal })) ?? fetch()
+    return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
   }
 }

@@ -79,7 +79,7 @@ export interface RepairComponents extends MemberCalls {
   /** The peers whose clocks differ from that of this one. @default none */
   clocks?: () => ReadonlyMap<PeerId, unknown>
   logger: ComponentLogger
-  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'leader' | 'fault' | 'quorum'>
+  consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'isRevoked' | 'leader' | 'fault' | 'quorum'>
   writer: PinWriter
   ownership: Pick<Ownership, 'isOwner' | 'writers' | 'candidates'>
   runtime: Pick<ControllerRuntime, 'add'>

@@ -11,7 +11,7 @@ import type { KnownMembers } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
 import { labelOf } from '../../members/metrics.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
-import type { TrustWatch } from '../../members/trust-watch.ts'
+import type { TrustWatch } from '../../members/trust/trust-watch.ts'
 import type { MemberCalls } from './interface.ts'
 
 export interface MemberSources {

@@ -218,6 +218,9 @@ function factorsAfter(
   // Otherwise, repair would undo this step before the next one.
   if (from === '') return { replicationFactorMax: Math.max(pin.replicationFactorMax, length) }
   return to === ''
-    ? { replicationFactorMin: Math.min(pin.replicationFactorMin, factors.replicationFactorMin, length) }
+    ? {
+        replicationFactorMin: Math.min(pin.replicationFactorMin, factors.replicationFactorMin, length),
+        replicationFactorMax: Math.min(pin.replicationFactorMax, length)
+      }
     : {}
 }

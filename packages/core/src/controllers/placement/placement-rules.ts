@@ -2,7 +2,7 @@ import { controlOf, leavingPeersOf, stayingPeersOf, Time } from '@ipfs-cluster/a
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_PING_INTERVAL } from '../../allocation/monitor/index.ts'
-import { spreadDeficit } from '../../allocation/policies/index.ts'
+import { eligiblePeers, spreadDeficit } from '../../allocation/policies/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import {
   byPlacement,
@@ -44,6 +44,7 @@ export class PlacementRules {
       stateOf: (peer) => this.stateOf(pin, peer),
       isTrusted: (peer) => this.#components.isTrustedToStore(peer, pin),
       hasLostSpread: () => this.spreadDeficit(pin) > 0,
+      hasSparePeer: () => !isMoving(pin) && !isCodedShard(pin) && this.#hasSparePeer(pin, policyNameOf(pin)),
       repairs,
       trims: repairs || isMoving(pin),
       ...(isMoving(pin) && { replicas: this.replicas(pin) })
@@ -61,7 +62,8 @@ export class PlacementRules {
         const stateOf = (peer: PeerId): PeerState => states.get(peer, performance.now(), forShards)
         const repairs = forShards ? this.rebuildsShards : this.isRepinning
         // The policy of the pin is unknown here, so any may apply.
-        const rules = { stateOf, isTrusted, hasLostSpread: () => policies.isEnabled, repairs, trims: repairs }
+        const [hasLostSpread, hasSparePeer] = [() => policies.isEnabled, () => this.#hasSparePeer(placement)]
+        const rules = { stateOf, isTrusted, hasLostSpread, hasSparePeer, repairs, trims: repairs }
         return (
           placement.allocations?.some(isOverloaded) === true ||
           planPin({ ...placement, type: 'pin' }, rules).action !== 'none'
@@ -69,6 +71,17 @@ export class PlacementRules {
       })
     const [asReplicas, asShard] = [unsettled(false), unsettled(true)]
     return (view) => mayBeMoving(view) || asReplicas(view) || (view.type === 'shard-pin' && asShard(view))
+  }
+
+  #hasSparePeer({ allocations }: Pick<Pin, 'allocations'>, policyName?: string): boolean {
+    const { states, holdings, schedulingStates, policies, isTrustedToStore } = this.#components
+    const isSpare = (peer: PeerId): boolean =>
+      allocations?.includes(peer) !== true &&
+      isTrustedToStore(peer) &&
+      schedulingStates.kindOf(peer) === 'none' &&
+      !holdings.fullPeers().includes(peer)
+    const [spare, policy] = [states.online().filter(isSpare), policies.find(policyName)]
+    return spare.length > 0 && (policy === undefined || eligiblePeers(policy, policies.peers(), spare).length > 0)
   }
 
   /** True if the lost replicas of a pin are replaced automatically. */

@@ -36,6 +36,8 @@ export interface PlanRules {
   isTrusted?(peer: PeerId): boolean
   /** True if the peers that are not down have less spread than the policy of the pin requires. */
   hasLostSpread?(): boolean
+  /** True if a peer that the pin is not allocated to could store it. */
+  hasSparePeer?(): boolean
   /** Replace lost replicas. Those of leaving peers are always replaced. */
   repairs: boolean
   /** Remove surplus peers even if none of them is down or leaving. */
@@ -68,6 +70,9 @@ export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   if (leaving > 0) return { action: 'trim' }
   if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
     return { action: 'allocate', needed: 1, wanted: max - staying, isForSpread: true }
+  // Too few peers were available when the pin was allocated. An absent one may soon need a replacement, which comes first.
+  if (rules.repairs && allocations.length < max && count('expected') === 0 && rules.hasSparePeer?.() === true)
+    return { action: 'allocate', needed: 0, wanted: max - allocations.length }
   const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('down') > 0))
   return hasSurplus ? { action: 'trim' } : NONE
 }

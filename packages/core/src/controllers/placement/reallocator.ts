@@ -1,5 +1,5 @@
 /**
- * Starts moves: adds peers to the pins that have lost replicas, or whose peers are drained or full.
+ * Starts moves: adds peers to the pins that have lost replicas or never had their maximum, or whose peers are drained or full.
  *
  * States: a pin whose plan is `allocate` (see `plan.ts`) waits until it fits within `repair.concurrency` and
  * `repair.max_bytes`, gets new peers, and passes to the `moves` controller. Without enough peers, it fails and is retried.
@@ -256,9 +256,11 @@ export class Reallocator implements Controller {
   }
 
   #mayGoToMinimum({ allocations }: Pin): boolean {
-    const { schedulingStates, states } = this.#components
+    const { consensus, schedulingStates, states } = this.#components
+    const isAllowed = (peer: PeerId): boolean =>
+      allowsMinimum(schedulingStates.get(peer)) || consensus.isRevoked?.(peer) === true
     const leaving = (allocations ?? []).filter((peer) => states.get(peer, performance.now()) === 'leaving')
-    return leaving.length > 0 && leaving.every((peer) => allowsMinimum(schedulingStates.get(peer)))
+    return leaving.length > 0 && leaving.every(isAllowed)
   }
 
   /** True if an imported pin is still allocated to peers that have not come online. */

@@ -113,7 +113,8 @@ export class Repair implements ClusterRepair {
     const { after, rebuildShardsAfter: shardsAfter = after ?? DEFAULT_REBUILD_AFTER } = init.repair ?? {}
     this.#states = new PeerStates(
       { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
-      (peer) => schedulingStates.kindOf(peer),
+      // A revoked peer never returns.
+      (peer) => (components.consensus.isRevoked?.(peer) === true ? 'drain' : schedulingStates.kindOf(peer)),
       (peer) => components.isTrustedToStore(peer)
     )
     this.#nodeTimeout = pingTtl(ping)
@@ -369,7 +370,8 @@ export class Repair implements ClusterRepair {
     await this.#refresh()
     // The resync at the return of a peer may have come before its metrics. Restored and failed pins wait for any peer.
     const needsAny = this.#queues.repair.failing > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
-    if (allocatable.some((peer) => needsAny || this.#returned.has(peer))) this.#resync()
+    const addsReplicas = (peer: PeerId): boolean => this.#rules.isRepinning && this.#components.isTrustedToStore(peer)
+    if (allocatable.some((peer) => needsAny || this.#returned.has(peer) || addsReplicas(peer))) this.#resync()
     this.#checkFullPeers()
     this.#logSummary()
     await this.#checkDownPeers(options)
@@ -386,7 +388,9 @@ export class Repair implements ClusterRepair {
     const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
-      if (!lost.includes(peer)) this.#log.warn(`${subject} is down: ${consequence}`)
+      // Followers come and go, and a revoked peer was removed on purpose.
+      const level = this.#components.isTrustedToStore(peer) ? 'warn' : 'debug'
+      if (!lost.includes(peer)) this.#log[level](`${subject} is down: ${consequence}`)
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of recovered) this.#log.info(`${peer} is back online, and its replicas are counted again`)

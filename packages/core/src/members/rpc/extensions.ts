@@ -7,6 +7,7 @@ import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
+import { joinReplyMsgpack } from './join-messages.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -16,6 +17,9 @@ const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
 
 /** Enough for 1,000 entries of 2,000 characters. */
 const MAX_LOGS_REPLY = 8 * 1024 * 1024
+
+/** Enough for the largest facts, with a configuration and addresses. */
+const MAX_FACTS_REPLY = 2 * 1024 * 1024
 
 const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
   level: msgpack.optional('l', msgpack.text),
@@ -31,10 +35,17 @@ export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
     Report: unary(msgpack.empty, peerReportMsgpack, 'trusted'),
     Sync: unary(syncMsgpack, syncMsgpack, 'trusted'),
+    /** Both carry `ClusterFacts` as JSON. */
+    Facts: unary(msgpack.empty, msgpack.text, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
+    AddFacts: unary(msgpack.text, msgpack.empty, 'trusted'),
+    /** The argument is the code of an invitation. */
+    Join: unary(msgpack.bytes, joinReplyMsgpack, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
   }),
   IPFSConnector: defineService('IPFSConnector', {
-    LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })
+    LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY }),
+    /** Like `LocalBlock`, but the IPFS node fetches a block that it lacks. */
+    FetchBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })
   }),
   Consensus: defineService('Consensus', { Change: unary(forwardedChangeMsgpack, changeResultMsgpack, 'trusted') }),
   PinTracker: defineService('PinTracker', {

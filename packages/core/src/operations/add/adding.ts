@@ -24,6 +24,8 @@ export interface AddingComponents {
   pinning: Pick<Pinning, 'allocate'>
   metrics: ClusterMetrics
   isTrustedToStore: StorageTrust
+  /** True if a peer must not get content. */
+  isExposed: (peer: PeerId) => boolean
   log: Logger
   /** Logs once that a call to an untrusted member was cut off. */
   onCutOff: (peer: PeerId, reason: string) => void
@@ -204,9 +206,9 @@ async function allocate(
 }
 
 /** The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget. */
-function peersWithoutBudget({ peerId, metrics }: AddingComponents): PeerId[] {
+function peersWithoutBudget({ peerId, metrics, isExposed }: AddingComponents): PeerId[] {
   const volunteers = reportedShares(metrics)
-  return livePeers(metrics, peerId).filter((peer) => peer === peerId || !volunteers.has(peer))
+  return livePeers(metrics, peerId).filter((peer) => peer === peerId || !(volunteers.has(peer) || isExposed(peer)))
 }
 
 /** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */

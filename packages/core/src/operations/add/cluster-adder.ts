@@ -11,7 +11,7 @@ import { exclusionOf, policyConflict } from '../../allocation/policies/index.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
 import type { ChangeOptions } from '../../consensus/interface.ts'
 import type { ClusterContent } from '../../content/content.ts'
-import type { AddEntry, Adder, AdderComponents, AddOptions } from '../../content/import/interface.ts'
+import type { AddEntry, Adder, AdderComponents, AddOptions, SinkOptions } from '../../content/import/interface.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import { livePeers } from '../../members/metrics.ts'
@@ -100,7 +100,7 @@ export class ClusterAdder {
   }
 
   /** The allocations of {@link pinStored}. */
-  async allocateStored(requested: PinOptions, options: AbortOptions): Promise<readonly PeerId[]> {
+  async allocateStored(requested: PinOptions, options: SinkOptions): Promise<readonly PeerId[]> {
     const pinOptions = await this.#components.policies.select(requested, undefined, options)
     return allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
   }

@@ -58,7 +58,7 @@ export class PinPolicies {
    *
    * @param options - `exclude` lists peers that must not stay even as leaving peers
    * @returns undefined if no policy constrains the replicas of the pin
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_NOT_ENOUGH_PEERS`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_UNSATISFIED`
    */
   async place(
     desired: Pin,
@@ -97,7 +97,7 @@ export class PinPolicies {
    * Checks the changes of a pin against its policy, or selects the policy of a new pin.
    *
    * @param changed - the pin with the changes
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`, `ERR_PIN_CONFLICT`, `ERR_POLICY_UNSATISFIED`
    */
   async change(changed: Pin, existing: Pin | undefined, changes: PinChanges, options: TransitionOptions): Promise<Pin> {
     const { policies } = this.#components
@@ -122,7 +122,7 @@ export class PinPolicies {
     const problem = whyUnsatisfiable(policy, policies.peers())
     if (problem !== undefined)
       throw new ClusterError(
-        'ERR_NOT_ENOUGH_PEERS',
+        'ERR_POLICY_UNSATISFIED',
         `cannot satisfy the policy ${quote(name)}: ${problem}. Add eligible peers, or change the policy`
       )
     // The factors of an erasure-coded pin identify its redundancy, so they change only after its conversion.

@@ -8,6 +8,7 @@ import type {
   LogLine,
   Overview,
   PeerApi,
+  PeerChanges,
   PeerId,
   RetainedPinInfo,
   Safety,
@@ -48,6 +49,11 @@ export interface OverviewOptions extends AbortOptions {
   by?: string | undefined
 }
 
+export interface RemovePeerOptions extends AbortOptions {
+  /** Never trust the peer again. A production cluster always does that. @default false */
+  revoke?: boolean
+}
+
 /** The peers of a cluster. */
 export interface ClusterMembers {
   /** Members that are offline, latest first. Omitted after 30 days, a drain, or removal from a Raft cluster. */
@@ -57,11 +63,17 @@ export interface ClusterMembers {
   /** @returns the ID of the new member */
   add(peer: PeerId, options?: AbortOptions): Promise<Id>
   /**
-   * Removes a member. With repinning enabled, its pins are reallocated before.
+   * Sets tags of a peer, or trusts it, on all peers.
    *
-   * @throws ClusterError `ERR_PEER_REMOVAL` with CRDT consensus, unless the peer is drained and down
+   * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer or an invalid tag, `ERR_NOT_SUPPORTED` for tags of a Go peer
    */
-  remove(peer: PeerId, options?: AbortOptions): Promise<void>
+  change(peer: PeerId, changes: Partial<PeerChanges>, options?: AbortOptions): Promise<void>
+  /**
+   * Removes a member. Its pins are reallocated if it is revoked, or if repinning is enabled.
+   *
+   * @throws ClusterError `ERR_PEER_REMOVAL` with CRDT consensus, unless the peer is down or revoked
+   */
+  remove(peer: PeerId, options?: RemovePeerOptions): Promise<void>
   /** State of the peers and of the replicas of pins, with recommendations. Does not read the pinset. */
   overview(options?: OverviewOptions): Promise<Overview>
   /** Recent figures of the cluster, or of one peer, oldest first. Makes no calls. Empty for an unknown peer. */
@@ -96,7 +108,7 @@ export interface ClusterMembers {
   release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number>
   /** Connections between the peers, and between their IPFS nodes. */
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
-  /** Total size of the repositories of all IPFS nodes that respond. */
+  /** Total size of the repositories of all IPFS nodes that respond, without those of followers. */
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** Collects garbage on all IPFS nodes. */
   repoGc(options?: AbortOptions): Promise<GlobalRepoGc>

@@ -37,10 +37,12 @@ import type { Disk, DiskUsage } from '../../members/disk-usage.ts'
 import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
-import type { TrustWatch } from '../../members/trust-watch.ts'
+import type { TrustWatch } from '../../members/trust/trust-watch.ts'
 import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { LocalPeer } from './interface.ts'
+import { exposedNode } from '../../members/trust/exclusion.ts'
+import type { Facts } from '../../members/trust/facts.ts'
 
 export interface LocalMemberComponents {
   peerId: PeerId
@@ -67,6 +69,11 @@ export interface LocalMemberComponents {
   disk: Pick<Disk, 'usage'>
   /** APIs that require no credentials. */
   openApis: readonly OpenApi[]
+  facts: Pick<Facts, 'requiresCredentials'>
+  /** True if this peer must not get content. */
+  isExposed: () => boolean
+  /** See {@link PeerReport.settings}. */
+  settings: Readonly<Record<string, string>>
   /** See {@link PeerReport.apiUrl}. */
   apiUrl: () => string | undefined
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
@@ -257,6 +264,7 @@ export class LocalMember implements Member, LocalPeer {
     const historyFaults = findHistoryFaults(histories)
     // Once there are users, even an API on loopback lets them bypass their roles.
     const openApis = this.#components.openApis
+      .filter(({ name }) => name === 'ipfs_node' || !this.#components.facts.requiresCredentials)
       .filter(({ isExposed }) => isExposed || records.hasUsers)
       .map(({ name }) => name)
     const removalObstacle = this.#components.removalGate.obstacle
@@ -279,6 +287,7 @@ export class LocalMember implements Member, LocalPeer {
       height: progress?.highestHeight,
       problems,
       apiUrl: this.#components.apiUrl(),
+      settings: this.#components.settings,
       stalled: stalled?.slice(),
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(removalObstacle !== undefined && { removalObstacle }),
@@ -310,7 +319,13 @@ export class LocalMember implements Member, LocalPeer {
     return this.#components.ipfs.getBlock(cid, { ...options, isLocal: true })
   }
 
-  putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
+  /** Like {@link getBlock}, but the IPFS node fetches a block that it lacks. */
+  fetchBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array> {
+    return withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => this.#components.ipfs.getBlock(cid, { signal }))
+  }
+
+  async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
+    if (this.#components.isExposed()) throw exposedNode()
     return this.#components.blockWriter.putBlocks(blocks, options)
   }
 

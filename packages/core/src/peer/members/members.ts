@@ -8,6 +8,7 @@ import type {
   LogLine,
   Overview,
   PeerApi,
+  PeerChanges,
   PeerId,
   RepoGc,
   RetainedPinInfo,
@@ -35,14 +36,16 @@ import { collectConnectGraph } from '../../members/connect-graph.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { DownMember, KnownMembers } from '../../members/known-members.ts'
-import type { Member } from '../../members/member.ts'
+import type { ClusterNetwork, Member } from '../../members/member.ts'
 import { livePeers, pingOf } from '../../members/metrics.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
 import type { Owners } from '../../operations/removal/owners.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
-import type { ClusterMembers, OverviewOptions } from './interface.ts'
+import type { ClusterMembers, OverviewOptions, RemovePeerOptions } from './interface.ts'
+import type { Facts } from '../../members/trust/facts.ts'
+import type { PeerDirectory } from '../../members/directory.ts'
 
 export interface MembersComponents
   extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
@@ -51,7 +54,10 @@ export interface MembersComponents
     Consensus,
     'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
   >
-  known: Pick<KnownMembers, 'down' | 'tags'>
+  facts: Facts
+  network: Pick<ClusterNetwork, 'isGoPeer'>
+  peers: Pick<PeerDirectory, 'trustOf' | 'isTrustedToStore'>
+  known: Pick<KnownMembers, 'down' | 'tags' | 'has'>
   member: (peer: PeerId) => Member
   events: EventSource<ClusterEvents>
   holdings: Pick<HoldingsWatch, 'latest' | 'loads'>
@@ -119,18 +125,80 @@ export class Members implements ClusterMembers, Startable {
     return clusterPeers.includes(peerId) ? id : { ...id, clusterPeers: [...clusterPeers, peerId] }
   }
 
-  async remove(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { log, peerId, consensus, metrics, schedulingStates, removalGate } = this.#components
-    const isCrdt = consensus.quorum === undefined
-    if (!isCrdt || !(await this.#components.repair.removeDrained(peer, options))) {
-      await this.#components.pinning.reallocateFrom(peer, options)
-      // CRDT has no membership, so only a peer that is down can be removed. That must not cancel its drain.
-      const isDown = !livePeers(metrics, peerId).includes(peer) && schedulingStates.kindOf(peer) !== 'drain'
-      if (isCrdt && isDown && (await removalGate.expects(peer)))
-        await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
-      else await consensus.removePeer(peer, options)
-    }
+  async change(peer: PeerId, { tags = {}, trust = false }: Partial<PeerChanges>): Promise<void> {
+    const { peerId, facts, network } = this.#components
+    if (Object.keys(tags).length > 0 && peer !== peerId && (await network.isGoPeer?.(peer)) === true)
+      throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} runs the Go release. Set informer.tags in its service.json`)
+    if (trust && (await this.#isFollower(peer)))
+      throw new ClusterError(
+        'ERR_NOT_SUPPORTED',
+        `${peer} is a follower, whose replicas must not count. Invite a peer instead`
+      )
+    await facts.change(peer, { tags, trust })
+  }
+
+  /** False if that is unknown. Only followers and Go peers omit `distrusts`. */
+  async #isFollower(peer: PeerId): Promise<boolean> {
+    const { peerId, metrics, network, peers, member } = this.#components
+    if (peers.trustOf(peer) !== 'follower' || !livePeers(metrics, peerId).includes(peer)) return false
+    const id = await member(peer)
+      .id({ signal: withTimeout(MEMBER_TIMEOUT) })
+      .catch(() => undefined)
+    return id !== undefined && id.distrusts === undefined && (await network.isGoPeer?.(peer)) === false
+  }
+
+  async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {
+    const { log, facts } = this.#components
+    await (revoke || facts.current.requiresInvitation
+      ? this.#revoke(peer, revoke, options)
+      : this.#remove(peer, options))
     log.info(`Peer removed ${peer}`)
+  }
+
+  async #remove(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { peerId, consensus, metrics, known, schedulingStates, removalGate } = this.#components
+    const isCrdt = consensus.quorum === undefined
+    if (isCrdt && (await this.#components.repair.removeDrained(peer, options))) return
+    await this.#components.pinning.reallocateFrom(peer, options)
+    // CRDT has no membership, so only a peer that is down can be removed. That must not cancel its drain.
+    const isDown = !livePeers(metrics, peerId).includes(peer) && schedulingStates.kindOf(peer) !== 'drain'
+    if (isCrdt && isDown && (known.has(peer) || (await removalGate.expects(peer)))) await this.#forget(peer, options)
+    else await consensus.removePeer(peer, options)
+  }
+
+  /**
+   * Repair then moves the pins of the peer, as in a drain.
+   *
+   * @param isUrgent - accepts that content becomes unavailable, and also revokes a Raft member whose removal fails, because it may be the leader that refuses it
+   */
+  async #revoke(peer: PeerId, isUrgent: boolean, options: AbortOptions): Promise<void> {
+    const { peerId, consensus, facts } = this.#components
+    if (peer === peerId)
+      throw new ClusterError('ERR_BAD_REQUEST', 'a peer cannot revoke itself. Send the request to another peer')
+    if (!isUrgent) await this.#checkDrained(peer, options)
+    try {
+      // Before the revocation, because the quorum can need its vote.
+      if (consensus.quorum !== undefined) await consensus.removePeer(peer, options)
+    } catch (err) {
+      if (isUrgent) await facts.revoke(peer)
+      throw err
+    }
+    await facts.revoke(peer)
+    await this.#forget(peer, options)
+  }
+
+  /** A removed peer may be switched off at once, and a Raft member stops itself. */
+  async #checkDrained(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { peerId, metrics } = this.#components
+    if (!livePeers(metrics, peerId).includes(peer)) return
+    const { unavailable, alreadyUnavailable } = await this.safety({ ...options, without: [peer] })
+    if (unavailable === alreadyUnavailable) return
+    const next = 'Run "peers drain --wait" first. If the peer is compromised, use --revoke'
+    throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: content would become unavailable. ${next}`)
+  }
+
+  async #forget(peer: PeerId, options: AbortOptions): Promise<void> {
+    await this.#components.schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
   }
 
   async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
@@ -161,7 +229,17 @@ export class Members implements ClusterMembers, Startable {
 
   async safety(options?: SafetyOptions): Promise<Safety> {
     if (options?.isCached !== true) checkFault(this.#components.consensus)
-    return assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+    const safety = await assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+    const blockedWrites = safety.without.length === 0 ? [] : await this.#blockedWrites(safety.without, options)
+    return blockedWrites.length === 0 ? safety : { ...safety, blockedWrites }
+  }
+
+  async #blockedWrites(without: readonly PeerId[], options: AbortOptions = {}): Promise<string[]> {
+    const { peerId, consensus, metrics } = this.#components
+    const { quorum = 0 } = consensus
+    if (livePeers(metrics, peerId).filter((peer) => !without.includes(peer)).length < quorum)
+      return [`all changes are refused: the quorum needs ${quorum} peers`]
+    return (await this.#components.findWriteFailures({ ...options, without })).map(({ reason }) => reason)
   }
 
   async retained({ peer: only, ...options }: AbortOptions & { peer?: PeerId | undefined } = {}): Promise<
@@ -192,7 +270,8 @@ export class Members implements ClusterMembers, Startable {
   }
 
   async repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {
-    const members = await this.#components.consensus.peers(options)
+    const { consensus, peers } = this.#components
+    const members = (await consensus.peers(options)).filter((peer) => peers.isTrustedToStore(peer))
     const stats = await Promise.all(members.map((peer) => this.#repoStatOf(peer, options)))
     return {
       repoSize: stats.reduce((sum, stat) => sum + (stat?.repoSize ?? 0n), 0n),

@@ -41,7 +41,7 @@ export function denylistView(
 /** The content without its denied blocks. Repair and conversion read all blocks, so they do not use this view. */
 export function contentView({ content, denials }: UseCases): ClusterContent {
   return {
-    ...reads(content, 'rebuildBlock'),
+    ...reads(content, 'rebuildBlock', 'fetchThroughBridge'),
     open: (root, options) => denials.guard(content.open(root, options)),
     async openIncomplete(root, options) {
       const source = await content.openIncomplete(root, options)

@@ -1,12 +1,14 @@
 import { quote } from '@ipfs-cluster/api'
+import type { Policy, PolicyInfo } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Gate } from '../../access/admission/gate.ts'
 import type { ClusterPolicies } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
+import { whyFragile } from '../../allocation/policies/rules.ts'
 
 /** The placement policies as one caller sees them. */
 export function policiesView(
-  { policies, policySurvey, repair, users }: UseCases,
+  { policies, policySurvey, repair, users, peers }: UseCases,
   { caller, call }: Gate
 ): ClusterPolicies {
   async function findUse(name: string, options?: AbortOptions): Promise<string | undefined> {
@@ -17,6 +19,13 @@ export function policiesView(
     const { pins } = await policySurvey.usageOf(policies.get(name), options)
     if (pins === 0) return undefined
     return `${pins === 1 ? '1 pin uses' : `${pins} pins use`} it. Select another policy with "ipfs-cluster-ctl pin set --policy NAME CID"`
+  }
+
+  function describeChange(policy: Policy): PolicyInfo {
+    const info = policies.describe({ policy, removed: false })
+    const unavailable = repair.schedulingStates().map(({ peer }) => peer)
+    const warning = whyFragile(policy, policies.peers(), { unavailable, nameOf: peers.nameOf })
+    return warning === undefined ? info : { ...info, warnings: [...info.warnings, warning] }
   }
 
   return {
@@ -30,13 +39,13 @@ export function policiesView(
       call({ kind: 'set-policy', policy: policy.name }, options, async () => {
         await policies.set(policy, options)
         const listed = (await policySurvey.report()).policies.find((each) => each.policy.name === policy.name)
-        return { ...policies.describe({ policy, removed: false }), usage: listed?.usage }
+        return { ...describeChange(policy), usage: listed?.usage }
       }),
     async dryRun(policy, { ifVersion, ...options } = {}) {
       policies.check(policy, { ifVersion })
       const usage = await policySurvey.usageOf(policy, options)
       const plan = await repair.planRebalance({ ...options, policy })
-      return { ...policies.describe({ policy, removed: false }), usage, plan }
+      return { ...describeChange(policy), usage, plan }
     },
     remove: (name, { ifVersion, ...options } = {}) =>
       call({ kind: 'remove-policy', policy: name }, options, () =>

@@ -107,7 +107,7 @@ it('a revoked leader loses its followers, and cannot join again until that is un
   const servers = await cluster.three()
   const revoked = cluster.leader()!
   const others = servers.filter((server) => server !== revoked) as [Server, Server]
-  for (const { raft } of others) raft.setTrust({ revoked: [revoked.peerId] })
+  for (const { raft } of others) raft.setTrust({ trusted: [], revoked: [revoked.peerId] })
   await until(() => others.some(({ raft, peerId }) => raft.leader === peerId))
   const [{ raft }] = others
   expect(raft.isTrusted(revoked.peerId)).toBe(false)
@@ -115,6 +115,6 @@ it('a revoked leader loses its followers, and cannot join again until that is un
   await raft.removePeer(revoked.peerId)
   await expect(raft.addPeer(revoked.peerId)).rejects.toThrow('it is revoked')
   await cluster.stop(revoked.peerId)
-  for (const other of others) other.raft.setTrust({ revoked: [] })
+  for (const other of others) other.raft.setTrust({ trusted: [], revoked: [] })
   await join(others[0], revoked.peerId)
 })

@@ -47,6 +47,14 @@ describe('planPin', () => {
     expect(plan('ab', {})).toEqual({ action: 'none' })
   })
 
+  it('fills a pin up to its maximum if repair is on and a peer is spare', () => {
+    const plan = (allocations: string, repairs: boolean, isSpare: boolean): unknown =>
+      planPin(pin(allocations), { ...rules({}, { repairs }), hasSparePeer: () => isSpare })
+    expect(plan('ab', true, true)).toEqual(allocate(0, 1))
+    for (const none of [plan('abc', true, true), plan('ab', false, true), plan('ab', true, false)])
+      expect(none).toEqual({ action: 'none' })
+  })
+
   it('removes surplus replicas with `trims`', () => {
     expect(planPin(pin('abcd'), rules({}, { trims: true }))).toEqual({ action: 'trim' })
     expect(planPin({ ...pin('abcd'), type: 'meta-pin' }, rules({}, { trims: true }))).toEqual({ action: 'none' })

@@ -120,7 +120,7 @@ describe('a peer that does not trust this one', () => {
       waiting: 1,
       trimmed: 0,
       failed: 0,
-      reasons: [expect.stringMatching(`^${C} does not trust this peer.*ipfs-cluster-service trust ${B}"`)]
+      reasons: [expect.stringMatching(`^${C} does not trust this peer.*ipfs-cluster-ctl peers set --trust ${B}"`)]
     })
     expect(await cluster.allocations(cid)).toEqual([B, C, A])
     cluster.refusing.clear()

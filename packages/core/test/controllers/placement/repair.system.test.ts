@@ -54,7 +54,7 @@ describe('Repair', () => {
     // Far longer than a busy machine takes to start the peer again.
     const after = 1500
     cluster = new Simulation({ repair: { after } })
-    const [cid] = cluster.pin(1, [A, B])
+    const [cid] = cluster.pin(1, [A, B], { replicationFactorMax: 2 })
     await cluster.start()
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 100))
@@ -292,7 +292,7 @@ describe('a peer that retains content', () => {
 describe('maintenance', () => {
   it('keeps the pins of an offline peer until it ends', async () => {
     cluster = new Simulation()
-    const cids = cluster.pin(5, [A, B])
+    const cids = cluster.pin(5, [A, B], { replicationFactorMax: 2 })
     await cluster.start()
     await cluster.of(C).setMaintenance(A)
     await cluster.kill(A)
@@ -300,7 +300,7 @@ describe('maintenance', () => {
     expect(cluster.writes).toBe(0)
     expect(cluster.of(D).schedulingStates()).toMatchObject([{ peer: A, kind: 'maintenance' }])
     await cluster.of(D).uncordon(A)
-    await until('the pins are reallocated', () => cluster.isSettled(cids, 3))
+    await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
   })
 
   it('requires a valid peer ID', async () => {
@@ -418,7 +418,7 @@ describe('a drain', () => {
     await cluster.start([A, B, C])
     await cluster.of(C).drain(A)
     const reason = expect.stringMatching(
-      `^${B} does not trust .*${C}.* on that peer run "ipfs-cluster-service trust .*${C}`
+      `^${B} does not trust .*${C}.* on that peer run "ipfs-cluster-ctl peers set --trust .*${C}`
     )
     // Every peer reports it, even if it is not responsible for any of the pins.
     for (const peer of [A, C]) {
@@ -553,7 +553,7 @@ describe('a drain of an offline peer', () => {
 
   it('does not wait for the grace period', async () => {
     cluster = new Simulation({ repair: { after: HOUR } })
-    const cids = cluster.pin(5, [A, B])
+    const cids = cluster.pin(5, [A, B], { replicationFactorMax: 2 })
     await cluster.start()
     await cluster.scanAll()
     await cluster.kill(A)

@@ -153,9 +153,9 @@ describe('the rebuilding of shards', () => {
   ])('waits %s, while other pins are repaired', async (_, repair) => {
     cluster = new Simulation({ repair })
     const [shard] = cluster.shards(A, B, C)
-    const replicated = cluster.pin(1, [A, B])
+    const replicated = cluster.pin(1, [A, B], { replicationFactorMax: 2 })
     await startAndLoseA()
-    await until('the other pin is repaired', () => cluster.isSettled(replicated, 3))
+    await until('the other pin is repaired', () => cluster.isSettled(replicated, 2))
     await cluster.scanAll()
     expect(await cluster.allocations(shard!)).toEqual([A])
   })

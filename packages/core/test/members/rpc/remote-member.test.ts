@@ -168,7 +168,7 @@ describe('the extension protocol', () => {
 
   beforeEach(async () => {
     network = new MemoryNetwork()
-    await serveExtensions(extensionServices(peer.useCases.local, { syncFrom }, peer.useCases.removalGate))
+    await serveExtensions(extensionServices({ ...peer.useCases, consensus: { syncFrom } }))
     isOffered = true
     extended = new RemoteMember(client, PEER, {
       rpc: rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: OTHER_PEER, network: network.of(OTHER_PEER) }),
@@ -193,7 +193,13 @@ describe('the extension protocol', () => {
   it('is not needed for the repository size, but for the operations of a member', async () => {
     const repoStat = { repoSize: 1000n, storageMax: 5000n }
     const operations = { inProgress: 1, failed: 0, retained: 0 }
-    expect(await extended.report()).toEqual({ ...operations, repoStat, ipfsAgent: undefined, problems: {} })
+    expect(await extended.report()).toEqual({
+      ...operations,
+      repoStat,
+      ipfsAgent: undefined,
+      problems: {},
+      settings: {}
+    })
     isOffered = false
     expect(await extended.report()).toEqual({ repoStat })
   })

@@ -45,7 +45,7 @@ describe('the reason for "unpinned"', () => {
     const fact = 'the pin is in the pinset on b, c, but not on this peer'
     expect(reasons(statuses)['a']).toBe(`${fact}: the change may not have arrived yet`)
     expect(reasons(statuses, { distrusts: { a: ['c', 'd'] } })['a']).toMatch(
-      new RegExp(`^${fact}, which does not trust c\\. .* on a run "ipfs-cluster-service trust c"`)
+      new RegExp(`^${fact}, which does not trust c\\. .* on a run "ipfs-cluster-ctl peers set --trust c"`)
     )
   })
 

@@ -39,6 +39,7 @@ function cluster(
       }
     },
     canRebuild: (peer) => !old.has(peer),
+    isExposed: () => false,
     isTrustedToStore: (peer) => !untrusted.has(peer),
     onCutOff: () => {},
     member: (peer) => ({

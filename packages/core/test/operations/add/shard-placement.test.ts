@@ -57,6 +57,7 @@ function cluster(): AddingComponents {
     metrics,
     member,
     canRebuild: () => true,
+    isExposed: () => false,
     log,
     isTrustedToStore: () => true,
     onCutOff: () => {}

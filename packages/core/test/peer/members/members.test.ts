@@ -223,7 +223,9 @@ describe('a cluster with three members', () => {
     expect(info.peerMap[THIRD_PEER]).toMatchObject({
       error: 'permission denied: the remote peer does not trust this peer',
       detail: {
-        reason: expect.stringMatching(`the peer does not trust .* on peer2 run "ipfs-cluster-service trust ${PEER}"`)
+        reason: expect.stringMatching(
+          `the peer does not trust .* on peer2 run "ipfs-cluster-ctl peers set --trust ${PEER}"`
+        )
       }
     })
   })

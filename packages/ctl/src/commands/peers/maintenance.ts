@@ -4,6 +4,7 @@ import { optionalPeerArg } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
+import { warnOfOutage } from '../../output/safety.ts'
 
 export class PeersMaintenanceCommand extends CtlCommand {
   static override summary = 'Prevent repinning while a peer is down for maintenance'
@@ -32,6 +33,7 @@ cordoned or drained.
       }
       const peer = await resolvePeer(client, args.peer)
       if (flags.end) return client.peerUncordon(peer)
+      await warnOfOutage(client, peer, this.context.stderr)
       const schedulingState = await client.peerMaintenance(peer, flags.for > 0 ? { for: flags.for } : {})
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })

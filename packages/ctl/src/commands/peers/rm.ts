@@ -1,24 +1,37 @@
+import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
 import { resolvePeerAsGo } from '../../arguments/peer-argument.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { warnOfOutage } from '../../output/safety.ts'
 
 export class PeersRmCommand extends CtlCommand {
   static override summary = 'Remove a peer from the cluster'
   static override description = `
-Removes a peer from a cluster that uses Raft consensus. The removed peer then
-shuts down. Make sure that the other peers are up, so that they all record
-the removal.
+Removes a peer. If it is still up, run "peers drain" first.
 
-Clusters that use CRDT consensus, the default, have no fixed membership. To
-remove a peer from a CRDT cluster, run "peers drain" and then stop the peer.
-Then run this command, which accepts any peer that is down. The peer no
-longer counts toward the majority that automatic removals need.
+In a production cluster, or with --revoke, the peer is never trusted again,
+and its pins move to the other peers. It can rejoin only with a new identity.
+Only --revoke removes a running peer that has the last replica of a pin. Keep
+that peer running, or start it again, until the pin has other replicas.
+
+With Raft consensus, the removed peer shuts down. Make sure that the other
+peers are up, so that they all record the removal.
+
+With CRDT consensus and without a revocation, the peer must be down. It then
+no longer counts toward the majority that automatic removals need.
 `
   static override usage = '<peer>'
   static override args = { peer: peerArg }
+  static override flags = { revoke: bool({ summary: 'never trust the peer again' }) }
 
   async run(): Promise<number> {
-    const { args } = this.input(PeersRmCommand)
-    return this.ask(async (client) => client.peerRemove(await resolvePeerAsGo(client, args.peer)))
+    const { args, flags } = this.input(PeersRmCommand)
+    return this.ask(async (client) => {
+      if (flags.revoke) await requireExtended(client, 'revoke a peer')
+      const peer = await resolvePeerAsGo(client, args.peer)
+      if (flags.revoke) await warnOfOutage(client, peer, this.context.stderr)
+      await client.peerRemove(peer, flags)
+    })
   }
 }

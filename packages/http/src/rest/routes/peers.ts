@@ -1,9 +1,21 @@
-import { ACTIONS, ClusterError, Id, parsePeerId, PeerApi, stringify, Version } from '@ipfs-cluster/api'
+import {
+  ACTIONS,
+  ClusterError,
+  Id,
+  Invitation,
+  InvitationSettings,
+  parsePeerId,
+  PeerApi,
+  PeerChanges,
+  stringify,
+  Version
+} from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty, lines } from '../../reply/reply.ts'
+import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
-import { readText } from '../../routing/body.ts'
+import { readStrict, readText } from '../../routing/body.ts'
 import { mapStream } from '../streams.ts'
 import { peerParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
@@ -84,16 +96,49 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     }
   }),
   clusterRoute({
+    name: 'peerInvite',
+    method: 'POST',
+    path: '/peers/invitations',
+    access: ACTIONS['invite-peer'],
+    isExtension: true,
+    summary: 'Creates an invitation with which one new peer can join the cluster',
+    body: { contentType: 'application/json', doc: 'The kind of peer, and its tags', type: InvitationSettings },
+    responses: [{ status: 200, doc: 'The invitation. The peer does not store its token', type: Invitation }],
+    headers: ['Cache-Control', 'no-store'],
+    errors: { 400: `${BAD_ARGUMENT}, or the cluster cannot have such a peer`, 500: FAILED },
+    handle: async (cluster, _values, request) => {
+      const settings = await readStrict(request, InvitationSettings)
+      return document(Invitation.toText(await cluster.invite(settings, { signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'peerChange',
+    method: 'PATCH',
+    path: '/peers/{peer}/membership',
+    access: ACTIONS['tag-peer'],
+    isExtension: true,
+    summary: 'Sets tags of a peer, or trusts it. The change reaches all peers without a restart',
+    params: { peer: peerParameter },
+    body: { contentType: 'application/json', doc: 'The changes', type: PeerChanges },
+    responses: [{ status: 204, doc: 'The peer was changed' }],
+    errors: { 400: `${BAD_ARGUMENT}, or the peer is revoked`, 500: FAILED },
+    handle: async (cluster, { peer }, request) => {
+      await cluster.members.change(peer, await readStrict(request, PeerChanges), { signal: request.signal })
+      return empty()
+    }
+  }),
+  clusterRoute({
     name: 'peerRemove',
     method: 'DELETE',
     path: '/peers/{peer}',
     access: ACTIONS['remove-peer'],
-    summary: 'Removes a peer from the cluster. With CRDT consensus, the peer must be drained and down',
+    summary: 'Removes a peer from the cluster. With CRDT consensus, the peer must be down, unless it is revoked',
     params: { peer: peerParameter },
+    query: { revoke: flag('revoke', 'Never trust the peer again. A production cluster always does that') },
     responses: [{ status: 204, doc: 'The peer was removed' }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (cluster, { peer }, { signal }) => {
-      await cluster.members.remove(peer, { signal })
+    handle: async (cluster, { peer, revoke }, { signal }) => {
+      await cluster.members.remove(peer, { revoke, signal })
       return empty()
     }
   })

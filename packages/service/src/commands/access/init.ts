@@ -19,8 +19,12 @@ The command generates a password and prints it. If the administrator already
 has a password for the REST API, the command uses that password instead.
 Other existing passwords stay valid.
 
-Run this command on every peer. To use one password for all peers, pass it
-with --password-file. Then add users with "ipfs-cluster-ctl user add".
+The requirement then spreads to the other trusted peers, except those that run
+the Go release. The password works only where you have run this command. To
+use one password on several peers, pass it with --password-file. Add users
+with "ipfs-cluster-ctl user add": their tokens work on every peer.
+
+A cluster that was created with "init --production" does not need this command.
 `
   static override flags = {
     user: string({ default: 'admin', summary: 'name of the administrator' }),

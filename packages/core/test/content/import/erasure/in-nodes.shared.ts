@@ -54,6 +54,7 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
     metrics: { latest: () => [], names: () => [] } as unknown as AddingComponents['metrics'],
     pinning: { allocate: async () => [...holders.keys()] },
     canRebuild: () => true,
+    isExposed: () => false,
     isTrustedToStore: () => true,
     onCutOff: () => {},
     member: (peer) => ({

@@ -3,10 +3,10 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import type { Consensus } from '../consensus/interface.ts'
-import { trustAdvice } from '../consensus/trust-advice.ts'
-import { MAX_TRUST_REPORTS, MEMBER_TIMEOUT, MAX_PARALLEL_TRUST_CHECKS, TRUST_RECHECK_INTERVALS } from './defaults.ts'
-import type { Member } from './member.ts'
+import type { Consensus } from '../../consensus/interface.ts'
+import { trustAdvice } from '../../consensus/trust-advice.ts'
+import { MAX_TRUST_REPORTS, MEMBER_TIMEOUT, MAX_PARALLEL_TRUST_CHECKS, TRUST_RECHECK_INTERVALS } from '../defaults.ts'
+import type { Member } from '../member.ts'
 
 export interface TrustWatchInit {
   /** Milliseconds between two checks for new members. */
@@ -20,6 +20,10 @@ export interface TrustWatchComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'isRevoked' | 'quorum'>
   member(peer: PeerId): Pick<Member, 'status'>
+  /** True for a peer that is not meant to write, or to trust every writer. @default none is */
+  isFollower?: (peer: PeerId) => boolean
+  /** Members that are down. @default none */
+  down?: () => readonly PeerId[]
   /** Name and ID of a peer for log lines. */
   label: (peer: PeerId) => string
   /** Milliseconds since some fixed time. */
@@ -42,6 +46,8 @@ export class TrustWatch implements Startable {
   readonly #now: () => number
   readonly #task: RepeatingTask
   readonly #refusing = new Set<PeerId>()
+  /** The other members at the last check. */
+  #others: readonly PeerId[] = []
   /** Time of the next call, by member. */
   readonly #dueAt = new Map<PeerId, number>()
   readonly #reported = { distrusted: new Set<PeerId>(), refusing: new Set<PeerId>() }
@@ -73,6 +79,27 @@ export class TrustWatch implements Startable {
     return [...this.#refusing]
   }
 
+  /**
+   * Names the members that refuse this peer, if they are most of the writers that it trusts. Its changes would then
+   * reach few peers or none. Asks them again, because an operator may have trusted this peer since.
+   */
+  async findRejection(options: AbortOptions = {}): Promise<string | undefined> {
+    if (this.#majorityOfRefusals().length === 0) return undefined
+    await Promise.all(this.#majorityOfRefusals().map((peer) => this.#checkOne(peer, options)))
+    return this.#majorityOfRefusals().map(this.#components.label).join(', ') || undefined
+  }
+
+  #majorityOfRefusals(): PeerId[] {
+    const { consensus, isFollower, down } = this.#components
+    // A Raft leader decides for itself.
+    if (this.#refusing.size === 0 || consensus.quorum !== undefined) return []
+    const writers = [...new Set([...this.#others, ...(down?.() ?? [])])].filter(
+      (peer) => consensus.isTrusted(peer) && isFollower?.(peer) !== true
+    )
+    const refusing = writers.filter((peer) => this.#refusing.has(peer))
+    return 2 * refusing.length > writers.length ? refusing : []
+  }
+
   /** Members that this peer neither trusts nor has revoked; undefined for a follower. */
   distrusted(members: readonly PeerId[]): PeerId[] | undefined {
     const { consensus } = this.#components
@@ -91,6 +118,7 @@ export class TrustWatch implements Startable {
   async check(options: AbortOptions = {}): Promise<void> {
     const { peerId, consensus } = this.#components
     const others = (await consensus.peers(options)).filter((peer) => peer !== peerId)
+    this.#others = others
     this.#forgetOthers(new Set(others))
     const due = others.filter((peer) => (this.#dueAt.get(peer) ?? -Infinity) <= this.#now())
     due.sort((a, b) => Number(consensus.isTrusted(b)) - Number(consensus.isTrusted(a)))
@@ -117,15 +145,18 @@ export class TrustWatch implements Startable {
   }
 
   #report(others: readonly PeerId[]): void {
-    const { log, peerId, label, consensus } = this.#components
-    const distrusted = takeUnreported(this.#reported.distrusted, this.distrusted(others) ?? [])
+    const { log, peerId, label, consensus, isFollower } = this.#components
+    // No command restores the trust in a revoked peer.
+    if (consensus.isRevoked?.(peerId) === true) return
+    const isWriter = (peer: PeerId): boolean => isFollower?.(peer) !== true
+    const distrusted = takeUnreported(this.#reported.distrusted, this.distrusted(others)?.filter(isWriter) ?? [])
     if (distrusted.length > 0) {
       log.warn(
         `this peer does not trust ${distrusted.map(label).join(', ')}, so it ignores their changes. ` +
-          `This is expected for followers. Otherwise, ${trustAdvice('this peer', distrusted, consensus.quorum !== undefined)}`
+          `If you operate them, ${trustAdvice('this peer', distrusted, consensus.quorum !== undefined)}`
       )
     }
-    const refusing = takeUnreported(this.#reported.refusing, this.refusing)
+    const refusing = takeUnreported(this.#reported.refusing, this.refusing.filter(isWriter))
     if (refusing.length > 0) {
       log.warn(
         `this peer is not trusted by ${refusing.map(label).join(', ')}: changes made here may not reach them, and they do ` +

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { Id, PeerId, PinInfo } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
-import { TrustWatch } from '../../src/members/trust-watch.ts'
-import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
+import { TrustWatch } from '../../../src/members/trust/trust-watch.ts'
+import { OTHER_PEER, PEER } from '../../tracker/fakes.ts'
+import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const REFUSED = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to call PinTracker.Status')
@@ -64,8 +64,8 @@ describe('TrustWatch', () => {
     failures.set(THIRD_PEER, REFUSED)
     for (; time < 300_000; time += 60_000) await watch.check()
     expect(lines).toEqual([
-      expect.stringMatching(`not trust <${OTHER_PEER}>, <${THIRD_PEER}>.* trust ${OTHER_PEER} ${THIRD_PEER}"`),
-      expect.stringMatching(`not trusted by <${THIRD_PEER}>.* trust ${PEER}"`)
+      expect.stringMatching(`not trust <${OTHER_PEER}>, <${THIRD_PEER}>.*--trust ${OTHER_PEER} ${THIRD_PEER}"`),
+      expect.stringMatching(`not trusted by <${THIRD_PEER}>.*--trust ${PEER}"`)
     ])
     expect(watch.distrusted(members)).toEqual([OTHER_PEER, THIRD_PEER])
     expect(watch.refusing).toEqual([THIRD_PEER])
@@ -80,7 +80,7 @@ describe('TrustWatch', () => {
       expect.stringMatching(`not trust <${OTHER_PEER}>.* a diverged Raft log or a revoked peer`),
       expect.stringMatching(`not trusted by <${THIRD_PEER}>.* a diverged Raft log or a revoked peer`)
     ])
-    expect(lines.join()).not.toMatch(/trusted_peers|ipfs-cluster-service trust/)
+    expect(lines.join()).not.toMatch(/trusted_peers|ipfs-cluster-ctl peers set --trust/)
   })
 
   it('ignores other errors, and detects when a peer is trusted again', async () => {

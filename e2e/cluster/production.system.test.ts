@@ -1,0 +1,247 @@
+/** The failures of a production cluster. `e2e/docs/guide.system.test.ts` creates one by its guide, with TLS. */
+import { randomBytes } from 'node:crypto'
+import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { rawCid } from '../harness/cids.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { Follower } from '../harness/follower.ts'
+import { Machines } from '../harness/machines.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer, PeerOptions } from '../harness/peer.ts'
+import { runProgram } from '../harness/process.ts'
+import type { Outcome } from '../harness/process.ts'
+import { until } from '../harness/until.ts'
+import { ipfsPins } from '../harness/pins.ts'
+
+const ENV = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '1h', CLUSTER_PEERWATCHINTERVAL: '1s' }
+
+/** Runs `ipfs-cluster-ctl` as the account of a peer, without a host or credentials. */
+function tryCtl(peer: Peer, ...args: string[]): Promise<Outcome> {
+  return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: peer.env, prefix: peer.prefix })
+}
+
+async function ctl(peer: Peer, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await tryCtl(peer, ...args)
+  if (code !== 0) throw new Error(`${args.join(' ')} has failed:\n${stdout}${stderr}`)
+  return stdout.trim()
+}
+
+async function invite(peer: Peer, ...args: string[]): Promise<string> {
+  return (await ctl(peer, 'peers', 'invite', ...args)).split(' ').at(-1) ?? ''
+}
+
+async function accept(cluster: TestCluster, token: string, options: Partial<PeerOptions> = {}): Promise<Peer> {
+  const peer = await cluster.make(OUR_BINS, { ...options, init: ['--join', token] })
+  await peer.start()
+  return peer
+}
+
+function untilHealthy(peer: Peer): Promise<void> {
+  return until(async () => (await tryCtl(peer, 'health', 'checks')).code === 0)
+}
+
+function untilListed(peer: Peer, cid: string): Promise<void> {
+  return until(async () => (await ctl(peer, 'pin', 'ls')).includes(cid))
+}
+
+for (const consensus of ['crdt', 'raft'])
+  needs('namespaces').describe(`a production cluster with ${consensus}`, () => {
+    it('replaces a dead machine, whose key can no longer write, also through a peer that was down', async () => {
+      await using machines = await Machines.open()
+      await using cluster = new TestCluster({ env: { ...ENV, CLUSTER_IPFSNODE_PROFILE: 'private' } })
+      const place = async (): Promise<Partial<PeerOptions>> => ({ ...(await machines.add()), ipfsPort: undefined })
+      const init = ['--production', '--consensus', consensus, '--tag', 'region=eu']
+      const first = await cluster.make(OUR_BINS, { ...(await place()), init })
+      await first.start()
+      const dead = await accept(cluster, await invite(first, '--tag', 'region=us'), await place())
+      const absent = await accept(cluster, await invite(dead, '--tag', 'region=ap'), await place())
+      await ctl(first, 'policy', 'set', 'two', '--rmin=2', '--rmax=2', '--spread=region=2')
+      await ctl(first, 'policy', 'default', 'two')
+      await untilHealthy(first)
+      for (const { rest, ipfsRpc, ipfsProxy } of cluster.peers) {
+        expect((await fetch(`${rest}/pins`)).status).toBe(401)
+        expect((await fetch(`${ipfsProxy}/pin/ls`, { method: 'POST' })).status).toBe(401)
+        expect((await fetch(`${ipfsRpc}/pin/ls`, { method: 'POST' })).status).toBe(403)
+      }
+      expect(statSync(join(first.directory, 'peer/run')).mode & 0o777).toBe(0o700)
+      const [file, content] = [join(first.directory, 'file'), randomBytes(1000)]
+      writeFileSync(file, content)
+      const cid = await ctl(
+        first,
+        'add',
+        '-Q',
+        '--wait',
+        '--rmin=2',
+        '--rmax=2',
+        '--allocations',
+        `${first.id},${dead.id}`,
+        file
+      )
+      const directory = join(first.directory, 'followers')
+      const follower = new Follower({ directory, namespace: (await machines.add()).namespace })
+      await using stack = new AsyncDisposableStack()
+      stack.defer(() => follower.dispose())
+      if (consensus === 'crdt') await follower.run('--init', await invite(first, '--follower'))
+      else expect((await tryCtl(first, 'peers', 'invite', '--follower')).stdout).toContain('cannot invite a follower')
+
+      await dead.killWithNode()
+      // Raft needs the vote of the third peer for the removal.
+      if (consensus === 'crdt') await absent.stop()
+      await ctl(first, 'peers', 'rm', 'peer1')
+      if (consensus === 'raft') await absent.stop()
+      const token = await invite(first, '--tag', 'region=us')
+      const spare = await cluster.make(OUR_BINS, { ...(await place()), init: ['--join', token] })
+      await Promise.all([spare.start(), dead.start('rest'), absent.start()])
+      await tryCtl(
+        dead,
+        '--timeout=5',
+        'pin',
+        'add',
+        '--no-status',
+        '--rmin=-1',
+        '--rmax=-1',
+        rawCid('old key').toString()
+      )
+      const everywhere = await ctl(spare, 'add', '-Q', '--rmin=-1', '--rmax=-1', '--cid-version=1', file)
+      for (const peer of [first, absent, spare]) {
+        await untilListed(peer, everywhere)
+        expect(await ctl(peer, 'pin', 'ls', '--count')).toBe('2')
+      }
+      if (consensus === 'crdt') {
+        await until(async () => (await follower.pinned()).includes(everywhere))
+        expect((await tryCtl(first, 'peers', 'set', '--trust', follower.id)).stdout).toContain('is a follower')
+        await follower.stop()
+      }
+      await untilHealthy(absent)
+      await until(async () => (await tryCtl(first, 'verify', cid)).code === 0)
+      expect((await absent.service(['doctor'])).stdout).not.toMatch(/^(warn|fail) +(peers|trust)/m)
+      await first.killWithNode()
+      expect(content.equals(await (await fetch(`${spare.gateway}/ipfs/${cid}`)).bytes())).toBe(true)
+    })
+
+    it('does not trust a peer that has only the secret', async () => {
+      await using cluster = new TestCluster({ env: ENV })
+      const first = await cluster.add(OUR_BINS, { init: ['--production', '--consensus', consensus] })
+      const outsider = await cluster.make(OUR_BINS, { init: ['--consensus', consensus] })
+      await outsider.start('rest', ['--bootstrap', first.swarmAddress])
+      const cid = rawCid('outsider').toString()
+      await outsider.daemon.waitFor(consensus === 'raft' ? /was not invited/ : /not trusted by/)
+      if (consensus === 'crdt') {
+        expect((await outsider.ctl('pin', 'add', cid)).stdout).toMatch(/Code: 503\n.*not trusted by peer0/)
+        await outsider.ctl('peers', 'set', '--trust', outsider.id)
+        expect((await tryCtl(first, 'health', 'checks')).stdout).toContain(`peers set --trust ${outsider.id}`)
+      }
+
+      await ctl(first, 'peers', 'set', '--trust', outsider.id)
+      await until(async () => (await tryCtl(outsider, 'pin', 'add', '--no-status', cid)).code === 0)
+      await untilListed(first, cid)
+      expect((await fetch(`${outsider.rest}/pins`)).status).toBe(401)
+    })
+  })
+
+describe('a revocation', () => {
+  it.each(['crdt', 'raft'])(
+    'keeps the last replica of a running peer, and survives a lost file, with %s',
+    async (consensus) => {
+      await using cluster = new TestCluster({ env: { ...ENV, CLUSTER_IPFSNODE_PROFILE: 'private' } })
+      const embedded = { ipfsPort: undefined }
+      const founder = await cluster.add(OUR_BINS, { ...embedded, init: ['--production', '--consensus', consensus] })
+      const other = await accept(cluster, await invite(founder), embedded)
+      await untilHealthy(founder)
+      const file = join(founder.directory, 'file')
+      writeFileSync(file, randomBytes(1000))
+      const cid = await ctl(founder, 'add', '-Q', '--wait', '--rmin=1', '--rmax=1', '--allocations=peer0', file)
+      await untilListed(other, cid)
+      expect((await tryCtl(other, 'peers', 'rm', 'peer0')).stdout).toContain('content would become unavailable')
+
+      // A cordoned peer gets no replica before the founder is down.
+      await ctl(other, 'peers', 'cordon', 'peer1')
+      expect((await tryCtl(other, 'peers', 'rm', '--revoke', 'peer0')).stderr).toContain('1 pin would be unavailable')
+      await Promise.all([consensus === 'raft' ? founder.daemon.exited : founder.stop(), other.stop()])
+      rmSync(join(other.directory, 'peer/facts.json'))
+      await other.start()
+      expect((await tryCtl(other, 'peers', 'set', '--trust', founder.id)).stdout).toContain('was revoked')
+      await founder.start('rest')
+      await ctl(other, 'peers', 'uncordon', 'peer1')
+      await until(async () => (await tryCtl(other, 'verify', cid)).code === 0)
+    }
+  )
+})
+
+describe('an invitation', () => {
+  it('works once, and its errors change nothing', async () => {
+    await using cluster = new TestCluster({ env: ENV })
+    await using foreign = new TestCluster()
+    const first = await cluster.add(OUR_BINS, { init: ['--production'] })
+    const other = await foreign.add(OUR_BINS, { init: ['--production'] })
+    const [expired, token, unreachable] = [
+      await invite(first, '--expire-in=1s'),
+      await invite(first),
+      await invite(other)
+    ]
+    const path = join(first.directory, 'new')
+    const service = join(OUR_BINS, 'ipfs-cluster-service')
+    const tryJoin = (args: string[], env = {}, stdin = ''): Promise<Outcome> =>
+      runProgram(service, ['--config', path, 'init', '--join', ...args], { env, stdin })
+    const expectRefusal = async (message: string, args: string[], env = {}): Promise<void> => {
+      const { code, stderr } = await tryJoin(args, env)
+      expect({ code, stderr, exists: existsSync(path) }).toEqual({
+        code: 1,
+        stderr: expect.stringContaining(message),
+        exists: false
+      })
+      expect(stderr).not.toContain(args[0]?.slice(4, 60))
+    }
+    await expectRefusal('incomplete or mistyped', [token.slice(0, -10)])
+    await expectRefusal('needs a token', [token.slice(1)])
+    await expectRefusal('for a follower', [await invite(first, '--follower')])
+    await expectRefusal('for another cluster', [token], { CLUSTER_SECRET: foreign.secret })
+    await expectRefusal('must be set together', [token, '--tls-cert', 'api.crt'])
+    await expectRefusal('cannot be used with --join', [token, '--consensus', 'raft'])
+    await expectRefusal('expired at', [expired])
+    await other.stop()
+    await expectRefusal('cannot reach the inviting peer', [unreachable])
+
+    expect(await tryJoin(['-'], {}, token)).toMatchObject({ code: 0 })
+    expect((await tryJoin([token])).stderr).toContain('already contains a peer')
+    // A killed join leaves at least the identity.
+    const done = join(first.directory, 'done')
+    cpSync(path, done, { recursive: true })
+    for (const name of readdirSync(path)) if (name !== 'identity.json') rmSync(join(path, name))
+    await first.kill()
+    await first.start()
+    expect(await tryJoin([token])).toMatchObject({ code: 0 })
+    expect(readdirSync(path)).toEqual(readdirSync(done))
+    rmSync(path, { recursive: true })
+    await expectRefusal('already used', [token])
+    expect(first.daemon.stderr).not.toContain(token)
+  })
+})
+
+describe('the health of writes', () => {
+  it('is reported beforehand and during an outage, after which a pin reaches its maximum', async () => {
+    await using cluster = new TestCluster({ env: ENV })
+    const first = await cluster.add(OUR_BINS, { init: ['--production'] })
+    const second = await accept(cluster, await invite(first))
+    await untilHealthy(first)
+    expect(await ctl(first, 'policy', 'set', 'both', '--rmin=2')).toContain('refused while peer0 or peer1 is down')
+    await ctl(first, 'policy', 'default', 'both')
+    expect(await ctl(first, 'safety', '--without', 'peer1')).toContain('default settings are refused')
+    expect((await tryCtl(first, 'peers', 'maintenance', 'peer1')).stderr).toContain('default settings are refused')
+    await second.stop()
+
+    const cid = rawCid('during the outage').toString()
+    expect((await tryCtl(first, 'pin', 'add', cid)).stdout).toContain('Code: 409')
+    expect(await tryCtl(first, 'health', 'checks')).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('writes')
+    })
+    expect((await first.service(['doctor'])).stdout).toMatch(/^fail +writes/m)
+    await ctl(first, 'pin', 'add', '--no-status', '--rmin=1', '--rmax=2', cid)
+    await second.start()
+    await ctl(first, 'peers', 'maintenance', '--end', 'peer1')
+    await until(async () => (await ipfsPins(second.ipfsRpc)).includes(cid))
+  })
+})

@@ -1,0 +1,86 @@
+import { absentable, boolean, list, record, text, unsigned } from '../json/codec.ts'
+import { peerId, time } from '../json/kinds.ts'
+import { field, optional, struct } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+
+/** Start of every invitation token, which secret scanners can search for. */
+export const INVITATION_PREFIX = 'icj_'
+
+/** The tags that operators have set for a peer. They override those in its configuration. */
+export interface AssignedTags extends Infer<typeof AssignedTags> {}
+
+export const AssignedTags = struct('AssignedTags', {
+  /** Number of changes. The highest version wins. */
+  version: field('version', unsigned),
+  /** Values by the name of the tag. */
+  tags: field('tags', record(text))
+})
+
+/** The settings that all peers of a cluster share. Apart from tags, they can only be added. */
+export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
+
+export const ClusterFacts = struct('ClusterFacts', {
+  /** Peers that were invited or trusted, in addition to those in the configuration. */
+  trusted: optional('trusted', list(peerId)),
+  /** Peers that are never trusted again. */
+  revoked: optional('revoked', list(peerId)),
+  /** True in a production cluster: the secret alone grants no trust, and removing a peer revokes it. */
+  requiresInvitation: optional('requires_invitation', boolean),
+  /** True if the APIs refuse requests without credentials. */
+  requiresCredentials: optional('requires_credentials', boolean),
+  /** True if peers with a public embedded IPFS node get no content. */
+  isPrivate: optional('private', boolean),
+  /** Tags by peer ID. */
+  tags: optional('tags', record(AssignedTags))
+})
+
+/** The request for an invitation. */
+export interface InvitationSettings extends Infer<typeof InvitationSettings> {}
+
+export const InvitationSettings = struct('InvitationSettings', {
+  /** Tags of the new peer, such as its `region`. */
+  tags: optional('tags', record(text)),
+  /** Invites a follower, which is not trusted. Requires CRDT consensus with a list of trusted peers. */
+  follower: optional('follower', boolean),
+  /** Lifetime in seconds, up to a week. Default: one hour. */
+  expiresIn: optional('expires_in', absentable(unsigned))
+})
+
+/** An invitation for one peer. */
+export interface Invitation extends Infer<typeof Invitation> {}
+
+export const Invitation = struct('Invitation', {
+  /** The token. It contains the cluster secret, even after it was used or has expired. */
+  token: field('token', text),
+  /** Command that creates the new peer with the token. */
+  command: field('command', text),
+  /** Time when the invitation expires. */
+  expires: field('expires', time),
+  /** Further steps, such as those for peers that run the Go release. */
+  notes: optional('notes', list(text))
+})
+
+/** Changes to a peer. */
+export interface PeerChanges extends Infer<typeof PeerChanges> {}
+
+export const PeerChanges = struct('PeerChanges', {
+  /** Tags to set. An empty value restores the one in the configuration of the peer. */
+  tags: optional('tags', record(text)),
+  /** Trusts the peer. Requires the role `admin`. To withdraw trust, remove the peer. */
+  trust: optional('trust', boolean)
+})
+
+/**
+ * Parses tags in the form `NAME=VALUE`.
+ *
+ * @throws RangeError if one has another form
+ */
+export function parseTags(pairs: readonly string[]): Record<string, string> {
+  return Object.fromEntries(
+    pairs.map((pair) => {
+      const [, name, value = ''] = /^([\w.-]+)=([^=,]*)$/.exec(pair) ?? []
+      if (name === undefined) throw new RangeError(`invalid tag ${JSON.stringify(pair)}. Use a form such as region=eu`)
+      return [name, value]
+    })
+  )
+}

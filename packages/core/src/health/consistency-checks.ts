@@ -1,0 +1,69 @@
+/** Checks that the peers are configured alike, and that each enforces the cluster facts. */
+import type { PeerOverview } from '@ipfs-cluster/api'
+import { plainLine } from '@ipfs-cluster/runtime'
+import type { Check, Problem } from './interface.ts'
+import { namesOf } from './names.ts'
+import { isGoPeer } from './open-apis.ts'
+
+export const privacyCheck: Check = {
+  name: 'privacy',
+  ok: 'no public IPFS node exposes the content of private ones',
+  find({ peers, followers, networks, facts }) {
+    const up = [...peers, ...followers].filter(({ state }) => state === 'up')
+    const on = (network: string | undefined): PeerOverview[] => up.filter(({ id }) => networks.get(id) === network)
+    const closed = [...on('private'), ...on('swarm-key')].filter(({ trust }) => trust === 'trusted')
+    const open = on('public')
+    if (open.length > 0 && (facts.isPrivate || closed.length > 0)) {
+      const effect = facts.isPrivate ? 'gets no content' : `publishes the content that is private on ${namesOf(closed)}`
+      const advice = `set ipfs_node.profile to "private" on ${namesOf(open)}, then restart the daemon`
+      return warning(open, `the IPFS node on ${namesOf(open)} is public, so it ${effect}`, advice)
+    }
+    // If the embedded nodes have a key, a Kubo without it cannot connect, which the `swarm` check reports.
+    const unverified = facts.isPrivate && on('private').length > 0 ? on(undefined) : []
+    if (unverified.length === 0) return undefined
+    const text = `the cluster is private, but Kubo on ${namesOf(unverified)} may publish its content`
+    return warning(unverified, text, 'install the same swarm.key on all IPFS nodes, or use the embedded node')
+  }
+}
+
+export const admissionCheck: Check = {
+  name: 'admission',
+  ok: 'no uninvited peer has joined a production cluster, or could join it',
+  find({ peers, followers, quorum, facts, isComplete }) {
+    const [uninvited] = followers.filter(({ trust }) => trust === 'untrusted')
+    if (uninvited !== undefined) {
+      // By its ID, because it can claim any name.
+      const advice = `if you operate it, run "ipfs-cluster-ctl peers set --trust ${uninvited.id}". Otherwise, rotate the secret`
+      return warning([uninvited], `${uninvited.id} has the cluster secret, but was not invited`, advice)
+    }
+    if (quorum === undefined || !facts.requiresInvitation) return undefined
+    if (!isComplete) return 'unknown'
+    const go = peers.filter(isGoPeer)
+    const text = `the Go release on ${namesOf(go)} lets any peer with the cluster secret join`
+    return go.length === 0 ? undefined : warning(go, text, `migrate ${namesOf(go)} from the Go release`)
+  }
+}
+
+export const settingsCheck: Check = {
+  name: 'settings',
+  ok: 'the peers have the same replication settings',
+  find({ peer: self, peers, settings, isComplete }) {
+    if (!isComplete) return 'unknown'
+    const writers = peers.filter(({ trust }) => trust === 'trusted')
+    // Only the keys of this peer are shown, whatever the others report.
+    for (const key of Object.keys(settings.get(self) ?? {})) {
+      const groups = Map.groupBy(writers, ({ id }) => settings.get(id)?.[key])
+      groups.delete(undefined)
+      if (groups.size < 2) continue
+      const sorted = [...groups].toSorted(([, a], [, b]) => b.length - a.length)
+      const values = sorted.map(([value = '', same]) => `${plainLine(value.slice(0, 100))} on ${namesOf(same)}`)
+      const others = sorted.slice(1).flatMap(([, same]) => same)
+      return warning(others, `${key} is ${values.join(', but ')}`, `set ${key} to the same value on all peers`)
+    }
+    return undefined
+  }
+}
+
+function warning(peers: readonly PeerOverview[], text: string, advice: string): Problem {
+  return { state: 'warning', text, advice, peers: peers.map(({ id }) => id) }
+}

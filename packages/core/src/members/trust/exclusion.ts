@@ -1,0 +1,54 @@
+import { ClusterError } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AdmissionCheck, Change } from '../../access/admission/index.ts'
+import type { PeerDirectory } from '../directory.ts'
+import type { Facts } from './facts.ts'
+import type { TrustWatch } from './trust-watch.ts'
+
+/** Changes that are of use without the other peers. */
+const ALLOWED: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['recover', 'verify', 'repo-gc', 'set-log-levels'])
+
+/** Changes that can end the exclusion of a peer that is not revoked. */
+const REMEDIES: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['trust-peer', 'remove-peer'])
+
+export interface ExclusionComponents {
+  facts: Pick<Facts, 'isRevoked'>
+  peers: Pick<PeerDirectory, 'peerId' | 'isExposed'>
+  trust: Pick<TrustWatch, 'findRejection'>
+}
+
+/** Keeps a peer from acknowledging changes that the cluster ignores, and from accepting content that it would publish. */
+export class Exclusion {
+  readonly #components: ExclusionComponents
+
+  constructor(components: ExclusionComponents) {
+    this.#components = components
+  }
+
+  /** @returns why this peer refuses changes, with the next step; undefined if it accepts them */
+  async reason(options?: AbortOptions): Promise<string | undefined> {
+    const { facts, peers, trust } = this.#components
+    if (facts.isRevoked(peers.peerId)) return 'it was removed from the cluster. Join again with a new peer directory'
+    if (peers.isExposed(peers.peerId)) return `its ${PUBLIC_NODE}`
+    const refusing = await trust.findRejection(options)
+    return (
+      refusing &&
+      `it is not trusted by ${refusing}. Run "ipfs-cluster-ctl peers set --trust ${peers.peerId}" on a trusted peer`
+    )
+  }
+
+  readonly check: AdmissionCheck = async ({ kind }, _caller, options) => {
+    const { facts, peers } = this.#components
+    const isAllowed = ALLOWED.has(kind) || (REMEDIES.has(kind) && !facts.isRevoked(peers.peerId))
+    const reason = isAllowed ? undefined : await this.reason(options)
+    if (reason !== undefined) throw new ClusterError('ERR_PEER_EXCLUDED', `this peer refuses changes: ${reason}`)
+  }
+}
+
+const PUBLIC_NODE =
+  'IPFS node is public, but the cluster is private. Set ipfs_node.profile to "private", and restart it'
+
+/** Error for content that would reach a public IPFS node. */
+export function exposedNode(): ClusterError {
+  return new ClusterError('ERR_PEER_EXCLUDED', `the peer gets no content: its ${PUBLIC_NODE}`)
+}

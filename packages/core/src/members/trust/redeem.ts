@@ -1,0 +1,88 @@
+import { access, rm, rmdir } from 'node:fs/promises'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { ClusterFacts, Multiaddr } from '@ipfs-cluster/api'
+import { makeDirectory, parseServiceConfig, saveFacts, saveIdentity, sharedConfig } from '@ipfs-cluster/config'
+import type { Identity, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
+import { EXTENSION_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
+import { messageOf, nullLogger, withTimeout } from '@ipfs-cluster/runtime'
+import { network } from '../../network/index.ts'
+import type { Network } from '../../network/index.ts'
+import type { InvitationToken } from './invitation-token.ts'
+import { EXTENSIONS } from '../rpc/extensions.ts'
+import { parseFacts } from './facts.ts'
+
+/** Milliseconds to dial one address of the inviting peer, and for its reply. */
+const DIAL_TIMEOUT = 5000
+const REPLY_TIMEOUT = 30_000
+
+/** The settings of a peer that has joined. */
+export interface Joined {
+  /** A default configuration with the secret and the shared settings of the cluster. */
+  readonly config: ServiceConfig
+  readonly facts: ClusterFacts
+  /** Addresses of the trusted peers, each ending in `/p2p/<id>`. */
+  readonly addresses: readonly Multiaddr[]
+}
+
+/**
+ * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is on
+ * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
+ *
+ * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
+ */
+export async function redeemInvitation(
+  token: InvitationToken,
+  { directory, identity }: { directory: PeerDirectory; identity: Identity }
+): Promise<Joined> {
+  const init = { secret: token.secret, listenMultiaddress: [], dialPeerTimeout: DIAL_TIMEOUT }
+  const net = network(init)({ privateKey: identity.privateKey, logger: nullLogger })
+  await using stack = new AsyncDisposableStack()
+  await net.start?.()
+  stack.defer(async () => net.stop?.())
+  const reached = await connect(net, token)
+  const [hadDirectory, hadIdentity] = await Promise.all([exists(directory.path), exists(directory.identity)])
+  await makeDirectory(directory.path)
+  if (!hadIdentity) await saveIdentity(directory.identity, identity)
+  const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
+  const reply = await rpc.call(token.peer, EXTENSIONS.Cluster.Join, token.code, { signal: withTimeout(REPLY_TIMEOUT) })
+  if (reply.refusal !== '') {
+    if (!hadIdentity) await rm(directory.identity)
+    if (!hadDirectory) await rmdir(directory.path)
+    throw new ClusterError('ERR_BAD_INVITATION', reply.refusal)
+  }
+  const config = sharedConfig(parseServiceConfig(reply.config, 'the configuration of the inviting peer'))
+  config.cluster.secret = token.secret
+  const facts = parseFacts(reply.facts)
+  const { crdt } = config.consensus
+  // If the facts are lost, the peer gets them from these peers.
+  if (crdt !== undefined && crdt.trustedPeers !== '*')
+    crdt.trustedPeers = [...new Set([...crdt.trustedPeers, ...facts.trusted]).difference(new Set(facts.revoked))]
+  await saveFacts(directory.facts, facts)
+  return { config, facts, addresses: [...new Set([reached, ...reply.addresses])] }
+}
+
+/** @returns the address at which the inviting peer was reached */
+async function connect(net: Network, { peer, addresses }: InvitationToken): Promise<Multiaddr> {
+  const failures: unknown[] = []
+  for (const address of addresses.map((each) => `${each}/p2p/${peer}`)) {
+    try {
+      await net.connect(address, { signal: withTimeout(DIAL_TIMEOUT) })
+      return address
+    } catch (err) {
+      failures.push(err)
+    }
+  }
+  if (failures.some((err) => err instanceof ClusterError && err.code === 'ERR_WRONG_SECRET')) {
+    const message = 'the invitation is for another cluster: the peer at its address has a different secret'
+    throw new ClusterError('ERR_BAD_INVITATION', message)
+  }
+  const message = `cannot reach the inviting peer at ${addresses.join(', ')}: ${messageOf(failures[0])}`
+  throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause: failures[0] })
+}
+
+function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false
+  )
+}

@@ -1,0 +1,199 @@
+/**
+ * Invitations for new peers. The inviting peer alone stores the hash of a code and redeems it, so it is used once without any
+ * agreement between peers. A used or expired invitation is kept for a while, to explain its refusal.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import { ClusterError, ClusterFacts, Time } from '@ipfs-cluster/api'
+import type { Invitation, InvitationSettings, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import { EVERYBODY } from '../consensus/crdt/index.ts'
+import type { Consensus } from '../consensus/interface.ts'
+import { REMOVED_USERS, REVOKED_CREATORS } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import type { PeerDirectory } from '../members/directory.ts'
+import { checkTags } from '../members/trust/facts.ts'
+import type { Facts } from '../members/trust/facts.ts'
+import { CODE_BYTES, formatInvitation } from '../members/trust/invitation-token.ts'
+import { isReachable } from '../members/ipfs-identity.ts'
+import type { ClusterNetwork } from '../members/member.ts'
+import type { JoinReply } from '../members/rpc/join-messages.ts'
+import { splitPeer } from '../network/index.ts'
+import { Ledger } from '../state/ledger.ts'
+import type { LedgerStore } from '../state/ledger.ts'
+
+/** Lifetime of an invitation in seconds. */
+const LIFETIME = { default: 3600, max: 7 * 24 * 3600 }
+
+/** Milliseconds after its expiry for which an invitation is kept. */
+const RETENTION = 24 * 3_600_000
+
+const MAX_INVITATIONS = 10_000
+
+/** Addresses of one peer in a token or a reply. */
+const MAX_ADDRESSES = 8
+
+export interface InvitationsComponents {
+  log: Logger
+  datastore: LedgerStore
+  facts: Facts
+  consensus: Pick<Consensus, 'isTrusted' | 'quorum' | 'peers'>
+  records: Pick<Records, 'has'>
+  network: Pick<ClusterNetwork, 'addresses' | 'addressesOf' | 'isGoPeer'>
+  peers: Pick<PeerDirectory, 'peerId' | 'livePeers' | 'isTrusted' | 'nameOf'>
+}
+
+/** What this peer passes on to an invited one. */
+export interface InvitationsInit {
+  secret?: Uint8Array | undefined
+  /** Returns a service.json with the shared settings. */
+  sharedConfig(): string
+  clusterName: string
+  /** True if the IPFS node of this peer has a `swarm.key`. */
+  hasSwarmKey: boolean
+}
+
+/** The credentials of the administrator who invites. */
+export interface Inviter {
+  /** Everyone who has issued the credentials of the user, and then the user. */
+  readonly creators: readonly string[]
+  /** Unix milliseconds. */
+  readonly notAfter: number
+}
+
+interface StoredInvitation extends Pick<InvitationSettings, 'tags' | 'follower'>, Pick<Inviter, 'creators'> {
+  /** Unix milliseconds. */
+  readonly expires: number
+  readonly usedBy?: PeerId
+}
+
+export class Invitations {
+  readonly #components: InvitationsComponents
+  readonly #init: InvitationsInit | undefined
+  readonly #ledger: Ledger
+  readonly #redemptions = new KeyedQueue<string>()
+
+  /** @param init - undefined for a peer without a service.json, which cannot invite */
+  constructor(components: InvitationsComponents, init: InvitationsInit | undefined) {
+    this.#components = components
+    this.#init = init
+    this.#ledger = new Ledger(components.datastore, 'invitations')
+  }
+
+  /** @throws ClusterError `ERR_NOT_SUPPORTED` if this cluster cannot have such a peer, `ERR_BAD_REQUEST` */
+  async create(settings: InvitationSettings, { creators, notAfter }: Inviter): Promise<Invitation> {
+    const { consensus, facts, network, peers } = this.#components
+    const { tags, follower, expiresIn = LIFETIME.default } = settings
+    const { secret, clusterName = '' } = this.#init ?? {}
+    if (secret === undefined) throw notSupported('a peer: the cluster has no secret. Set cluster.secret on all peers')
+    if (follower && (consensus.quorum !== undefined || consensus.isTrusted(EVERYBODY)))
+      throw notSupported('a follower: the secret would let it change pins. Use CRDT, with peer IDs in trusted_peers')
+    if (expiresIn < 1 || expiresIn > LIFETIME.max)
+      throw new ClusterError('ERR_BAD_REQUEST', 'the lifetime of an invitation must be between one second and one week')
+    checkTags(tags)
+    if ((await this.#prune()) >= MAX_INVITATIONS) throw notSupported('more peers today. Invite through another peer')
+    const code = randomBytes(CODE_BYTES)
+    const expires = Math.min(Date.now() + 1000 * expiresIn, notAfter)
+    await this.#put(keyOf(code), { tags, follower, creators, expires })
+    const addresses = bestOf(network.addresses()).flatMap((address) => splitPeer(address)?.addresses ?? [])
+    const { isPrivate } = facts.current
+    const token = formatInvitation({ peer: peers.peerId, addresses, secret, code, isFollower: follower, isPrivate })
+    return {
+      token,
+      command: follower
+        ? `ipfs-cluster-follow ${clusterName.replaceAll(/[^\w-]/g, '_')} init ${token}`
+        : `ipfs-cluster-service init --join ${token}`,
+      expires: Time.fromDate(new Date(expires)).truncate(),
+      notes: await this.#notes(follower)
+    }
+  }
+
+  /** Trusts the caller, unless it was invited as a follower. The same caller can repeat that. */
+  redeem(code: Uint8Array, caller: PeerId): Promise<JoinReply> {
+    const { log, facts } = this.#components
+    const key = keyOf(code)
+    return this.#redemptions.run(key, async () => {
+      const text = await this.#ledger.get(key)
+      if (text === undefined) return refuse('the inviting peer has no such invitation: it is too old, or was lost')
+      const stored = JSON.parse(text) as StoredInvitation
+      const refusal = await this.#whyInvalid(stored, caller)
+      if (refusal !== undefined) return refuse(refusal)
+      await this.#put(key, { ...stored, usedBy: caller })
+      await facts.change(caller, { trust: !stored.follower, tags: stored.tags })
+      log.info(`${caller} has accepted an invitation${stored.follower ? ' as a follower' : ''}`)
+      const config = this.#init?.sharedConfig() ?? ''
+      // The configuration of this peer need not list its own ID.
+      await facts.change(this.#components.peers.peerId, { trust: true })
+      return {
+        refusal: '',
+        config,
+        facts: ClusterFacts.toText(facts.current),
+        addresses: await this.#addresses(caller)
+      }
+    })
+  }
+
+  async #whyInvalid({ usedBy, expires, creators }: StoredInvitation, caller: PeerId): Promise<string | undefined> {
+    const { facts, records } = this.#components
+    if (facts.isRevoked(caller)) return 'this identity was revoked. Delete the peer directory to get a new one'
+    if (usedBy !== undefined) return usedBy === caller ? undefined : 'another peer has already used the invitation'
+    if (Date.now() > expires) return `the invitation expired at ${new Date(expires).toISOString()}`
+    for (const name of creators)
+      if (
+        (await records.has(REVOKED_CREATORS, name)) ||
+        (name === creators.at(-1) && (await records.has(REMOVED_USERS, name)))
+      )
+        return 'the administrator who created the invitation was removed'
+    return undefined
+  }
+
+  async #addresses(caller: PeerId): Promise<Multiaddr[]> {
+    const { consensus, facts, network, peers } = this.#components
+    const members = new Set([...(await consensus.peers()).filter(peers.isTrusted), ...facts.listedPeers])
+    members.delete(caller)
+    return [...members].flatMap((peer) => bestOf(network.addressesOf([peer])))
+  }
+
+  async #notes(isFollower: boolean): Promise<string[]> {
+    const { consensus, network, peers } = this.#components
+    const needsList = !isFollower && consensus.quorum === undefined && !consensus.isTrusted(EVERYBODY)
+    const names: string[] = []
+    for (const peer of needsList ? peers.livePeers().slice(1).filter(peers.isTrusted) : [])
+      if ((await network.isGoPeer?.(peer)) === true) names.push(peers.nameOf(peer))
+    const go = `On ${names.join(', ')} (Go release), add the ID of the new peer to trusted_peers, and restart.`
+    const key = 'Copy swarm.key to the IPFS repository of the new peer before you start it.'
+    return [...(names.length > 0 ? [go] : []), ...(this.#init?.hasSwarmKey === true ? [key] : [])]
+  }
+
+  #put(key: string, invitation: StoredInvitation): Promise<void> {
+    return this.#ledger.put(key, JSON.stringify(invitation))
+  }
+
+  /** Deletes old invitations. @returns the number of the others */
+  async #prune(): Promise<number> {
+    let count = 0
+    for await (const [key, text] of this.#ledger.entries()) {
+      if ((JSON.parse(text) as StoredInvitation).expires + RETENTION < Date.now()) await this.#ledger.delete(key)
+      else count++
+    }
+    return count
+  }
+}
+
+/** Omits loopback addresses, which lead to the wrong peer on another machine, unless there are no others. */
+function bestOf(addresses: readonly Multiaddr[]): Multiaddr[] {
+  const reachable = addresses.filter(isReachable)
+  return (reachable.length > 0 ? reachable : addresses).slice(0, MAX_ADDRESSES)
+}
+
+function keyOf(code: Uint8Array): string {
+  return hash('sha256', code)
+}
+
+function refuse(refusal: string): JoinReply {
+  return { refusal, config: '', facts: '', addresses: [] }
+}
+
+function notSupported(reason: string): ClusterError {
+  return new ClusterError('ERR_NOT_SUPPORTED', `cannot invite ${reason}`)
+}

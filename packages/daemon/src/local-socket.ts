@@ -1,0 +1,67 @@
+import { chmodSync, mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { LOCAL_SOCKET } from '@ipfs-cluster/api'
+import type { Multiaddr } from '@ipfs-cluster/api'
+import type { PeerDirectory } from '@ipfs-cluster/config'
+import type { Cluster } from '@ipfs-cluster/core/peer'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger, Startable } from '@ipfs-cluster/runtime'
+
+/** Longest path of a Unix socket on Linux, in bytes. */
+const MAX_PATH = 107
+
+export interface LocalSocketComponents {
+  directory: PeerDirectory
+  facts: Cluster['facts']
+  /** Creates a REST API that requires no credentials. */
+  createApi(address: Multiaddr): Required<Pick<Startable, 'start' | 'stop'>>
+  log: Logger
+}
+
+/**
+ * Serves the REST API to the account of the peer, once the cluster requires credentials. The permissions of the directory
+ * protect the socket from the moment that it exists.
+ */
+export class LocalSocket implements Startable {
+  readonly #components: LocalSocketComponents
+  #api: Promise<Startable | undefined> | undefined
+  #unsubscribe: (() => void) | undefined
+
+  constructor(components: LocalSocketComponents) {
+    this.#components = components
+  }
+
+  async start(): Promise<void> {
+    this.#unsubscribe = this.#components.facts.events.on('change', () => this.#update())
+    this.#update()
+    await this.#api
+  }
+
+  async stop(): Promise<void> {
+    this.#unsubscribe?.()
+    await (await this.#api)?.stop?.()
+  }
+
+  #update(): void {
+    const { facts, log } = this.#components
+    if (!facts.requiresCredentials) return
+    this.#api ??= this.#listen().catch((err: unknown) => {
+      log.warn(`local clients need credentials, because the local socket is unavailable: ${messageOf(err)}`)
+      return undefined
+    })
+  }
+
+  async #listen(): Promise<Startable> {
+    const { directory } = this.#components
+    const path = join(directory.path, LOCAL_SOCKET)
+    if (Buffer.byteLength(path) > MAX_PATH) throw new Error(`${path} is too long. Use a shorter peer directory`)
+    // Synchronous, because scripts expect the APIs to listen once the peer has logged READY.
+    mkdirSync(directory.run, { recursive: true, mode: 0o700 })
+    chmodSync(directory.run, 0o700)
+    // Left by a killed peer. The lock on the directory rules out a running one.
+    rmSync(path, { force: true })
+    const api = this.#components.createApi(`/unix${path}`)
+    await api.start()
+    return api
+  }
+}

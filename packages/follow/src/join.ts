@@ -1,0 +1,27 @@
+import { formatServiceConfig, writeFileAtomic } from '@ipfs-cluster/config'
+import { openInvitation } from '@ipfs-cluster/daemon'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { doing } from './command.ts'
+import { onFreePorts } from './ipfs/node.ts'
+import type { FollowerDirectory } from './directory.ts'
+
+/**
+ * Creates a follower from an invitation. Its service.json is the configuration itself.
+ *
+ * @throws ExitError
+ */
+export async function join(
+  token: string,
+  { cluster, directory, io }: { cluster: string; directory: FollowerDirectory; io: Io }
+): Promise<void> {
+  const invitation = await openInvitation(token, { isFollower: true, env: io.env })
+  const { config, addresses } = await invitation.redeem(directory)
+  const isPublic = !invitation.isPrivate && (config.ipfsNode?.profile ?? 'online') === 'online'
+  // A Kubo on this machine would publish private content, so it must not be chosen by default.
+  const ipfsNode = isPublic ? undefined : { ...(await onFreePorts()), profile: 'private' as const }
+  config.cluster.peerAddresses = [...addresses]
+  config.cluster.followerMode = true
+  const text = formatServiceConfig({ ...config, ipfsNode, api: {}, access: undefined })
+  await doing(`saving ${directory.service}`, () => writeFileAtomic(directory.service, text, 0o600))
+  io.stdout.write(`Configuration written to ${directory.service}.\nCluster "${cluster}" follower peer initialized.\n`)
+}

@@ -1,0 +1,62 @@
+import { readdir } from 'node:fs/promises'
+import type { Multiaddr } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { defaultAccess, defaultServiceConfig } from '@ipfs-cluster/config'
+import type { PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
+import { findInvitation, GO_ENGINES, openInvitation } from '@ipfs-cluster/daemon'
+import { protectNode, refuseOtherOrigins } from './presets.ts'
+
+const STEP = 'joining the cluster'
+
+/** Entries of a peer directory that an interrupted join does not leave. */
+const TRACES = new Set(['service.json', 'stores.json', 'leveldb', 'raft', 'records', ...GO_ENGINES])
+
+export interface JoinInit {
+  readonly directory: PeerDirectory
+  readonly io: Io
+  /** Undefined: the same kind of IPFS node as the inviting peer. */
+  readonly isEmbedded: boolean | undefined
+  /** Applies the settings of this machine. */
+  readonly configure: (base: ServiceConfig) => Promise<ServiceConfig>
+}
+
+/**
+ * Redeems an invitation. Checks everything that it can beforehand, so that a mistake does not use up the invitation.
+ *
+ * @param given - see `findInvitation`
+ * @returns the configuration of the new peer, and the addresses of the others
+ * @throws ExitError
+ */
+export async function join(
+  given: string,
+  { directory, io, isEmbedded, configure }: JoinInit
+): Promise<{ config: ServiceConfig; addresses: readonly Multiaddr[] }> {
+  const token = await findInvitation(given, io)
+  if (token === undefined)
+    throw ExitError.during(
+      STEP,
+      '--join needs a token from "ipfs-cluster-ctl peers invite", or a readable file with it'
+    )
+  if ((await readdir(directory.path).catch(() => [])).some((name) => TRACES.has(name)))
+    throw ExitError.during(STEP, `${directory.path} already contains a peer. Choose another directory with --config`)
+  const invitation = await openInvitation(token, { isFollower: false, env: io.env })
+  const local = (): ServiceConfig => {
+    const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode: isEmbedded ?? true })
+    if (invitation.isPrivate && config.ipfsNode !== undefined) config.ipfsNode.profile = 'private'
+    return config
+  }
+  const trial = await configure(local())
+  if (invitation.isPrivate && trial.ipfsNode?.profile === 'online')
+    throw ExitError.during(STEP, 'the cluster is private, but the profile "online" would publish its content. Omit it')
+
+  const { config: shared, facts, addresses } = await invitation.redeem(directory)
+  if (isEmbedded !== undefined) shared.ipfsNode = isEmbedded ? (shared.ipfsNode ?? local().ipfsNode) : undefined
+  if (shared.consensus.raft !== undefined) shared.consensus.raft.join = true
+  if (facts.requiresCredentials) {
+    shared.access ??= defaultAccess()
+    protectNode(shared)
+  }
+  refuseOtherOrigins(shared)
+  return { config: await configure(shared), addresses }
+}

@@ -1,0 +1,49 @@
+/** The groups of settings that `init --embedded-ipfs` and `init --production` select. */
+import { randomBytes } from 'node:crypto'
+import type { PeerId } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { defaultAccess } from '@ipfs-cluster/config'
+import type { ServiceConfig } from '@ipfs-cluster/config'
+
+/** Milliseconds: longer than a reboot. */
+const REPAIR_GRACE_PERIOD = 10 * 60_000
+/** Milliseconds. */
+const TRASH_RETENTION = 24 * 3_600_000
+
+export function enableRepairAndTrash({ cluster }: ServiceConfig): void {
+  cluster.disableRepinning = false
+  cluster.repair.after = REPAIR_GRACE_PERIOD
+  cluster.trashRetention = TRASH_RETENTION
+}
+
+/** An empty list would allow every origin. No browser sends this one. */
+export function refuseOtherOrigins({ api }: ServiceConfig): void {
+  for (const section of [api.restapi, api.pinsvcapi]) if (section !== undefined) section.corsAllowedOrigins = ['none']
+}
+
+/** Closes the RPC API of the embedded node to the other accounts on the machine. */
+export function protectNode({ ipfsNode, ipfsConnector: { ipfshttp } }: ServiceConfig): void {
+  if (ipfsNode?.enabled === true) ipfshttp.authSecret ||= `bearer:${randomBytes(32).toString('hex')}`
+}
+
+/**
+ * Makes a peer the first one of a production cluster.
+ *
+ * @throws ExitError if it has no secret
+ */
+export function requireInvitations(config: ServiceConfig, self: PeerId): void {
+  const { cluster, consensus, ipfsNode } = config
+  if (cluster.secret === undefined)
+    throw new ExitError('error: --production requires a cluster secret. Unset CLUSTER_SECRET to generate one')
+  config.access = {
+    ...(config.access ?? defaultAccess()),
+    requireCredentials: true,
+    requireInvitation: true,
+    requirePrivateNodes: ipfsNode?.enabled === true && ipfsNode.profile !== 'online'
+  }
+  if (consensus.crdt === undefined) return
+  const { trustedPeers } = consensus.crdt
+  consensus.crdt.trustedPeers = [...new Set([self, ...(trustedPeers === '*' ? [] : trustedPeers)])]
+  // Anyone who has seen an invitation can connect, and must not get the replicas that count.
+  cluster.pinOnlyOnTrustedPeers = !cluster.pinOnlyOnUntrustedPeers
+}
