@@ -20,6 +20,8 @@ const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyItem,
   // Long global flags work in any position.
   'global-after-command': ({ match }) => ({ match: { ...match, stdout: 'reference' }, exit_code: 0 }),
+  // A peer with the embedded node reports its network.
+  'metrics-ping': ({ stdout }) => ({ stdout: stdout.replaceAll('"} |', '","ipfs_network":"private"} |') }),
   // A URL is a valid host.
   'host-bad': () => ({
     stdout:

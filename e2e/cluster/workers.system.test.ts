@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { temporaryDirectory } from '../harness/directory.ts'
@@ -37,7 +37,7 @@ async function worker(name: string): Promise<Worker | undefined> {
 }
 
 it('lists the workers of the daemon, the peer and the embedded node once each', async () => {
-  const expected = ['trust-reload', 'pins-sync', 'records-sync', 'node-gc', 'node-scrub']
+  const expected = ['facts', 'pins-sync', 'records-sync', 'node-gc', 'node-scrub']
   const names = (await workers()).map(({ name }) => name)
   expect(names).toEqual(expect.arrayContaining(expected))
   expect(names).toEqual([...new Set(names)].sort())
@@ -47,13 +47,13 @@ it('lists the workers of the daemon, the peer and the embedded node once each', 
 })
 
 it('reports a worker as failing until its fault is fixed', async () => {
-  const path = join(directory.path, 'peer', 'service.json')
-  const text = readFileSync(path)
-  writeFileSync(path, '{')
-  await until(async () => (await scrape(peer)).includes('ipfscluster_worker_failing{worker="trust-reload"} 1\n'))
-  writeFileSync(path, text)
-  await until(async () => (await worker('trust-reload'))?.failing === 0)
-  expect((await worker('trust-reload'))?.last_error).toContain(`could not reload ${path}`)
+  const path = join(directory.path, 'peer', 'facts.json')
+  mkdirSync(path)
+  expect(await peer.ctl('peers', 'set', peer.id, '--tag', 'region=eu')).toMatchObject({ code: 2 })
+  await until(async () => (await scrape(peer)).includes('ipfscluster_worker_failing{worker="facts"} 1\n'))
+  rmdirSync(path)
+  await until(async () => (await worker('facts'))?.failing === 0)
+  expect((await worker('facts'))?.last_error).toContain(path)
 })
 
 it('responds while the embedded node hangs', async () => {

@@ -239,6 +239,22 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       expect((await cluster.at(0).ctl('health', 'trends', '--peer', 'peer0')).stdout).toMatch(/^TIME +PINS +STORED/)
     })
 
+    it('tags a peer, and invites another', async () => {
+      await use(link('peer0'))
+      await use(button('Edit tags'))
+      await fill('Tags', 'group=default region=ap')
+      await use(inDialog('Save'))
+      await shows('region=ap')
+      await open('Peers')
+      await use(button('Invite a peer'))
+      await use(inDialog('Create'))
+      const command = await page.getByRole('dialog').getByLabel('Command').inputValue()
+      await isAccessible()
+      const init = ['--config', `${cluster.at(0).directory}/invited`, ...command.split(' ').slice(1)]
+      expect(await cluster.at(0).service(init)).toMatchObject({ code: 0 })
+      await use(inDialog('Close'))
+    })
+
     it('fits every screen on a phone, and a topology of 100 peers', async () => {
       await page.setViewportSize({ width: 360, height: 740 })
       for (const screen of ['Denylist', 'Trash', 'Webhooks', 'Tokens', 'Users', 'Policies', 'Aliases']) {

@@ -23,7 +23,9 @@ needs('chromium').describe("a cross-origin page in a browser on the peer's machi
   let before: unknown
 
   beforeAll(async () => {
-    peer = await Peer.init({ directory: directory.path })
+    // As after `init` without --embedded-ipfs.
+    const env = { CLUSTER_RESTAPI_CORSALLOWEDORIGINS: '*', CLUSTER_PINSVCAPI_CORSALLOWEDORIGINS: '*' }
+    peer = await Peer.init({ directory: directory.path, env })
     await peer.start()
     pinned = (await peer.ctl('add', '--quieter', import.meta.filename)).stdout.trim()
     loose = await putBlock('in nobody’s pinset, so that a garbage collection takes it')
