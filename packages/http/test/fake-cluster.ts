@@ -97,7 +97,7 @@ export class FakeCluster implements Cluster {
   declare aliases: Cluster['aliases']
   declare backup: Cluster['backup']
   declare trash: Cluster['trash']
-  declare invite: Cluster['invite']
+  readonly invite: Cluster['invite'] = async () => ({ token: 'icj_', command: 'init', expires: Time.now(), notes: [] })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
   readonly sizes: Cluster['sizes'] = {
