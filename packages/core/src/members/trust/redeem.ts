@@ -1,4 +1,5 @@
-import { access, rm, rmdir } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { rm, rmdir } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { ClusterFacts, Multiaddr } from '@ipfs-cluster/api'
 import { makeDirectory, parseServiceConfig, saveFacts, saveIdentity, sharedConfig } from '@ipfs-cluster/config'
@@ -40,7 +41,7 @@ export async function redeemInvitation(
   await net.start?.()
   stack.defer(async () => net.stop?.())
   const reached = await connect(net, token)
-  const [hadDirectory, hadIdentity] = await Promise.all([exists(directory.path), exists(directory.identity)])
+  const [hadDirectory, hadIdentity] = [existsSync(directory.path), existsSync(directory.identity)]
   await makeDirectory(directory.path)
   if (!hadIdentity) await saveIdentity(directory.identity, identity)
   const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
@@ -78,11 +79,4 @@ async function connect(net: Network, { peer, addresses }: InvitationToken): Prom
   }
   const message = `cannot reach the inviting peer at ${addresses.join(', ')}: ${messageOf(failures[0])}`
   throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause: failures[0] })
-}
-
-function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false
-  )
 }
