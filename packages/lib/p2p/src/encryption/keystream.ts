@@ -1,11 +1,14 @@
 import { hsalsa, salsa20 } from '@noble/ciphers/salsa.js'
+import { streamXOR } from '@stablelib/salsa20'
 
 /** `expand 32-byte k` as 32-bit words: the constant of Salsa20. */
 const SIGMA = Uint32Array.of(0x61707865, 0x3320646e, 0x79622d32, 0x6b206574)
 const BLOCK = 64
 
-/** Maximum bytes per nonce: `@noble/ciphers` counts blocks in 32 bits, and refuses the last value. */
-const MAX_BYTES = (2 ** 32 - 1) * BLOCK
+/** Bytes per nonce that `@noble/ciphers` can encrypt: it counts blocks in 32 bits, and refuses the last value. */
+const NOBLE_LIMIT = (2 ** 32 - 1) * BLOCK
+/** Size of the block counter of Salsa20, in bytes. */
+const COUNTER_SIZE = 8
 
 /**
  * XSalsa20 over one direction of a connection in a private network. Uses a few bytes per connection, unlike the library
@@ -29,21 +32,25 @@ export class Keystream {
     this.#nonce = Uint8Array.from(nonce.subarray(16, 24))
   }
 
-  /**
-   * Encrypts or decrypts the next bytes, which is the same operation.
-   *
-   * @throws Error after 256 GiB; the connection must be replaced then
-   */
+  /** Encrypts or decrypts the next bytes, which is the same operation. */
   apply(bytes: Uint8Array): Uint8Array {
-    if (this.#position + bytes.length > MAX_BYTES) throw new Error('the connection has reached its limit of 256 GiB')
-    // The library starts only at the beginning of a block.
+    // The libraries start only at the beginning of a block.
     const skip = this.#position % BLOCK
     const padded = new Uint8Array(skip + bytes.length)
     padded.set(bytes, skip)
-    salsa20(this.#key, this.#nonce, padded, padded, (this.#position - skip) / BLOCK)
+    const counter = (this.#position - skip) / BLOCK
     this.#position += bytes.length
+    // `@stablelib/salsa20` has the full counter, but takes twice the CPU time.
+    if (this.#position <= NOBLE_LIMIT) salsa20(this.#key, this.#nonce, padded, padded, counter)
+    else streamXOR(this.#key, withCounter(this.#nonce, counter), padded, padded, COUNTER_SIZE)
     return padded.subarray(skip)
   }
+}
+
+function withCounter(nonce: Uint8Array, counter: number): Uint8Array {
+  const input = Buffer.concat([nonce], nonce.length + COUNTER_SIZE)
+  input.writeBigUInt64LE(BigInt(counter), nonce.length)
+  return input
 }
 
 /** Copies the bytes into 32-bit words. All supported platforms are little-endian, as the cipher is. */
