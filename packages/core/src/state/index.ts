@@ -29,7 +29,7 @@ export type { DatastorePinStateComponents, DatastorePinStateInit } from './pin-s
 export { linesOfPins } from './pages/pin-lines.ts'
 export { searchTextOf } from './pages/pin-line.ts'
 export { filterLines, listViews, viewsOf } from './pin-views.ts'
-export { pageCompaction } from './pages/compaction.ts'
+export { compactPages, pageCompaction } from './pages/compaction.ts'
 export { PageLoader } from './pages/page-loader.ts'
 export { byPlacement } from './by-placement.ts'
 export type { Placement } from './by-placement.ts'

@@ -109,6 +109,12 @@ describe('an export file', () => {
 
   afterEach(() => replica.stop())
 
+  it('has the pages of all its pins after the import, although it is not sorted', async () => {
+    await importState(pieces(longFile(300), 10_000), replica.consensus)
+    const pages = Object.keys(await dump(replica.datastore, '/ts/')).filter((key) => key.includes('/index/pages/'))
+    expect(pages.length).toBeGreaterThan(1)
+  })
+
   it('produces the same keys and values as a Go import', async () => {
     const file = await readVectorText('state_export.ndjson')
     const count = await importState(pieces(file), replica.consensus)

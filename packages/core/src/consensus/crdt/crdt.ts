@@ -26,7 +26,7 @@ import {
   pinKeyToCid
 } from '../../state/codec/index.ts'
 import { isSamePin } from '../../state/codec/pin.ts'
-import { datastorePinState, pageCompaction, PinIndex, withLabels } from '../../state/index.ts'
+import { compactPages, datastorePinState, pageCompaction, PinIndex, withLabels } from '../../state/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
 import { isSameRetention, keepsAllOf, PERMANENT, retentionOf } from '../../state/retention.ts'
 import type {
@@ -84,6 +84,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   readonly #batcher: Batcher | undefined
   /** Absent: this replica has its pinset. */
   readonly #firstSync: FirstSync | undefined
+  readonly #fillPages: (signal: AbortSignal | undefined) => Promise<void>
   readonly #newCompaction: () => RepeatingTask
   #compaction: RepeatingTask | undefined
   #reconciler: Reconciler | undefined
@@ -111,6 +112,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     const pins = { prefix: current, suffix: '/v' }
     const revision = (): number => this.#commits
     this.state = datastorePinState({ ...pins, index, count, revision })(components)
+    this.#fillPages = async (signal) =>
+      index.pages.hasGaps ? compactPages({ datastore, pins, pages: index.pages }, signal) : undefined
     this.#newCompaction = () => pageCompaction({ datastore, pins, pages: index.pages, count, log: this.#log })
   }
 
@@ -371,6 +374,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   async replaceAll(pins: AsyncIterable<readonly StoredPin[]>, options: ReplaceOptions = {}): Promise<void> {
     if (this.#isStarted) throw new ClusterError('ERR_NOT_SUPPORTED', 'the pinset of a running peer cannot be replaced')
     await this.set.replaceAll(pins, options)
+    // Otherwise, each of the scans that follow a start would read an unsorted file pin by pin.
+    await this.#fillPages(options.signal)
   }
 
   /**

@@ -47,7 +47,7 @@ export const listingMessage: msgpack.MsgpackCodec<ListingMessage> = struct<Listi
 })
 
 /** Statuses of settled pins, indexed by their byte. */
-const STATUSES: readonly TrackerStatus[] = ['pinned', 'unexpectedly_unpinned', 'remote', 'sharded']
+const STATUSES: readonly TrackerStatus[] = ['pinned', 'unexpectedly_unpinned', 'remote', 'sharded', 'pin_queued']
 /** Status byte of a pin that is sent as a msgpack `PinInfo`. */
 const DETAILED = 0xff
 

@@ -38,6 +38,7 @@ export class PageLoader {
   /** Writes of the incomplete page. Others may follow it. */
   flush(): readonly Write[] {
     if (this.#isSorted) this.#endPage()
+    else this.#pages.hasGaps = true
     return this.#writer.take()
   }
 

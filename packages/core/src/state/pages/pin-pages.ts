@@ -11,6 +11,8 @@ const EMPTY = new Uint8Array(0)
  * then every stored page is right for its range of keys, but for the recorded pins.
  */
 export class PinPages {
+  /** Set once this process has loaded pins without making their pages. */
+  hasGaps = false
   readonly #pages: string
   readonly #names: string
   readonly #changes: string

@@ -70,11 +70,16 @@ export function infoOf({ pin, peers: [peer] }: MemberEntry): PinInfo {
   return settledInfo(pin.decode(), peer.source, peer.status)
 }
 
+/** So that the pins of a listing still share one status, which spares decoding them. */
+const queuedStatuses = new WeakMap<SettledStatus, readonly [SettledStatus]>()
+
 /** Reports a pin that the IPFS node lacks as queued, if the peer is about to pin it. */
 export function missingAsQueued(entry: MemberEntry): MemberEntry {
   const [peer] = entry.peers
   if (entry.pin === undefined || peer.info !== undefined || peer.status !== 'unexpectedly_unpinned') return entry
-  return detailedEntry(entry.key, settledInfo(entry.pin.decode(), peer.source, 'pin_queued'))
+  let peers = queuedStatuses.get(peer)
+  if (peers === undefined) queuedStatuses.set(peer, (peers = [{ source: peer.source, status: 'pin_queued' }]))
+  return { key: entry.key, pin: entry.pin, peers }
 }
 
 /** Merges batches of sorted pins with other sorted pins. If both contain a pin, that of the batches is used. */

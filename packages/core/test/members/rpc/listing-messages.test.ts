@@ -117,7 +117,7 @@ describe('messages with settled pins', () => {
   it.each([
     ['fewer times than keys', { ...pin, times: new Uint8Array(7) }, 'truncated'],
     ['fewer statuses than keys', { ...pin, statuses: new Uint8Array(0) }, 'truncated'],
-    ['an invalid status', { ...pin, statuses: Uint8Array.of(4) }, 'invalid status 4'],
+    ['an invalid status', { ...pin, statuses: Uint8Array.of(5) }, 'invalid status 5'],
     ['an invalid key', { ...pin, keys: '"' }, 'invalid key']
   ])('are rejected if they have %s', async (_, message, reason) => {
     expect((await decode(pin)).flat()).toHaveLength(1)

@@ -19,7 +19,7 @@ export async function* paced<T>(source: AsyncIterable<T>, options: AbortOptions)
     if (++count % CHECK_EVERY !== 0) continue
     const taken = performance.now() - since
     if (taken < MAX_TURN) continue
-    await sleep(Math.min(taken, MAX_PAUSE), undefined, { ref: false, ...options })
+    await sleep(Math.min(taken, MAX_PAUSE), undefined, options)
     since = performance.now()
   }
 }

@@ -18,6 +18,18 @@ describe('paced', () => {
     expect(items).toEqual(Array.from({ length: 250 }, (_, n) => n))
   })
 
+  it('keeps the process alive during a pause, so that a command cannot exit halfway', async () => {
+    const timers = (): number => process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length
+    const before = timers()
+    const items = paced(numbers(101), {})
+    for (let n = 0; n < 100; n++) await items.next()
+    work(20)
+    const paused = items.next()
+    for (let n = 0; n < 10; n++) await Promise.resolve()
+    expect(timers()).toBe(before + 1)
+    await paused
+  })
+
   it('yields to other tasks during the list', async () => {
     let turns = 0
     const other = setInterval(() => turns++, 1)
