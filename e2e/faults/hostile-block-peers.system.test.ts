@@ -7,7 +7,6 @@ import { Uint8ArrayList } from 'uint8arraylist'
 import { ResponseBuilder } from '../../packages/ipfs-node/src/exchange/bitswap/message.ts'
 import {
   BLOCKS_PROTOCOL,
-  CLIENT_WANTS,
   MAX_PENDING_WANTS,
   MAX_STREAMS_PER_PEER
 } from '../../packages/ipfs-node/src/exchange/direct/defaults.ts'
@@ -218,7 +217,7 @@ describe('hostile sources', () => {
     await requester.dial(silent.getMultiaddrs())
     let sent = 0
     for (; failures.length === 0; await sleep(50)) client.request(rawBlock(`${sent++}`).cid, never).catch(() => {})
-    expect(sent).toBeLessThan(CLIENT_WANTS)
+    expect(sent).toBeLessThan(MAX_PENDING_WANTS)
   })
 
   it('that keep sending unwanted Bitswap blocks are cut off', async () => {

@@ -3,6 +3,6 @@ import { codeOf } from '../../../packages/ipfs-node/src/errors.ts'
 import { Segment } from '../../../packages/ipfs-node/src/store/segment.ts'
 
 const [directory = ''] = process.argv.slice(2)
-const segment = new Segment(directory, 1)
+const segment = new Segment({ directory, onChange() {}, onUse() {} }, 1)
 await segment.create().catch((err: unknown) => console.log(codeOf(err)))
 await segment.close()

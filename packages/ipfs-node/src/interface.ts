@@ -65,7 +65,7 @@ export interface IpfsNodeInit {
   /**
    * Content to announce to the DHT. Used with the profile `online` only.
    *
-   * @default 'pinned'
+   * @default 'auto'
    */
   announceStrategy?: AnnounceStrategy | undefined
   /**

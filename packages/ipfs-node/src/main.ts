@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { WorkerRegistry } from '@ipfs-cluster/runtime'
+import { heapGrowth, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
 import { SERVE_MODES } from './hosting/interface.ts'
@@ -24,7 +24,8 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --announce MADDR[,…]   addresses to advertise to other nodes (default: same as --swarm)
   --bootstrap MADDR[,…]  nodes to connect to first (default: Bootstrap in the configuration)
   --routers URL[,URL]    delegated routers, or "" for none (default: the public routers)
-  --strategy STRATEGY    content to announce: pinned (all blocks; default), roots or none
+  --strategy STRATEGY    content to announce: pinned (all blocks), roots, none, or auto (default: pinned up to
+                         a million blocks, then roots)
   --storage BYTES        maximum disk space for blocks (default 0: all free space except a reserve)
   --s3 BUCKET/PREFIX     store blocks in S3, with the AWS credentials of the environment; requires --storage
   --s3-endpoint URL      URL of an S3-compatible service (default: Amazon S3)
@@ -52,6 +53,7 @@ async function main(args: string[]): Promise<void> {
   if (init === undefined) return
   const stopping = Promise.withResolvers<string>()
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopping.resolve(signal))
+  heapGrowth.limit()
   const workers = new WorkerRegistry()
   const node = await workers.collect(() => ipfsNode(init))
   parent?.serve(node, workers)

@@ -161,7 +161,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     () => scrubber.stop()
   )
   repair.start()
-  // It reads in the order of the hashes, which would download a range of an object for every block.
+  // It would download the whole bucket every month.
   if (bucket === undefined) scrubber.start()
   watermark.start()
   watchRestore({ ...init, log }, { repo, store, pins, bucket }, cleanups)
@@ -177,7 +177,12 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     collector,
     bucket,
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
-    networkProblems: () => ({ ...problems, ...swarm?.publicNetwork?.problems(), announcing: reprovider?.problem }),
+    networkProblems: () => ({
+      ...problems,
+      ...swarm?.publicNetwork?.problems(),
+      announcing: reprovider?.problem,
+      scrub: scrubber.problem
+    }),
     swarm,
     names: createNames(init, swarm)
   }
@@ -273,7 +278,7 @@ async function startSwarm(
 }
 
 async function startReprovider(
-  { announceStrategy = 'pinned', log }: LoggingInit,
+  { announceStrategy = 'auto', log }: LoggingInit,
   { repo: { database }, blocks, swarm, denylist }: Pick<NodeComponents, 'repo' | 'blocks' | 'swarm' | 'denylist'>,
   cleanups: Cleanups
 ): Promise<Reprovider | undefined> {

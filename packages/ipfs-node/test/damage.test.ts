@@ -50,7 +50,7 @@ describe('a node with a damaged block', () => {
     })
     await until(async () => !(await isListed(node, cid)))
     // The remaining blocks are kept.
-    expect((await node.post('repo/gc')).status).toBe(500)
+    expect(await lines(await node.post('repo/gc'))).toEqual([])
     expect(await add(node)).toBe(cid)
     expect(await isListed(node, cid)).toBe(true)
     expect(await lines(await node.post('pin/verify?verbose=true'))).toEqual([{ Cid: cid, Ok: true }])

@@ -75,12 +75,13 @@ export const ipfsNodeSection = section({
         'in addition to the IPFS distributed hash table (DHT). Applies only to the `online` profile. The routers ' +
         'can see which CIDs the node fetches. Use `[]` to disable them.'
     }),
-    announce_strategy: option(choice(['pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {
-      default: 'pinned',
+    announce_strategy: option(choice(['auto', 'pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {
+      default: 'auto',
       failure: (reason) => reason,
       doc:
         'Selects the CIDs that the node announces to the DHT. Applies only to the `online` profile. Use `pinned` ' +
-        'for every pinned block, `roots` for root CIDs only, or `none` to disable announcements.'
+        'for every pinned block, `roots` for root CIDs only, or `none` to disable announcements. `auto` is ' +
+        '`pinned` while the node has at most a million blocks, and `roots` beyond.'
     }),
     profile: option<(typeof IPFS_NODE_PROFILES)[number]>(choice(IPFS_NODE_PROFILES, 'ipfs_node.profile is invalid'), {
       default: 'online',

@@ -23,3 +23,8 @@ export const BATCHES_PER_COLLECTION = 10
 /** Milliseconds to find the DHT servers of a region, and to send a batch to one of them. */
 export const LOOKUP_TIMEOUT = 120_000
 export const SEND_TIMEOUT = 60_000
+
+/** Stored blocks up to which the strategy `auto` announces all of them. Each takes 20 messages in every renewal. */
+export const MAX_AUTO_BLOCKS = 1_000_000
+/** Blocks that are tracked so that they are announced only once, at about 20 bytes each. */
+export const MAX_TRACKED_BLOCKS = 1_000_000

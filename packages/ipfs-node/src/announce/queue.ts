@@ -24,7 +24,7 @@ export interface QueuedRecord {
 
 /**
  * The rows that queue the record for a block of a pin; none if its CID contains the block. Rows are sorted by Kademlia
- * key, so records for the same DHT servers are adjacent. Each pin has its own row for a shared block, so that unpinning
+ * key, so records for the same DHT servers are adjacent. Each new pin has its own row for a shared block, so that unpinning
  * one keeps the record for the others.
  */
 export function recordRows(queue: QueueName, { multihash }: CID, root: CID): Extract<Change, { type: 'put' }>[] {

@@ -4,6 +4,7 @@ import type { Denylist } from '@ipfs-cluster/denylist'
 import { collectGarbage, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
+import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { Blocks } from '../dag/blocks.ts'
 import { messageOf } from '../errors.ts'
 import { cidsToProvide } from '../pins/coded-blocks.ts'
@@ -15,6 +16,8 @@ import {
   BATCHES_PER_COLLECTION,
   BATCHES_PER_LOOKUP,
   LANE_BITS,
+  MAX_AUTO_BLOCKS,
+  MAX_TRACKED_BLOCKS,
   MIN_SAMPLE_TIME,
   POLL_INTERVAL,
   RECORD_LIFETIME,
@@ -26,6 +29,7 @@ import { regionAround } from './key-space.ts'
 import type { Neighborhood, ProviderRecords } from './provider-records.ts'
 import type { QueuedRecord, QueueName } from './queue.ts'
 import { readRecords, recordRows } from './queue.ts'
+import type { AnnounceStrategy } from '../repo/config.ts'
 
 export interface ReproviderComponents {
   database: Database
@@ -37,7 +41,7 @@ export interface ReproviderComponents {
   log(message: string): void
 }
 
-type Strategy = 'roots' | 'pinned'
+type Strategy = Exclude<AnnounceStrategy, 'none'>
 
 /** Progress of the renewal of all records, which survives a restart. Times are Unix milliseconds. */
 interface Renewal {
@@ -77,9 +81,10 @@ export class Reprovider implements Startable {
   #dueLanes = new Set(LANES)
   /** Error messages of the tasks whose last run has failed. */
   readonly #errors = new Map<RepeatingTask, string>()
+  /** Multihashes that were announced since the start of the renewal, which new pins need not queue again. */
+  #announced = new FingerprintSet()
   #batches = 0
 
-  /** @param strategy - `roots` announces the root of each pin, `pinned` all of its blocks */
   constructor(components: ReproviderComponents, strategy: Strategy) {
     this.#components = components
     this.#strategy = strategy
@@ -183,14 +188,20 @@ export class Reprovider implements Startable {
     }
   }
 
-  #hasInnerBlocks(root: CID, mode: PinMode): boolean {
-    return this.#strategy === 'pinned' && mode === 'recursive' && canLink(root.code)
+  get #announcesAll(): boolean {
+    if (this.#strategy !== 'auto') return this.#strategy === 'pinned'
+    return this.#components.blocks.store.segments.totals().count <= MAX_AUTO_BLOCKS
   }
 
-  /** The blocks below the root of a pin that the strategy announces. */
-  async *#innerBlocks(root: CID, mode: PinMode, signal: AbortSignal): AsyncGenerator<CID> {
-    if (!this.#hasInnerBlocks(root, mode)) return
-    for await (const cid of walkDepthFirst(this.#components.blocks, root, { offline: true, signal, onMissing() {} })) {
+  #hasInnerBlocks(root: CID, mode: PinMode): boolean {
+    return this.#announcesAll && mode === 'recursive' && canLink(root.code)
+  }
+
+  /** The blocks below the root of a pin that the strategy announces. @param seen - subtrees to skip */
+  async *#innerBlocks(root: CID, mode: PinMode, signal: AbortSignal, seen?: FingerprintSet): AsyncGenerator<CID> {
+    const { blocks, denylist } = this.#components
+    if (!this.#hasInnerBlocks(root, mode) || denylist.deniesMultihash(root.multihash.bytes)) return
+    for await (const cid of walkDepthFirst(blocks, root, { offline: true, signal, seen, onMissing() {} })) {
       if (!cid.equals(root)) yield cid
     }
   }
@@ -207,7 +218,7 @@ export class Reprovider implements Startable {
       signal.throwIfAborted()
       const root = CID.decode(key.subarray(ANNOUNCE_PREFIXES.pins.length))
       for await (const cid of this.#innerBlocks(root, 'recursive', signal)) {
-        changes.push(...recordRows('blocks', cid, root))
+        if (!this.#announced.has(cid.multihash.bytes)) changes.push(...recordRows('blocks', cid, root))
         await flush(BATCH_SIZE)
       }
       changes.push({ type: 'del', key })
@@ -223,10 +234,18 @@ export class Reprovider implements Startable {
     if (phase === 'sending') return this.#finishIfSent()
     // The absolute value, as the clock may have been set back.
     const isDue = Math.abs(Date.now() - startedAt) >= RENEWAL_INTERVAL
-    if (phase === 'done' && isDue) this.#renewal = newRenewal(this.#strategy, renewedAt)
+    if (phase === 'done' && isDue) {
+      this.#renewal = newRenewal(this.#strategy, renewedAt)
+      this.#announced = new FingerprintSet()
+    }
     if (this.#renewal.phase !== 'scanning' || !this.#components.canAnnounce()) return
     // An abandoned renewal leaves rows, possibly of another strategy.
     if (this.#renewal.cursor === '') await database.clear(ANNOUNCE_PREFIXES.renewal)
+    if (this.#strategy === 'auto' && !this.#announcesAll) {
+      this.#components.log(
+        `announcing only the roots of pins, because the node has more than ${MAX_AUTO_BLOCKS} blocks`
+      )
+    }
     await this.#scanPins(signal)
     // Counted afterwards, as a scan that was interrupted within a pin writes some rows twice.
     const queued = await database.count(ANNOUNCE_PREFIXES.renewal)
@@ -246,6 +265,7 @@ export class Reprovider implements Startable {
     const { database, blocks } = this.#components
     const changes: Change[] = []
     let { cursor } = this.#renewal
+    let seen = new FingerprintSet()
     const flush = async (limit: number): Promise<void> => {
       if (changes.length < limit) return
       await this.#save(changes.splice(0), { cursor })
@@ -256,7 +276,8 @@ export class Reprovider implements Startable {
       const mode = PIN_PREFIXES.direct.equals(key.subarray(0, length)) ? 'direct' : 'recursive'
       const root = CID.decode(key.subarray(length))
       for (const cid of await cidsToProvide(blocks, root)) changes.push(...recordRows('renewal', cid, root))
-      for await (const cid of this.#innerBlocks(root, mode, signal)) {
+      if (seen.size > MAX_TRACKED_BLOCKS) seen = new FingerprintSet()
+      for await (const cid of this.#innerBlocks(root, mode, signal, seen)) {
         changes.push(...recordRows('renewal', cid, root))
         await flush(BATCH_SIZE)
       }
@@ -317,11 +338,12 @@ export class Reprovider implements Startable {
 
   async #sendBatch(batch: readonly QueuedRecord[], servers: Neighborhood, signal: AbortSignal): Promise<void> {
     const pinned = batch
-      .filter((record) => this.#isPinned(record) && !this.#isDenied(record))
+      .filter((record) => this.#isNeeded(record) && !this.#isDenied(record))
       .map(({ multihash }) => multihash)
     // The rows of a block that several pins share are adjacent.
     const wanted = pinned.filter((multihash, n) => Buffer.compare(multihash, pinned[n - 1] ?? Buffer.of()) !== 0)
     if (wanted.length > 0) await servers.send(wanted, signal)
+    if (this.#announced.size < MAX_TRACKED_BLOCKS) for (const multihash of wanted) this.#announced.add(multihash)
     const renewed = batch.filter(({ queue }) => queue === 'renewal').length
     this.#renewal.sent += renewed
     await this.#save(
@@ -335,8 +357,11 @@ export class Reprovider implements Startable {
     return [multihash, root.multihash.bytes].some((each) => this.#components.denylist.deniesMultihash(each))
   }
 
-  #isPinned({ root }: QueuedRecord): boolean {
-    const { database } = this.#components
+  #isNeeded({ queue, root, multihash }: QueuedRecord): boolean {
+    const { database, blocks } = this.#components
+    // A renewal queues a shared block only for the first of its pins, and the others may remain.
+    const mayBeShared = queue === 'renewal' && Buffer.compare(multihash, root.multihash.bytes) !== 0
+    if (mayBeShared && blocks.store.locate(multihash) !== undefined) return true
     return (database.get(pinKey(root, 'recursive')) ?? database.get(pinKey(root, 'direct'))) !== undefined
   }
 }

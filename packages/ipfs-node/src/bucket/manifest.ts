@@ -1,5 +1,6 @@
 /** A manifest lists the blocks of an object. For the format, see docs/decisions/0072-blocks-in-s3.md. */
 import { createHash } from 'node:crypto'
+import { isPbLeaf } from '@ipfs-cluster/dag/read'
 import type { BlockStore } from '../store/block-store.ts'
 import type { ListedBlock } from '../store/remote.ts'
 import { scanSegment } from '../store/scan.ts'
@@ -8,14 +9,7 @@ import type { Segment } from '../store/segment.ts'
 
 /** Size of the fixed fields of an entry, in bytes. */
 const FIXED_SIZE = 10
-/** The first bytes of large blocks are listed, so that DAG walks recognize leaves without downloading them. */
-const HEAD = { size: 16, minBlockSize: 16 << 10 }
 const NAME = /^(\d{8,9})-(\d{1,9})-([\da-f]{32})$/
-
-export interface ManifestEntry extends ListedBlock {
-  /** Empty for a small block. */
-  head: Buffer
-}
 
 /** Lists the intact blocks of a retired segment. The store marks the others as lost. */
 export async function buildManifest(store: BlockStore, segment: Segment): Promise<Buffer> {
@@ -38,25 +32,23 @@ export async function buildManifest(store: BlockStore, segment: Segment): Promis
 }
 
 function encodeEntry({ multihash, offset, bytes }: ScannedBlock): Buffer {
-  const head = bytes.subarray(0, bytes.length < HEAD.minBlockSize ? 0 : HEAD.size)
   const fixed = Buffer.allocUnsafe(FIXED_SIZE)
   fixed.writeUInt32BE(offset, 0)
   fixed.writeUInt32BE(bytes.length, 4)
   fixed.writeUInt8(multihash.length, 8)
-  fixed.writeUInt8(head.length, 9)
-  return Buffer.concat([fixed, multihash, head])
+  fixed.writeUInt8(isPbLeaf(bytes) ? 1 : 0, 9)
+  return Buffer.concat([fixed, multihash])
 }
 
 /** Decodes a manifest that has passed {@link isManifestOf}. */
-export function* decodeManifest(manifest: Buffer): Generator<ManifestEntry> {
+export function* decodeManifest(manifest: Buffer): Generator<ListedBlock> {
   for (let start = 0; start < manifest.length;) {
-    const headStart = start + FIXED_SIZE + manifest.readUInt8(start + 8)
-    const end = headStart + manifest.readUInt8(start + 9)
+    const end = start + FIXED_SIZE + manifest.readUInt8(start + 8)
     yield {
       offset: manifest.readUInt32BE(start),
       length: manifest.readUInt32BE(start + 4),
-      multihash: manifest.subarray(start + FIXED_SIZE, headStart),
-      head: manifest.subarray(headStart, end)
+      multihash: manifest.subarray(start + FIXED_SIZE, end),
+      isLeaf: manifest.readUInt8(start + 9) === 1
     }
     start = end
   }

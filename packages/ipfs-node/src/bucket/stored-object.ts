@@ -3,13 +3,11 @@ import { join } from 'node:path'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
-import type { Change, Database } from '../store/database.ts'
+import type { Database } from '../store/database.ts'
 import { writeDurably } from '../store/files.ts'
-import type { RemoteObject, StoreReadOptions } from '../store/remote.ts'
-import { headKey, headPrefix } from '../store/rows.ts'
+import type { ListedBlock, RemoteObject, StoreReadOptions } from '../store/remote.ts'
 import type { Bucket } from './interface.ts'
 import { decodeManifest, isManifestOf, parseObjectName } from './manifest.ts'
-import type { ManifestEntry } from './manifest.ts'
 import type { RangeCache } from './range-cache.ts'
 
 /** State that all objects of a node share. */
@@ -63,12 +61,8 @@ export class StoredObject implements RemoteObject {
     this.#inventory.cache.invalidate(`${this.name}.car`, offset, length)
   }
 
-  head(offset: number): Uint8Array | undefined {
-    return this.#inventory.database.get(headKey(this.name, offset))
-  }
-
   /** @throws BucketError if neither the disk nor the bucket has the intact manifest */
-  async blocks(): Promise<Iterable<ManifestEntry>> {
+  async blocks(): Promise<Iterable<ListedBlock>> {
     const path = this.#pathOf(this.#inventory.loose.has(this.name) ? 'loose' : 'live')
     const local = await readFile(path).catch(() => Buffer.alloc(0))
     return decodeManifest(isManifestOf(this.name, local) ? local : await this.#downloadManifest())
@@ -81,7 +75,6 @@ export class StoredObject implements RemoteObject {
     loose.set(this.name, this)
     await bucket.put(`${this.name}.car`, bytes, options)
     await bucket.put(`${this.name}.idx`, manifest, options)
-    await this.#saveHeads(manifest)
   }
 
   /** Makes an uploaded object live, and caches `file`, which may then be deleted. */
@@ -97,7 +90,6 @@ export class StoredObject implements RemoteObject {
   /** Makes an object live that was found in the bucket. */
   async restore(): Promise<void> {
     const manifest = await this.#downloadManifest()
-    await this.#saveHeads(manifest)
     await writeDurably(this.path, manifest)
     this.#inventory.live.set(this.#id, this)
   }
@@ -113,12 +105,11 @@ export class StoredObject implements RemoteObject {
 
   /** Deletes a loose object. The manifest goes first, so that a restore never lists blocks that do not exist. */
   async delete(options: AbortOptions): Promise<void> {
-    const { bucket, database, live } = this.#inventory
+    const { bucket, live } = this.#inventory
     // A snapshot of a repo restores an object that the original has uploaded, and then uploads the same segment itself.
     if (!live.values().some(({ name }) => name === this.name)) {
       await bucket.delete(`${this.name}.idx`, options)
       await bucket.delete(`${this.name}.car`, options)
-      await database.clear(headPrefix(this.name))
     }
     await this.forget()
   }
@@ -138,14 +129,6 @@ export class StoredObject implements RemoteObject {
     const manifest = await bucket.get(`${this.name}.idx`, { length: 2 * this.size })
     if (manifest !== undefined && isManifestOf(this.name, manifest)) return manifest
     throw new BucketError('damaged', `${bucket.url}/${this.name}.idx is corrupt or missing`)
-  }
-
-  async #saveHeads(manifest: Buffer): Promise<void> {
-    const changes: Change[] = []
-    for (const { offset, head } of decodeManifest(manifest)) {
-      if (head.length > 0) changes.push({ type: 'put', key: headKey(this.name, offset), value: head })
-    }
-    await this.#inventory.database.write(changes)
   }
 
   #pathOf(state: 'live' | 'loose'): string {

@@ -14,7 +14,7 @@ export function allowedBlocks(blocks: Blocks, denylist: Denylist): DagBlocks {
     get: async (cid, options) => blocks.get(allowed(cid), options),
     getCached: async (cid, options) => blocks.getCached(allowed(cid), options),
     ensure: async (cid, options) => blocks.ensure(allowed(cid), options),
-    head: async (cid, bytes) => blocks.head(allowed(cid), bytes),
+    leafSize: async (cid) => blocks.leafSize(allowed(cid)),
     checkPath(cid, path) {
       if (denylist.denies(cid, path)) throw new DeniedError(`/ipfs/${cid.toString()}/${path}`)
     }

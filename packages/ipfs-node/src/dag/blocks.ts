@@ -2,20 +2,12 @@ import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { DenylistFiles } from '@ipfs-cluster/denylist'
-import { hedge, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, hedge, withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
-import {
-  BlockNotFoundError,
-  BucketError,
-  codeOf,
-  DeniedError,
-  ignoreBucketError,
-  KuboError,
-  messageOf
-} from '../errors.ts'
+import { BlockNotFoundError, BucketError, codeOf, DeniedError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { assertDigestSize } from './hashes.ts'
 
@@ -40,6 +32,8 @@ export interface BlocksComponents {
 const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
 /** Concurrent reads from the disk. Each takes twice the memory of its block, which no request is charged for yet. */
 const MAX_DISK_READS = 32
+/** Bytes of fetched blocks that may wait for the disk: the windows of the default number of concurrent pins. */
+const MAX_WRITE_BACKLOG = 160 << 20
 /** Milliseconds for other nodes to send a block that the bucket does not return. */
 const FALLBACK_TIMEOUT = 15_000
 /** Milliseconds after which a read also uses `fetchThroughPeer`. */
@@ -62,6 +56,9 @@ export class Blocks implements DagBlocks {
   readonly #swarm: BlocksComponents['swarm']
   readonly #cache = new LRUCache<string, Uint8Array>({ ...CACHE, sizeCalculation: (bytes) => bytes.length + 1 })
   readonly #diskReads = pLimit(MAX_DISK_READS)
+  /** Running writes of fetched blocks, and their size. */
+  readonly #fetchedWrites = new Set<Promise<void>>()
+  #backlogBytes = 0
 
   /** @param watermark - percentage of the capacity above which garbage is collected */
   constructor(components: BlocksComponents, watermark: number = DEFAULT_GC_WATERMARK) {
@@ -133,12 +130,9 @@ export class Blocks implements DagBlocks {
     return cid.multihash.code === IDENTITY || this.store.has(cid.multihash.bytes)
   }
 
-  async head(cid: CID, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined> {
+  async leafSize(cid: CID): Promise<number | undefined> {
     checkDigest(cid)
-    const { code, digest } = cid.multihash
-    if (code === IDENTITY) return { head: digest.subarray(0, bytes), size: digest.length }
-    // A walk then reads the whole block, which other nodes can supply.
-    return this.store.head(cid.multihash.bytes, bytes).catch(ignoreBucketError)
+    return this.store.leafSize(cid.multihash.bytes)
   }
 
   /** Stores a block, whose bytes must match the CID, and sends it to peers that want it. */
@@ -184,15 +178,36 @@ export class Blocks implements DagBlocks {
     return bytes
   }
 
+  /** The window of a pin is only an estimate. If blocks pile up before a slow disk, further ones are fetched again later. */
   async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {
-    const bytes = await this.#fetch(cid, options).catch(async (err: unknown) => {
+    for (;;) {
+      const stored = await this.#fetchForPin(cid, options).then((bytes) => this.#putIfSpare(cid, bytes))
+      if (stored !== undefined) return stored
+      await abortable(Promise.allSettled(this.#fetchedWrites), options)
+    }
+  }
+
+  async #putIfSpare(cid: CID, bytes: Uint8Array): Promise<Uint8Array | undefined> {
+    if (this.#backlogBytes > MAX_WRITE_BACKLOG) return undefined
+    const write = this.put(cid, bytes)
+    this.#fetchedWrites.add(write)
+    this.#backlogBytes += bytes.length
+    try {
+      await write
+      return bytes
+    } finally {
+      this.#fetchedWrites.delete(write)
+      this.#backlogBytes -= bytes.length
+    }
+  }
+
+  #fetchForPin(cid: CID, options: ReadOptions): Promise<Uint8Array> {
+    return this.#fetch(cid, options).catch(async (err: unknown) => {
       if (!(err instanceof DeniedError) || this.#denylist?.deniesLocally(cid.multihash.bytes) === true) throw err
       const replica = await this.#swarm?.fetchFromCluster(cid, options.signal ?? new AbortController().signal)
       if (replica === undefined) throw err
       return replica
     })
-    await this.put(cid, bytes)
-    return bytes
   }
 
   async #fetchAndCache(cid: CID, options: ReadOptions): Promise<Uint8Array> {

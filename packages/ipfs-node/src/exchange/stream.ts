@@ -1,5 +1,5 @@
 import { FrameReader, someSent } from '@ipfs-cluster/p2p'
-import { toError } from '@ipfs-cluster/runtime'
+import { heapGrowth, toError } from '@ipfs-cluster/runtime'
 import type { Stream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import type { MemoryAccount } from './stream-memory.ts'
@@ -24,6 +24,7 @@ export function readMessages(stream: Stream, { maxSize, onMessage, onInvalid, me
   stream.addEventListener('close', () => memory?.release(stream))
   stream.addEventListener('message', ({ data }) => {
     if (stream.status !== 'open') return
+    heapGrowth.onBlocks(data.byteLength)
     try {
       for (const chunk of data instanceof Uint8Array ? [data] : data) {
         for (const message of frames.messages(chunk)) {
@@ -41,6 +42,7 @@ export function readMessages(stream: Stream, { maxSize, onMessage, onInvalid, me
 
 /** Sends, and waits while more than `maxUnsent` bytes are unsent. @throws Error if the stream breaks */
 export async function sendAndWait(stream: Stream, bytes: Uint8ArrayList, maxUnsent: number): Promise<void> {
+  heapGrowth.onBlocks(bytes.byteLength)
   stream.send(bytes)
   while (stream.writeBufferLength > maxUnsent) await sendSome(stream)
 }
@@ -52,6 +54,7 @@ export async function sendAndWait(stream: Stream, bytes: Uint8ArrayList, maxUnse
  * @throws Error if the stream breaks
  */
 export async function sendAll(stream: Stream, bytes: Uint8ArrayList): Promise<void> {
+  heapGrowth.onBlocks(bytes.byteLength)
   stream.send(bytes)
   while (stream.writeBufferLength > 0 || stream.writableNeedsDrain) await sendSome(stream)
 }

@@ -30,6 +30,7 @@ import { Recovery } from './recovery.ts'
 import { Reputation } from './reputation.ts'
 import type { FetchFirst } from './shared-wants.ts'
 import { BandwidthLimiter } from './bandwidth-limiter.ts'
+import { Transfers } from './transfers.ts'
 
 export interface SwarmInit extends HostAddresses {
   profile: Exclude<Profile, 'offline'>
@@ -78,6 +79,7 @@ export interface PeerDetails {
 /** The libp2p host of the node, and the block exchanges on it. */
 export class Swarm {
   readonly exchange: BitswapExchange
+  readonly transfers: Transfers
   readonly #members: Members
   /** Absent unless the profile is `online`. */
   readonly publicNetwork: PublicNetwork | undefined
@@ -109,6 +111,7 @@ export class Swarm {
       rebuild: rebuildBlock,
       log: logLimit
     })
+    this.transfers = new Transfers(libp2p)
     this.#direct = direct
     this.#recovery = recovery
     this.#download = download
@@ -139,7 +142,14 @@ export class Swarm {
       run: async () => this.#closeSurplus(init.profile === 'private' && init.swarmKey === undefined),
       onError: (err) => log(`cannot close connections: ${messageOf(err)}`)
     })
-    this.#services = [direct, this.exchange, bootstrapper, connections, ...(publicNetwork ? [publicNetwork] : [])]
+    this.#services = [
+      direct,
+      this.exchange,
+      this.transfers,
+      bootstrapper,
+      connections,
+      ...(publicNetwork ? [publicNetwork] : [])
+    ]
   }
 
   /** @throws StartError if it cannot listen */

@@ -50,7 +50,8 @@ export async function sendReply(
   if (content instanceof Uint8Array) head['Content-Length'] = content.length
   if (content !== undefined && response.req.method !== 'HEAD') {
     // Otherwise, the buffers of a download cause a full garbage collection every 20 MiB.
-    for await (const chunk of content instanceof Uint8Array ? [content] : heapGrowth.receiving(content)) {
+    for await (const chunk of content instanceof Uint8Array ? [content] : content) {
+      heapGrowth.onBlocks(chunk.length)
       signal?.throwIfAborted()
       if (!response.headersSent) response.writeHead(status, head)
       for (let at = 0; at < chunk.length; at += MAX_WRITE) {

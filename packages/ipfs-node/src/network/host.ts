@@ -79,6 +79,8 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       transports: [tcp(), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
       streamMuxers: [guardYamux(yamux())],
+      // On a slow link, a ping waits behind the blocks of uploads, which a lost connection would fail.
+      connectionMonitor: { pingTimeout: { minTimeout: 20_000 } },
       connectionManager: {
         maxConnections: MAX_CONNECTIONS,
         maxIncomingPendingConnections: MAX_HANDSHAKES,

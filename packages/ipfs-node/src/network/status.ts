@@ -8,6 +8,8 @@ export interface NetworkProblems {
   address?: string
   /** Provider records expire before they are renewed. */
   announcing?: string
+  /** Stored blocks are verified less often than once a month. */
+  scrub?: string
   /** `swarm.key` cannot be used, so the node makes no connections. */
   swarmKey?: string
 }

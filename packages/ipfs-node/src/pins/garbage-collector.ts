@@ -1,4 +1,5 @@
-import { walk } from '@ipfs-cluster/dag/read'
+import { DAG_PB } from '@ipfs-cluster/dag'
+import { canLink, walk } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
@@ -39,7 +40,7 @@ export interface GarbageCollectorComponents {
 
 /**
  * Marks the blocks of all pins, removes the others, and frees their disk space. Reads, adds and pins continue meanwhile.
- * Nothing is removed if a pinned DAG is incomplete.
+ * Nothing is removed if a pinned DAG lacks a block that may have links.
  */
 export class GarbageCollector {
   readonly #components: GarbageCollectorComponents
@@ -123,6 +124,9 @@ class Collection {
       batch = []
     }
     yield* await this.#remove(batch)
+    await this.#components.blocks.store.pruneLostLeaves(
+      (multihash) => this.#marks.isKept(multihash) || this.#components.leases.protects(multihash)
+    )
   }
 
   async #markPins(): Promise<void> {
@@ -131,9 +135,15 @@ class Collection {
     for await (const { cid } of pins.list('recursive')) {
       await this.#markDag(cid, (missing, err) => {
         skipMissing(missing, err)
-        this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
+        // A repair may store the leaf again before the end of the collection.
+        if (this.#isLeaf(missing)) this.#marks.keep(missing.multihash.bytes)
+        else this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
       })
     }
+  }
+
+  #isLeaf({ code, multihash }: CID): boolean {
+    return !canLink(code) || (code === DAG_PB && this.#components.blocks.store.isLostLeaf(multihash.bytes))
   }
 
   async #markUnpinned(): Promise<void> {

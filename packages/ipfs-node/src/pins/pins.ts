@@ -28,6 +28,8 @@ export interface PinEntry {
 
 export interface PinOptions extends ReadOptions {
   name?: string
+  /** A recursive pin whose subtrees need not be checked again. @default none */
+  base?: CID | undefined
   /** Called for each block that was found, with the bytes that were found since the previous call. */
   onProgress?: (bytes: number) => void
 }
@@ -76,7 +78,12 @@ export class Pins {
       lease.protect(root.multihash.bytes)
       await this.#blocks.ensure(root, options)
     } else {
-      await this.#fetch(root, lease, options)
+      const base = (await this.#isComplete(options.base)) ? options.base : undefined
+      if (base !== undefined) lease.protectDag(base)
+      await this.#fetch(root, lease, { ...options, base })
+      // The base may have been removed or damaged meanwhile.
+      if (base !== undefined && !(await this.#isComplete(base)))
+        await this.#fetch(root, lease, { ...options, base: undefined })
     }
     await this.record(root, mode, options.name)
     this.#blocks.store.recent.onPinned(lease.blocks)
@@ -120,12 +127,12 @@ export class Pins {
     return keys.values().map((key) => CID.decode(Buffer.from(key, 'latin1')))
   }
 
-  /** Pins `to` with the name of `from`. @param options.unpin - also removes the pin of `from` */
+  /** Pins `to` with the name of `from`, and skips what both share. @param options.unpin - also removes the pin of `from` */
   async update(from: CID, to: CID, options: ReadOptions & { unpin: boolean }): Promise<void> {
     const old = await this.find(from, 'recursive')
     if (old === undefined) throw new KuboError("'from' cid was not recursively pinned already")
     if (from.equals(to)) return
-    await this.add(to, 'recursive', { ...options, name: old.name })
+    await this.add(to, 'recursive', { ...options, name: old.name, base: from })
     if (options.unpin) await this.remove(from, { recursive: true })
   }
 
@@ -158,6 +165,12 @@ export class Pins {
     } finally {
       this.#changed = undefined
     }
+  }
+
+  async #isComplete(root: CID | undefined): Promise<boolean> {
+    // In this order, because a loss is cleared after its pins are marked.
+    if (root === undefined || (await this.#blocks.store.hasLost())) return false
+    return (await this.find(root, 'recursive'))?.isIncomplete === false
   }
 
   /** Further rows that are written and deleted with a pin. */

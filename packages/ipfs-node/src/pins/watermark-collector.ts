@@ -171,7 +171,7 @@ export class WatermarkCollector implements Startable {
     const { segments } = this.#components.store
     const percent = refused > 0 ? Math.min(this.#watermark, MAX_USAGE_AFTER_REFUSAL) : this.#watermark
     const allowed = Math.floor(((await segments.capacity()) * percent) / 100)
-    const waste = total === 'size' ? 0 : segments.all().reduce((sum, { wasted }) => sum + wasted, 0)
+    const waste = total === 'size' ? 0 : segments.wasted
     return segments.totals().size - waste + refused - allowed
   }
 

@@ -9,10 +9,13 @@ export type Profile = 'offline' | 'loopback' | 'private' | 'online'
 
 export const PROFILES: readonly Profile[] = ['offline', 'loopback', 'private', 'online']
 
-/** Content that an `online` node announces to the DHT: every block of its pins, only their roots, or nothing. */
-export type AnnounceStrategy = 'pinned' | 'roots' | 'none'
+/**
+ * Content that an `online` node announces to the DHT: every block of its pins, only their roots, or nothing. `auto` is
+ * `pinned` up to a million blocks, and `roots` beyond.
+ */
+export type AnnounceStrategy = 'auto' | 'pinned' | 'roots' | 'none'
 
-export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['pinned', 'roots', 'none']
+export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['auto', 'pinned', 'roots', 'none']
 
 /** Contents of the file `config`. Keys that Kubo has, too, have the same meaning. */
 export interface NodeConfig {

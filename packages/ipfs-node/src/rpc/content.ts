@@ -81,6 +81,6 @@ function dagBlocks(blocks: BlockReader): DagBlocks {
     get: (cid, options) => blocks.get(cid, options),
     ensure: async (cid, options) => (await blocks.get(cid, options)).length,
     checkPath: (cid, path) => blocks.checkPath?.(cid, path),
-    head: async () => undefined
+    leafSize: async () => undefined
   }
 }

@@ -13,6 +13,9 @@ import { Reply } from './reply.ts'
 /** Prefix of the paths of all commands. */
 export const PREFIX = '/api/v0/'
 
+/** Shared, as every response ends with it, and a stack costs as much as a small command. */
+const CANCELED = new KuboError('context canceled')
+
 /** Commands by their paths below {@link PREFIX}. */
 export type Commands<C> = Readonly<Record<string, Command<C>>>
 
@@ -75,7 +78,7 @@ async function respond<C extends RequestContext>(
     return
   }
   const disconnected = new AbortController()
-  response.once('close', () => disconnected.abort(new KuboError('context canceled')))
+  response.once('close', () => disconnected.abort(CANCELED))
   const end = signal === undefined ? disconnected.signal : AbortSignal.any([disconnected.signal, signal])
   let context: RequestContext
   try {

@@ -1,3 +1,5 @@
+import { isPbLeaf } from '@ipfs-cluster/dag/read'
+import inBatches from 'it-batch'
 import { isBlockAsync, rawCid } from '../dag/hashes.ts'
 import { GC_GRACE_PERIOD } from '../defaults.ts'
 import { BucketError, codeOf } from '../errors.ts'
@@ -13,8 +15,10 @@ import {
   decodeLocation,
   encodeLocation,
   isSameLocation,
+  LOST_LEAF_PREFIX,
   LOST_PREFIX,
   lostKey,
+  lostLeafKey,
   multihashOfKey,
   segmentKey
 } from './rows.ts'
@@ -162,20 +166,11 @@ export class BlockStore {
     return found !== undefined && !(found instanceof Uint8Array)
   }
 
-  /** Reads the first bytes of a block, without verifying them, and the size of the block. */
-  async head(multihash: Uint8Array, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined> {
+  /** Size of a stored block that has no links as dag-pb, in bytes; undefined for other blocks. Reads only the index. */
+  async leafSize(multihash: Uint8Array): Promise<number | undefined> {
     const found = await this.#find(multihash)
-    if (found === undefined) return undefined
-    if (found instanceof Uint8Array) return { head: found.slice(0, bytes), size: found.length }
-    const object = this.#objectAt(found)
-    if (object !== undefined) {
-      // Unverified bytes from a bucket could make garbage collection take a block with links for a leaf.
-      const listed = object.head(found.offset) ?? new Uint8Array(0)
-      const start = listed.length >= bytes ? listed : await this.get(multihash)
-      return start && { head: start.subarray(0, bytes), size: found.length }
-    }
-    const head = await this.#readAt({ ...found, length: Math.min(bytes, found.length) })
-    return { head: head ?? new Uint8Array(0), size: found.length }
+    const isLeaf = found instanceof Uint8Array ? isPbLeaf(found) : found?.isLeaf === true
+    return isLeaf ? found?.length : undefined
   }
 
   /** Size of a block in bytes, undefined if it is not stored. */
@@ -225,6 +220,12 @@ export class BlockStore {
     if (batch.length > 0) yield batch
   }
 
+  /** True while blocks are {@link lost} whose pins may not be marked as incomplete yet. */
+  async hasLost(): Promise<boolean> {
+    for await (const _ of this.lost()) return true
+    return false
+  }
+
   /** Calls `listener` when more blocks are lost. There can be one listener. */
   onLost(listener: () => void): void {
     this.#onLost = listener
@@ -233,6 +234,23 @@ export class BlockStore {
   /** Removes blocks from the list of {@link lost} ones. */
   async clearLost(multihashes: readonly Uint8Array[]): Promise<void> {
     await this.#database.write(multihashes.map((multihash) => ({ type: 'del', key: lostKey(multihash) })))
+  }
+
+  /** True if a block had no links as dag-pb when it was lost. */
+  isLostLeaf(multihash: Uint8Array): boolean {
+    return this.#database.get(lostLeafKey(multihash)) !== undefined
+  }
+
+  /** Forgets the lost leaves that are stored again, or for which `isNeeded` returns false. */
+  async pruneLostLeaves(isNeeded: (multihash: Uint8Array) => boolean): Promise<void> {
+    // Otherwise, a block could be lost again between the check and the deletion.
+    using _lock = await this.#indexLock.lock()
+    for await (const rows of inBatches(this.#database.entries(LOST_LEAF_PREFIX), INDEX_BATCH)) {
+      const unused = rows
+        .map(([key]) => multihashOfKey(key))
+        .filter((multihash) => !isNeeded(multihash) || this.#lookup(multihash) !== undefined)
+      if (unused.length > 0) await this.#database.write(unused.map((each) => ({ type: 'del', key: lostLeafKey(each) })))
+    }
   }
 
   /** Location of an indexed block. */
@@ -407,8 +425,9 @@ export class BlockStore {
     await segment.write(buffers, position)
     segment.size = position + total
     batch.forEach((pending, i) => {
-      const length = pending.data?.length ?? 0
-      pending.location = { segment: segment.id, offset: position + (starts[i] ?? 0), length }
+      const { data = new Uint8Array(0) } = pending
+      const { length } = data
+      pending.location = { segment: segment.id, offset: position + (starts[i] ?? 0), length, isLeaf: isPbLeaf(data) }
       pending.data = undefined
       this.#unflushedBytes += length
     })
@@ -443,9 +462,9 @@ export class BlockStore {
     const isRescan = segment.needsRescan
     segment.needsRescan = false
     if (isRescan) totals.touch(segment)
-    for await (const { multihash, offset, length } of blocksOf(segment, isRescan ? undefined : segment.row.size)) {
-      const location = { segment: segment.id, offset, length }
-      if (offset < segment.row.size && isSameLocation(location, this.#lookup(multihash))) continue
+    for await (const { multihash, ...place } of blocksOf(segment, isRescan ? undefined : segment.row.size)) {
+      const location = { segment: segment.id, ...place }
+      if (place.offset < segment.row.size && isSameLocation(location, this.#lookup(multihash))) continue
       if (changes.has(keyOf(multihash)) || (await this.#isElsewhere(multihash, location))) continue
       totals.add(location)
       changes.set(keyOf(multihash), { type: 'put', key: blockKey(multihash), value: encodeLocation(location) })
@@ -505,9 +524,13 @@ export class BlockStore {
     // Another reader may have detected the damage before, and the block may be stored again.
     const lost = entries.filter(({ multihash, location }) => isSameLocation(location, this.#lookup(multihash)))
     if (lost.length === 0) return
+    const keys = lost.flatMap(({ multihash, location }) => [
+      lostKey(multihash),
+      ...(location.isLeaf ? [lostLeafKey(multihash)] : [])
+    ])
     await this.#unindex(
       lost,
-      lost.map(({ multihash }) => ({ type: 'put', key: lostKey(multihash), value: Buffer.alloc(0) }))
+      keys.map((key) => ({ type: 'put', key, value: Buffer.alloc(0) }))
     )
     this.#onLost()
   }
@@ -527,7 +550,8 @@ async function* blocksOf(segment: Segment, from: number | undefined): AsyncGener
     yield* await segment.object.blocks()
     return
   }
-  for await (const { bytes, ...block } of scanSegment(segment, from)) yield { ...block, length: bytes.length }
+  for await (const { bytes, ...block } of scanSegment(segment, from))
+    yield { ...block, length: bytes.length, isLeaf: isPbLeaf(bytes) }
 }
 
 /** Key of a multihash for maps and sets. */

@@ -18,8 +18,6 @@ export interface RemoteObject {
   readonly path: string
   /** Reads unverified bytes; fewer if the object is truncated or missing. @throws BucketError */
   read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer>
-  /** The first bytes of the block at `offset`, if a verified local copy of them exists. */
-  head(offset: number): Uint8Array | undefined
   blocks(): Promise<Iterable<ListedBlock>>
   /** Drops a range from the cache. */
   invalidate(offset: number, length: number): void

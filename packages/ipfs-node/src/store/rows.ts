@@ -8,14 +8,16 @@ export interface Location {
   offset: number
   /** Size of the block, in bytes. */
   length: number
+  /** True if the block has no links as dag-pb, so that a walk need not read it. */
+  isLeaf: boolean
 }
 
 /** Progress of the scrubber. */
 export interface ScrubRow {
   /** Start of the current round, in milliseconds since 1970. */
   startedAt: number
-  /** Multihash of the last block read; undefined after the end of a round. */
-  after: Uint8Array | undefined
+  /** ID of the last segment that was read; undefined after the end of a round. */
+  after: number | undefined
 }
 
 export function isSameLocation(one: Location, other: Location | undefined): boolean {
@@ -45,6 +47,8 @@ export const BLOCK_PREFIX: Buffer = Buffer.of(BLOCK)
 export const SEGMENT_PREFIX: Buffer = Buffer.of(SEGMENT)
 /** Key prefix of blocks that are lost on disk and neither fetched again nor reported yet. */
 export const LOST_PREFIX: Buffer = Buffer.of(LOST)
+/** Key prefix of lost blocks that had no links, which garbage collection can therefore do without. */
+export const LOST_LEAF_PREFIX: Buffer = Buffer.from('f')
 /** Key, with an empty multihash, that stands for an unknown number of lost blocks. */
 export const UNKNOWN_LOST_KEY: Buffer = LOST_PREFIX
 
@@ -80,15 +84,6 @@ export const BUCKET_KEY: Buffer = Buffer.from('ou')
 /** Key of the values that the stamp beside the segments may have. */
 export const STAMP_KEY: Buffer = Buffer.from('t')
 
-/** Key prefix of the first bytes of the blocks in an object. */
-export function headPrefix(object: string): Buffer {
-  return Buffer.from(`oh${object}/`)
-}
-
-export function headKey(object: string, offset: number): Buffer {
-  return Buffer.concat([headPrefix(object), Buffer.from(String(offset))])
-}
-
 export function blockKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([BLOCK_PREFIX, multihash])
 }
@@ -97,7 +92,11 @@ export function lostKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([LOST_PREFIX, multihash])
 }
 
-/** Multihash in a key with {@link BLOCK_PREFIX} or {@link LOST_PREFIX}. */
+export function lostLeafKey(multihash: Uint8Array): Buffer {
+  return Buffer.concat([LOST_LEAF_PREFIX, multihash])
+}
+
+/** Multihash in a key with {@link BLOCK_PREFIX}, {@link LOST_PREFIX} or {@link LOST_LEAF_PREFIX}. */
 export function multihashOfKey(key: Buffer): Uint8Array {
   return key.subarray(1)
 }
@@ -127,15 +126,21 @@ export function segmentOfKey(key: Buffer): number {
 }
 
 export function encodeLocation(location: Location): Buffer {
-  const row = Buffer.allocUnsafe(12)
+  const row = Buffer.allocUnsafe(13)
   row.writeUInt32BE(location.segment, 0)
   row.writeUInt32BE(location.offset, 4)
   row.writeUInt32BE(location.length, 8)
+  row.writeUInt8(location.isLeaf ? 1 : 0, 12)
   return row
 }
 
 export function decodeLocation(row: Buffer): Location {
-  return { segment: row.readUInt32BE(0), offset: row.readUInt32BE(4), length: row.readUInt32BE(8) }
+  return {
+    segment: row.readUInt32BE(0),
+    offset: row.readUInt32BE(4),
+    length: row.readUInt32BE(8),
+    isLeaf: row[12] === 1
+  }
 }
 
 export function encodeSegmentRow(segment: SegmentRow): Buffer {
@@ -159,12 +164,15 @@ export function decodeSegmentRow(row: Buffer): SegmentRow {
 const TIME_SIZE = 6
 
 export function encodeScrubRow({ startedAt, after }: ScrubRow): Buffer {
-  const time = Buffer.allocUnsafe(TIME_SIZE)
-  time.writeUIntBE(startedAt, 0, TIME_SIZE)
-  return Buffer.concat([time, after ?? Buffer.alloc(0)])
+  const row = Buffer.allocUnsafe(TIME_SIZE + (after === undefined ? 0 : 4))
+  row.writeUIntBE(startedAt, 0, TIME_SIZE)
+  if (after !== undefined) row.writeUInt32BE(after, TIME_SIZE)
+  return row
 }
 
 export function decodeScrubRow(row: Buffer): ScrubRow {
-  const after = row.subarray(TIME_SIZE)
-  return { startedAt: row.readUIntBE(0, TIME_SIZE), after: after.length === 0 ? undefined : after }
+  return {
+    startedAt: row.readUIntBE(0, TIME_SIZE),
+    after: row.length > TIME_SIZE ? row.readUInt32BE(TIME_SIZE) : undefined
+  }
 }

@@ -1,18 +1,17 @@
+import { access } from 'node:fs/promises'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
-import { messageOf } from '../errors.ts'
+import { codeOf, messageOf } from '../errors.ts'
 import type { BlockStore } from './block-store.ts'
 import type { Database } from './database.ts'
 import type { ScrubRow } from './rows.ts'
 import { decodeScrubRow, encodeScrubRow, SCRUB_KEY } from './rows.ts'
+import { scanSegment } from './scan.ts'
+import type { Segment } from './segment.ts'
 
-/** Blocks read between two pauses. */
-const BATCH = 16
 /** Milliseconds between two writes of the progress. */
 const SAVE_INTERVAL = 60_000
 /** Milliseconds between two checks whether a round is due, and until a retry after a failure. */
 const LONG_PAUSE = 3_600_000
-/** Sorts before all stored multihashes, as blocks with the identity hash are not stored. */
-const START = Uint8Array.of(0)
 
 export interface ScrubberInit {
   /**
@@ -30,14 +29,14 @@ export interface ScrubberInit {
 }
 
 export interface ScrubberComponents {
-  store: Pick<BlockStore, 'entries' | 'get'>
+  store: Pick<BlockStore, 'segments' | 'entries' | 'get' | 'locate'>
   database: Pick<Database, 'get' | 'write'>
   log: (message: string) => void
 }
 
 /**
- * Reads every block once a month, at low intensity. The store detects damage when it reads a block, and the sooner that
- * happens, the more likely another node still has the block. Progress survives a restart.
+ * Reads every block once a month, at low intensity, and segment by segment, so that a hard disk need not seek. The sooner
+ * damage is detected, the more likely another node still has the block. Progress survives a restart.
  */
 export class Scrubber {
   readonly #components: ScrubberComponents
@@ -70,6 +69,13 @@ export class Scrubber {
     this.#task.start()
   }
 
+  /** Describes a round that has not ended by the time of the next one; undefined if there is none. */
+  get problem(): string | undefined {
+    const { startedAt, after } = this.#round
+    if (after === undefined || Date.now() - startedAt < this.#interval) return undefined
+    return `the verification of all blocks that began on ${new Date(startedAt).toISOString().slice(0, 10)} has not ended`
+  }
+
   /** Stops, and saves the progress. */
   async stop(): Promise<void> {
     await this.#task.stop()
@@ -80,7 +86,7 @@ export class Scrubber {
     const began = performance.now()
     this.#pause = LONG_PAUSE
     if (this.#round.after !== undefined || this.#isDue()) {
-      await this.#readBatch(signal)
+      await this.#readNext(signal)
       this.#pause = Math.min(LONG_PAUSE, (performance.now() - began) * (1 / this.#dutyCycle - 1))
     }
     if (this.#round.after === undefined || began - this.#savedAt > SAVE_INTERVAL) {
@@ -94,19 +100,45 @@ export class Scrubber {
     return age >= this.#interval || age < 0
   }
 
-  async #readBatch(signal: AbortSignal): Promise<void> {
+  /** Reads the next intact segment, and the damaged ones before it. */
+  async #readNext(signal: AbortSignal): Promise<void> {
     const { store } = this.#components
-    if (this.#round.after === undefined) this.#round = { startedAt: Date.now(), after: START }
-    const batch: Uint8Array[] = []
-    for await (const { multihash } of store.entries(this.#round.after)) {
-      if (batch.push(multihash) === BATCH) break
+    if (this.#round.after === undefined) this.#round = { startedAt: Date.now(), after: 0 }
+    const damaged = new Set<number>()
+    let segment = store.segments.after(this.#round.after ?? 0)
+    for (
+      ;
+      segment !== undefined && !(await this.#isIntact(segment, signal));
+      segment = store.segments.after(segment.id)
+    ) {
+      damaged.add(segment.id)
     }
-    for (const multihash of batch) {
+    // The damage may have hit the CIDs in a file, so only the index has them. A read makes the store mark a block as lost.
+    for await (const { multihash, location } of damaged.size === 0 ? [] : store.entries()) {
       signal.throwIfAborted()
-      await store.get(multihash)
-      this.#round.after = multihash
+      if (damaged.has(location.segment)) await store.get(multihash, { uncached: true })
     }
-    if (batch.length < BATCH) this.#round.after = undefined
+    this.#round.after = segment?.id
+  }
+
+  /** True if the file has all blocks that the index lists for it. */
+  async #isIntact(segment: Segment, signal: AbortSignal): Promise<boolean> {
+    const { count } = segment.row
+    let intact = 0
+    try {
+      for await (const { multihash, offset } of scanSegment(segment)) {
+        signal.throwIfAborted()
+        const location = this.#components.store.locate(multihash)
+        if (location?.segment === segment.id && location.offset === offset) intact++
+      }
+      // An open handle outlives a deleted file.
+      await access(segment.path)
+    } catch (err) {
+      if (codeOf(err) !== 'ENOENT') throw err
+      intact = 0
+    }
+    // Blocks can be added and removed meanwhile.
+    return intact >= Math.min(count, segment.row.count)
   }
 
   async #save(): Promise<void> {

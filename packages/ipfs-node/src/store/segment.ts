@@ -11,6 +11,20 @@ const SECTOR = 4096
 /** Size of the section header of a block of a few hundred KiB with a digest of 32 bytes. */
 const TYPICAL_HEADER_SIZE = 39
 
+/** The collection of a segment, which keeps running totals, and limits the open files. */
+export interface SegmentOwner {
+  readonly directory: string
+  /** Receives the differences to the previous size and row. */
+  onChange(segment: Segment, change: SegmentRow): void
+  /** Called before each use of the file. */
+  onUse(segment: Segment): void
+}
+
+/** Approximate number of bytes that compaction would free in some segments, given their totals. */
+export function wasteOf({ size, live, count }: SegmentRow, segments = 1): number {
+  return size - segments * CAR_HEADER.length - live - count * TYPICAL_HEADER_SIZE
+}
+
 /**
  * Append-only file of blocks, readable as a CARv1 by other tools.
  *
@@ -19,30 +33,50 @@ const TYPICAL_HEADER_SIZE = 39
 export class Segment {
   readonly id: number
   readonly path: string
-  /** End of the written data, in bytes. */
-  size: number
-  /** Totals as stored in the index. */
-  row: SegmentRow
   /** Set once the segment is in a bucket. It is then read-only, and has no file. */
   object: RemoteObject | undefined
   /** Set if the file was missing, short or unreadable. That may be temporary, so it is kept, and the next start scans it. */
   needsRescan: boolean
+  readonly #owner: SegmentOwner
   readonly #createdAt = performance.now()
+  #size: number
+  #row: SegmentRow
   #handle: Promise<FileHandle> | undefined
   #users = 0
   #closing = false
 
-  constructor(directory: string, id: number, row: SegmentRow = { size: CAR_HEADER.length, live: 0, count: 0 }) {
+  constructor(owner: SegmentOwner, id: number, row: SegmentRow = { size: CAR_HEADER.length, live: 0, count: 0 }) {
+    this.#owner = owner
     this.id = id
-    this.path = join(directory, segmentName(id))
-    this.size = row.size
-    this.row = row
+    this.path = join(owner.directory, segmentName(id))
+    this.#size = row.size
+    this.#row = row
     this.needsRescan = row.needsRescan ?? false
+  }
+
+  /** End of the written data, in bytes. */
+  get size(): number {
+    return this.#size
+  }
+
+  set size(size: number) {
+    this.#owner.onChange(this, { size: size - this.#size, live: 0, count: 0 })
+    this.#size = size
+  }
+
+  /** Totals as stored in the index. */
+  get row(): SegmentRow {
+    return this.#row
+  }
+
+  set row(row: SegmentRow) {
+    this.#owner.onChange(this, { size: 0, live: row.live - this.#row.live, count: row.count - this.#row.count })
+    this.#row = row
   }
 
   /** Approximate number of bytes that compaction would free. */
   get wasted(): number {
-    return this.size - CAR_HEADER.length - this.row.live - this.row.count * TYPICAL_HEADER_SIZE
+    return wasteOf({ ...this.#row, size: this.#size })
   }
 
   /** Milliseconds since this process created or loaded the segment. */
@@ -104,6 +138,7 @@ export class Segment {
   /** Runs `action` with the file handle, which stays open until {@link close}. */
   async use<T>(action: (handle: FileHandle) => Promise<T>): Promise<T> {
     this.#users++
+    this.#owner.onUse(this)
     try {
       this.#handle ??= open(this.path, 'r+').catch((err: unknown) => {
         this.#handle = undefined
@@ -114,10 +149,6 @@ export class Segment {
       this.#users--
       if (this.#closing) await this.close()
     }
-  }
-
-  get isOpen(): boolean {
-    return this.#handle !== undefined
   }
 
   /** Closes the file once it is not in use; the next use opens it again. */

@@ -1,4 +1,5 @@
-import { mkdir, stat, statfs } from 'node:fs/promises'
+import { statSync } from 'node:fs'
+import { mkdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import { DISK_RESERVE } from '../defaults.ts'
@@ -7,7 +8,8 @@ import { namesIn } from './files.ts'
 import type { RemoteStorage } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 import { decodeSegmentRow, SEGMENT_PREFIX, segmentOfKey } from './rows.ts'
-import { Segment, segmentId } from './segment.ts'
+import { Segment, segmentId, wasteOf } from './segment.ts'
+import type { SegmentOwner } from './segment.ts'
 
 /** Segment files that stay open for reading. */
 const MAX_OPEN = 64
@@ -31,6 +33,12 @@ export class Segments {
   readonly remote: RemoteStorage | undefined
   readonly #init: SegmentsInit
   readonly #segments = new Map<number, Segment>()
+  /** Segments that had a file at the last call of {@link local}, or were added since. */
+  readonly #local = new Set<Segment>()
+  /** Segments whose file may be open, the least recently used first. */
+  readonly #open = new Set<Segment>()
+  readonly #totals: SegmentRow = { size: 0, live: 0, count: 0 }
+  readonly #owner: SegmentOwner
   #lastId = 0
   #active: Segment | undefined
   #uncheckedBytes = SPACE_CHECK_BYTES
@@ -39,6 +47,13 @@ export class Segments {
   constructor(init: SegmentsInit) {
     this.#init = init
     this.remote = init.remote
+    this.#owner = {
+      directory: init.directory,
+      onChange: (segment, change) => {
+        if (this.#segments.get(segment.id) === segment) this.#count(change, 1)
+      },
+      onUse: (segment) => this.#keepOpen(segment)
+    }
   }
 
   /**
@@ -61,8 +76,8 @@ export class Segments {
       this.#lastId = id
       // The row of a lost file reserves its ID, in case the file comes back.
       if (!sizes.has(id) && rows.get(id)?.size === 0) continue
-      const segment = new Segment(directory, id, rows.get(id))
-      this.#segments.set(id, segment)
+      const segment = new Segment(this.#owner, id, rows.get(id))
+      this.#add(segment)
       segment.object = this.remote?.objects.get(id)
       // The last process ended right after the upload.
       if (segment.object !== undefined && files.has(id)) await segment.remove()
@@ -85,9 +100,13 @@ export class Segments {
   }
 
   get(id: number): Segment | undefined {
-    const segment = this.#segments.get(id)
-    if (segment !== undefined && segment.object === undefined && !segment.isOpen) this.#closeOthers()
-    return segment
+    return this.#segments.get(id)
+  }
+
+  /** The oldest segment with a higher ID. */
+  after(id: number): Segment | undefined {
+    while (id < this.#lastId) if (this.#segments.has(++id)) return this.#segments.get(id)
+    return undefined
   }
 
   all(): Segment[] {
@@ -96,7 +115,8 @@ export class Segments {
 
   /** Segments that have a file, the oldest first. */
   local(): Segment[] {
-    return this.all().filter(({ object, size }) => object === undefined && size > 0)
+    for (const segment of this.#local) if (segment.object !== undefined) this.#local.delete(segment)
+    return [...this.#local].filter(({ size }) => size > 0)
   }
 
   /** Segments in a bucket that are worth merging. */
@@ -135,19 +155,19 @@ export class Segments {
 
   async remove(segment: Segment): Promise<void> {
     this.seal(segment)
-    this.#segments.delete(segment.id)
+    if (this.#segments.delete(segment.id)) this.#count({ ...segment.row, size: segment.size }, -1)
+    this.#local.delete(segment)
     await segment.remove()
     await segment.object?.release()
   }
 
   totals(): SegmentRow {
-    const totals: SegmentRow = { size: 0, live: 0, count: 0 }
-    for (const { size, row } of this.#segments.values()) {
-      totals.size += size
-      totals.live += row.live
-      totals.count += row.count
-    }
-    return totals
+    return { ...this.#totals }
+  }
+
+  /** Approximate number of bytes that compaction would free. */
+  get wasted(): number {
+    return wasteOf(this.#totals, this.#segments.size)
   }
 
   /** Bytes that the segments can take: what they have and what the file system has left, or the limit if that is lower. */
@@ -167,18 +187,34 @@ export class Segments {
   async #begin(): Promise<Segment> {
     // IDs are not reused: the object of a removed segment may await its deletion, and a lost file may come back.
     const id = ++this.#lastId
-    const segment = new Segment(this.#init.directory, id)
+    const segment = new Segment(this.#owner, id)
     await segment.create()
     this.#directoryChanged = true
-    this.#segments.set(id, segment)
+    this.#add(segment)
     this.#active = segment
     return segment
   }
 
-  #closeOthers(): void {
-    const opened = this.all().filter((segment) => segment.isOpen && segment !== this.#active)
-    for (const segment of opened.slice(0, Math.max(0, opened.length - MAX_OPEN))) {
-      void segment.close().catch(() => {})
+  #add(segment: Segment): void {
+    this.#segments.set(segment.id, segment)
+    this.#local.add(segment)
+    this.#count({ ...segment.row, size: segment.size }, 1)
+  }
+
+  #count({ size, live, count }: SegmentRow, sign: 1 | -1): void {
+    this.#totals.size += sign * size
+    this.#totals.live += sign * live
+    this.#totals.count += sign * count
+  }
+
+  #keepOpen(segment: Segment): void {
+    this.#open.delete(segment)
+    this.#open.add(segment)
+    for (const oldest of this.#open) {
+      if (this.#open.size <= MAX_OPEN) return
+      if (oldest === this.#active) continue
+      this.#open.delete(oldest)
+      oldest.close().catch(() => {})
     }
   }
 
@@ -217,7 +253,8 @@ export async function segmentSizes(directory: string): Promise<Map<number, numbe
   const sizes = new Map<number, number>()
   for (const name of await namesIn(directory)) {
     const id = segmentId(name)
-    if (id !== undefined) sizes.set(id, (await stat(join(directory, name))).size)
+    // Only a starting node calls this, and a switch to a worker thread costs many times the call.
+    if (id !== undefined) sizes.set(id, statSync(join(directory, name)).size)
   }
   return sizes
 }

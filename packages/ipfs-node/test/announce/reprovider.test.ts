@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { Reprovider } from '../../src/announce/reprovider.ts'
 import {
   BATCH_SIZE,
+  MAX_AUTO_BLOCKS,
   MIN_SAMPLE_TIME,
   RECORD_LIFETIME,
   RENEWAL_INTERVAL,
@@ -47,7 +48,7 @@ beforeEach(async () => {
 
 afterEach(() => void jest.useRealTimers())
 
-async function start(strategy: 'roots' | 'pinned'): Promise<void> {
+async function start(strategy: 'auto' | 'roots' | 'pinned'): Promise<void> {
   const send = async (multihashes: readonly Uint8Array[], signal: AbortSignal): Promise<void> => {
     await onSend(multihashes.map(hex), signal)
     if (accepted-- <= 0) throw new Error('the servers are down')
@@ -171,6 +172,7 @@ describe('the reprovider', () => {
   it.each([0, 1])('keeps the record of a shared block when pin %d of two is removed', async (removed) => {
     const leaf = await put(RAW, Buffer.from('shared'))
     const roots = await Promise.all([0, 1].map((n) => put(DAG_CBOR, dagCbor.encode({ leaf, n }))))
+    await blocks.store.flush()
     await database.write(roots.map((cid) => ({ type: 'put', key: pinKey(cid, 'recursive'), value: Buffer.of() })))
     await interruptRenewal('pinned')
     await pins.remove(roots[removed]!, { recursive: true })
@@ -185,6 +187,34 @@ describe('the reprovider', () => {
     await start('pinned')
     await runUntil(() => renewals() === 1)
     expect(sent.toSorted()).toEqual([...hashesOf(...dag)].sort())
+  })
+
+  it('queues a block that versions share once, and not again for a new version', async () => {
+    const [shared] = await putDag('shared')
+    const version = (n: number): Promise<CID> => put(DAG_CBOR, dagCbor.encode({ n, shared }))
+    for (let n = 0; n < 5; n++)
+      await database.write([{ type: 'put', key: pinKey(await version(n), 'recursive'), value: Buffer.of() }])
+    await blocks.store.flush()
+    await start('pinned')
+    await runUntil(() => renewals() === 1)
+    expect(lines.at(-1)).toContain('renewed 7 provider records')
+    const [fresh, leaf] = await putDag('fresh')
+    const root = await put(DAG_CBOR, dagCbor.encode({ fresh, shared }))
+    await pins.add(root, 'recursive')
+    await runUntil(() => sent.length >= 10)
+    expect(sent.slice(7).sort()).toEqual([...hashesOf(root, fresh, leaf)].sort())
+  })
+
+  it.each([
+    [MAX_AUTO_BLOCKS, 2],
+    [MAX_AUTO_BLOCKS + 1, 1]
+  ])('with the strategy auto and %d blocks renews %d records of a pin', async (count, records) => {
+    const [root] = await putDag('auto')
+    await database.write([{ type: 'put', key: pinKey(root, 'recursive'), value: Buffer.of() }])
+    jest.spyOn(blocks.store.segments, 'totals').mockReturnValue({ size: 0, live: 0, count })
+    await start('auto')
+    await runUntil(() => renewals() === 1)
+    expect(sent).toHaveLength(records)
   })
 
   it('starts an interrupted renewal again after pins were made without announcing', async () => {

@@ -145,7 +145,7 @@ it('starts during an outage, and accepts blocks until the backlog is full', asyn
   const node = await open(bucket, path)
   await expect(node.store.get(FIRST.key)).rejects.toThrow('down')
   await expect(compact(node.store)).rejects.toThrow('down')
-  expect(await node.store.head(FIRST.key, 16)).toEqual({ head: Buffer.from(FIRST.bytes.subarray(0, 16)), size: 20_000 })
+  expect(await node.store.size(FIRST.key)).toBe(20_000)
   const large = block(5, 600_000)
   await node.store.put(large.key, large.bytes)
   await expect(node.store.put(block(6).key, block(6).bytes)).rejects.toMatchObject({ code: 'ENOSPC' })
@@ -175,7 +175,7 @@ it.each(['corrupt', 'missing'])('keeps the blocks of %s objects indexed until th
   }
   const node = await open(bucket, path)
   await expect(node.store.get(FIRST.key)).rejects.toThrow('corrupt')
-  await expect(node.store.head(block(2).key, 16)).rejects.toThrow('corrupt')
+  await expect(node.store.get(block(2).key)).rejects.toThrow('corrupt')
   await compact(node.store)
   expect(await collect(node.store.entries())).toHaveLength(BLOCKS.length)
   expect(await collect(node.store.lost())).toEqual([])

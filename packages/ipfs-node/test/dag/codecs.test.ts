@@ -1,6 +1,6 @@
 import * as dagPb from '@ipld/dag-pb'
 import { FingerprintSet } from '@ipfs-cluster/dag'
-import { codecByCode, isPbLeaf, linksOf, PB_HEAD, pbLink } from '@ipfs-cluster/dag/read'
+import { codecByCode, isPbLeaf, linksOf, pbLink } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
@@ -18,7 +18,7 @@ describe('isPbLeaf', () => {
       fc.property(data, links, (Data, targets) => {
         const Links = targets.map((target) => ({ Name: '', Hash: cidOf(target), Tsize: 1 }))
         const bytes = dagPb.encode({ ...(Data === undefined ? {} : { Data }), Links })
-        expect(isPbLeaf(bytes.subarray(0, PB_HEAD), bytes.length)).toBe(Links.length === 0)
+        expect(isPbLeaf(bytes)).toBe(Links.length === 0)
       })
     )
   })
@@ -31,7 +31,7 @@ describe('isPbLeaf', () => {
     const dataOnly = dagPb.encode({ Data, Links: [] })
     const linksOnly = dagPb.encode({ Links })
     const bytes = Buffer.concat([dataOnly, linksOnly])
-    expect(isPbLeaf(bytes.subarray(0, PB_HEAD), bytes.length)).toBe(false)
+    expect(isPbLeaf(bytes)).toBe(false)
   })
 })
 

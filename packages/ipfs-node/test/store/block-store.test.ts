@@ -42,7 +42,6 @@ describe('BlockStore', () => {
     await Promise.all(puts)
     expect(await first.store.size(blocks[8]!.key)).toBe(1000)
     await first.store.flush()
-    expect((await first.store.head(blocks[9]!.key, 4))?.head).toHaveLength(4)
     await first.close()
 
     const second = await openStore(directory, { segmentSize: 10_000 })

@@ -89,7 +89,7 @@ describe('a damaged block', () => {
         return super.read(offset, length)
       }
     }
-    const segment = new BadSegment(join(directory, 'blocks'), 1)
+    const segment = new BadSegment({ directory: join(directory, 'blocks'), onChange() {}, onUse() {} }, 1)
     segment.size = (await stat(segment.path)).size
     const found = (await collect(scanSegment(segment))).map(({ multihash }) => Buffer.from(multihash))
     await segment.close()

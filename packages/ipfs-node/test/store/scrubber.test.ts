@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { Scrubber } from '../../src/store/scrubber.ts'
@@ -8,52 +9,63 @@ import type { OpenStore } from './support.ts'
 
 const BLOCKS = Array.from({ length: 40 }, (_, i) => block(i + 1))
 
-/** Starts a scrubber, and records the blocks that it reads. */
-function scrubber({ store, database }: OpenStore, init: ScrubberInit): { reads: string[]; stop: () => Promise<void> } {
+/** Starts a scrubber, and records the blocks that it verifies. */
+function scrubber({ store, database }: OpenStore, init: ScrubberInit): { reads: string[]; running: Scrubber } {
   const reads: string[] = []
   const counted = {
-    entries: (from?: Uint8Array) => store.entries(from),
-    get: (multihash: Uint8Array) => {
+    segments: store.segments,
+    entries: () => store.entries(),
+    get: store.get.bind(store),
+    locate: (multihash: Uint8Array) => {
       reads.push(Buffer.from(multihash).toString('hex'))
-      return store.get(multihash)
+      return store.locate(multihash)
     }
   }
   const running = new Scrubber({ store: counted, database, log: () => {} }, init)
   running.start()
-  const stop = (): Promise<void> => running.stop()
-  after(stop)
-  return { reads, stop }
+  after(() => running.stop())
+  return { reads, running }
 }
 
 async function filled(): Promise<OpenStore & { directory: string }> {
   const directory = await temporaryDirectory()
-  const opened = await openStore(directory)
+  const opened = await openStore(directory, { segmentSize: 10_500 })
   for (const { key, bytes } of BLOCKS) await opened.store.put(key, bytes)
   await opened.store.flush()
   return { ...opened, directory }
 }
 
 describe('Scrubber', () => {
-  it('detects damage in blocks that are not read otherwise', async () => {
+  it.each([
+    ['a block', (path: string) => damage(path, 5000), 1],
+    ['a deleted file', (path: string) => rm(path), 10]
+  ])('detects damage that no read finds: %s', async (_, harm, lost) => {
     const opened = await filled()
-    await damage(join(opened.directory, 'blocks/00000001.car'), 20_000)
+    await harm(join(opened.directory, 'blocks/00000002.car'))
     scrubber(opened, { dutyCycle: 1 })
-    await until(async () => (await opened.store.lost().next()).done !== true)
-    expect(opened.store.segments.totals().count).toBe(BLOCKS.length - 1)
+    await until(async () => opened.store.segments.totals().count === BLOCKS.length - lost)
+    expect(await opened.store.hasLost()).toBe(true)
   })
 
-  it('resumes after a restart, and pauses after a round', async () => {
+  it('reads in the order of the files, and resumes after a restart', async () => {
     const opened = await filled()
     // Its first pause is longer than the test.
     const first = scrubber(opened, { dutyCycle: 1e-9 })
-    await until(async () => first.reads.length === 16)
-    await first.stop()
+    await until(async () => first.reads.length === 10)
+    await first.running.stop()
     const second = scrubber(opened, { dutyCycle: 1 })
-    await until(async () => second.reads.length === BLOCKS.length - 16)
-    await second.stop()
-    expect(new Set([...first.reads, ...second.reads]).size).toBe(BLOCKS.length)
-    const third = scrubber(opened, { dutyCycle: 1 })
-    await third.stop()
-    expect(third.reads).toEqual([])
+    await until(async () => second.reads.length === BLOCKS.length - 10)
+    await second.running.stop()
+    const reads = [...first.reads, ...second.reads]
+    expect(reads).toEqual(BLOCKS.map(({ key }) => Buffer.from(key).toString('hex')))
+  })
+
+  it('reports a round that takes longer than the interval', async () => {
+    const opened = await filled()
+    const slow = scrubber(opened, { dutyCycle: 1e-9, interval: 1 })
+    await until(async () => slow.running.problem !== undefined)
+    await slow.running.stop()
+    const fast = scrubber(opened, { dutyCycle: 1 })
+    expect(fast.running.problem).toBeUndefined()
   })
 })

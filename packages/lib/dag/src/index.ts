@@ -9,7 +9,7 @@
  * const session = new UnixfsSession({ profile, target, wrap: false, progress: false, signal })
  * for await (const { cid } of session.add({ path: 'a.txt', kind: 'file', content })) console.log(cid)
  */
-export { blockKey, blockOfParts, cborBlock, partsOf, rawAlias, rawBlock, sizeOf, withPin } from './block.ts'
+export { blockKey, blockOfParts, cborBlock, lengthOf, partsOf, rawAlias, rawBlock, sizeOf, withPin } from './block.ts'
 export type { Block } from './block.ts'
 export { encodeCarHeader, encodeSectionHeader } from './car/encode-car.ts'
 export { parseCar } from './car/parse-car.ts'

@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { matches } from '../../dag/hashes.ts'
 import {
-  CLIENT_WANTS,
+  MAX_PENDING_WANTS,
   IDLE_CLOSE,
   MAX_RESPONSE_FIELDS,
   MAX_RESPONSE_SIZE,
@@ -121,16 +121,16 @@ export class BlockClient {
     this.#reset(new PeerUnavailableError('the connection was lost'))
   }
 
-  /** Sends wants while fewer than {@link CLIENT_WANTS} are pending. */
+  /** Sends wants while fewer than {@link MAX_PENDING_WANTS} are pending. */
   async #sendWants(): Promise<void> {
     if (this.#isSending) return
     this.#isSending = true
     try {
       // Coalesces all wants of the same turn of the event loop.
       await Promise.resolve()
-      while (this.#unsent.length > 0 && this.#sent.length < CLIENT_WANTS) {
+      while (this.#unsent.length > 0 && this.#sent.length < MAX_PENDING_WANTS) {
         const stream = this.#stream ?? (await this.#connect())
-        const wants = this.#unsent.splice(0, CLIENT_WANTS - this.#sent.length)
+        const wants = this.#unsent.splice(0, MAX_PENDING_WANTS - this.#sent.length)
         if (wants.length === 0) break
         // Further wants must not extend the deadline for the next response.
         if (this.#sent.push(...wants) === wants.length) this.#restartTimer()
@@ -182,7 +182,7 @@ export class BlockClient {
     else throw new Error('the block does not match the requested CID')
     this.#sent.shift()
     this.#progressAt = performance.now()
-    if (this.#responseTimes.push(this.#progressAt) > 2 * CLIENT_WANTS) this.#responseTimes.shift()
+    if (this.#responseTimes.push(this.#progressAt) > 2 * MAX_PENDING_WANTS) this.#responseTimes.shift()
     this.#restartTimer()
     if (this.#unsent.length > 0) void this.#sendWants()
   }

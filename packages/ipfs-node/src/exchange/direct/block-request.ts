@@ -90,6 +90,10 @@ export class BlockRequest {
   }
 
   #hedge(): void {
+    const isOverdue = performance.now() - this.#startedAt >= STALL_TIMEOUT
+    // With a wide window, a request waits behind the earlier ones even at a fast source.
+    const isQueued = [...this.#pending.keys()].some((source) => source.isExpected && !source.isStalled)
+    if (isQueued && !isOverdue) return this.#scheduleHedge()
     const isExpected = [...this.#pending.keys()].some((source) => source.isExpected)
     let budget = 2 ** this.#hedges++
     const unasked: Source[] = []
@@ -102,7 +106,6 @@ export class BlockRequest {
       } else unasked.push(source)
     }
     this.#unasked = unasked
-    const isOverdue = performance.now() - this.#startedAt >= STALL_TIMEOUT
     const mayFallBack = (source: Source): boolean => !source.isExpected || (isOverdue && source.beginProbe(this))
     if ([...this.#pending.keys()].every(mayFallBack)) this.#reportSlow()
     this.#scheduleHedge()

@@ -5,9 +5,6 @@ export const BLOCKS_PROTOCOL = '/ipfscluster-ts/blocks/1.0.0'
 
 /** Maximum number of pending wants on a stream. A client that exceeds it is disconnected. */
 export const MAX_PENDING_WANTS = 256
-/** Pending wants of our client on a stream: enough for full throughput, and a limit for what arrives at once. */
-export const CLIENT_WANTS = 64
-
 /** Maximum size of a request, in bytes: all pending wants fit. */
 export const MAX_REQUEST_SIZE = 64 * 1024
 /** Maximum size of the fields of a response besides a verified block, and of a whole response, in bytes. */

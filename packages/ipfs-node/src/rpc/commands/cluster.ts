@@ -1,6 +1,9 @@
+import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { KuboError } from '../../errors.ts'
-import type { Command } from '../context.ts'
+import type { Command, RpcContext } from '../context.ts'
+import { importCars } from './dag.ts'
+import type { Transfers } from '../../exchange/transfers.ts'
 
 /**
  * `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. With
@@ -21,6 +24,53 @@ export const clusterNetwork: Command = {
     const gcSuspended = node.repo.restored.isSet ? 'the index was rebuilt, so pins may be missing' : undefined
     await reply.once({ Problems: { ...node.networkProblems(), ...(await node.hosting.problems()), gcSuspended } })
   }
+}
+
+/**
+ * `cluster/receive`, which Kubo does not have: stores the blocks of a transfer from another node. Responds with the `ID` of
+ * this node once the transfer is open, and with `Stats` once the blocks are durable. They are then protected from garbage
+ * collection until the client disconnects.
+ */
+export const clusterReceive: Command = {
+  args: { name: 'peerid', min: 2, max: 2 },
+  options: { 'allow-big-block': 'bool' },
+  async run(context) {
+    const {
+      node,
+      args: [sender = '', id = ''],
+      reply,
+      signal
+    } = context
+    using lease = node.leases.acquire()
+    const body = await transfersOf(context).receive(canonicalId(sender), id, signal)
+    await reply.emit({ ID: node.identity.peerId })
+    const { count, bytes } = await importCars(context, [{ body }], lease)
+    await node.blocks.store.flush()
+    await reply.emit({ Stats: { BlockCount: count, BlockBytesCount: bytes } })
+    if (!signal.aborted) await once(signal, 'abort')
+  }
+}
+
+/** `cluster/send`, which Kubo does not have: passes a CAR on to the node that has opened a transfer. */
+export const clusterSend: Command = {
+  args: { name: 'peerid', min: 2, max: 2 },
+  file: 'path',
+  async run(context) {
+    const {
+      args: [receiver = '', id = ''],
+      files,
+      signal
+    } = context
+    async function* car(): AsyncGenerator<Uint8Array, void, undefined> {
+      for await (const { body } of files()) yield* body
+    }
+    await transfersOf(context).send(canonicalId(receiver), id, car(), signal)
+  }
+}
+
+function transfersOf({ node }: RpcContext): Transfers {
+  if (node.swarm === undefined) throw new KuboError('the node makes no connections')
+  return node.swarm.transfers
 }
 
 function canonicalId(text: string): string {

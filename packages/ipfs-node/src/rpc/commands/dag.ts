@@ -12,7 +12,7 @@ import {
   writeCar
 } from '@ipfs-cluster/dag/read'
 import type { BlockLease } from '@ipfs-cluster/dag/read'
-import { Hold, timeSliced } from '@ipfs-cluster/runtime'
+import { heapGrowth, Hold, timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
@@ -21,6 +21,7 @@ import { Mutex } from '../../store/mutex.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
+import type { ReceivedFile } from '../multipart.ts'
 
 /** Bytes of a block above which only one is decoded at a time. A value can take 80 times the memory of its block. */
 const LARGE_VALUE = 16 << 10
@@ -104,7 +105,7 @@ export const dagImport: Command = {
       )
     }
     using lease = node.leases.acquire()
-    const { roots, count, bytes } = await importFiles(context, lease)
+    const { roots, count, bytes } = await importCars(context, context.files(), lease)
     await node.blocks.store.flush()
     if (options.bool('pin-roots') !== false && !localOnly) {
       for (const root of roots)
@@ -166,8 +167,10 @@ export const dagStat: Command<ReadContext> = {
   }
 }
 
-async function importFiles(
-  { node, options, files, signal }: RpcContext,
+/** Verifies and stores the blocks of CARs. They are durable after the next flush. */
+export async function importCars(
+  { node, options, signal }: RpcContext,
+  files: AsyncIterable<Pick<ReceivedFile, 'body'>> | Iterable<Pick<ReceivedFile, 'body'>>,
   lease: BlockLease
 ): Promise<{ roots: CID[]; count: number; bytes: number }> {
   const roots = new Map<string, CID>()
@@ -175,7 +178,7 @@ async function importFiles(
   const writes = new WriteWindow()
   let count = 0
   let bytes = 0
-  for await (const { body } of files()) {
+  for await (const { body } of files) {
     const car = await readCar(body)
     for (const root of car.roots) roots.set(root.toString(), root)
     for await (const block of car.blocks) {
@@ -187,6 +190,7 @@ async function importFiles(
       } catch (err) {
         throw new KuboError(`import failed at block "${block.cid.toString()}": ${messageOf(err)}`, { cause: err })
       }
+      heapGrowth.onBlocks(block.data.length)
       count++
       bytes += block.data.length
     }

@@ -1,7 +1,7 @@
 import type { Command } from '../context.ts'
 import { add } from './add.ts'
 import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
-import { clusterMembers, clusterNetwork } from './cluster.ts'
+import { clusterMembers, clusterNetwork, clusterReceive, clusterSend } from './cluster.ts'
 import { dagExport, dagGet, dagImport, dagPut, dagResolve, dagStat } from './dag.ts'
 import { cat, filesStat, get, ls } from './files.ts'
 import {
@@ -34,6 +34,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   cat,
   'cluster/members': clusterMembers,
   'cluster/network': clusterNetwork,
+  'cluster/receive': clusterReceive,
+  'cluster/send': clusterSend,
   config,
   'config/replace': configReplace,
   'config/show': configShow,

@@ -222,26 +222,22 @@ export async function decoding<T>(
   step: (cid: CID, bytes: Uint8Array) => T,
   { signal, memory }: ReadOptions = {}
 ): Promise<T> {
-  const isCheap = cid.code === raw.code || (cid.code === dagPb.code && isPbLeaf(bytes, bytes.length))
+  const isCheap = cid.code === raw.code || (cid.code === dagPb.code && isPbLeaf(bytes))
   using _waiting = new Hold(memory, isCheap ? 0 : bytes.length)
   return await timeSliced(() => step(cid, bytes), { estimate: isCheap ? 0 : bytes.length / DECODED_PER_MS, signal })
 }
 
-/** Bytes that {@link isPbLeaf} needs. */
-export const PB_HEAD = 16
+/** Size of the varint that gives the length of a field, at most. */
+const MAX_LENGTH_SIZE = 5
 
-/**
- * True if a dag-pb block with these first bytes and this size has no links. Leaves are most of a file, and need not be
- * read in whole to find that out.
- */
-export function isPbLeaf(head: Uint8Array, size: number): boolean {
-  if (size === 0) return true
-  if (head[0] !== PB_DATA) return false
+/** True if a block has no links when it is read as dag-pb, because its data field spans all of it. */
+export function isPbLeaf(bytes: Uint8Array): boolean {
+  if (bytes.length === 0) return true
+  if (bytes[0] !== PB_DATA) return false
   let length = 0
-  for (let i = 1, scale = 1; i < head.length; i++, scale *= 128) {
-    const byte = head[i] ?? 0
-    length += (byte & 0x7f) * scale
-    if (byte < 0x80) return i + 1 + length === size
+  for (const [i, byte] of bytes.subarray(1, 1 + MAX_LENGTH_SIZE).entries()) {
+    length += (byte & 0x7f) * 128 ** i
+    if (byte < 0x80) return i + 2 + length === bytes.length
   }
   return false
 }

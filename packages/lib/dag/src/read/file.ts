@@ -7,12 +7,15 @@ import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
+import { FetchWindow } from './window.ts'
 
-/** Maximum number of blocks in memory that were read ahead at different depths of a file, which can be of any depth. */
-const MAX_AHEAD = 32
+/** Blocks that stay in memory although deeper ones come first. A file can be of any depth. */
+const MAX_POSTPONED = 24
 /** Maximum bytes of memory for the nodes above the current block, and the approximate overhead of each. */
 const MAX_PATH_BYTES = 16 << 20
 const FRAME_BYTES = 4096
+/** A larger piece is a node with links. */
+const MAX_LEAF_BYTES = 2 << 20
 /** Bytes needed to detect the content type of a file. */
 const START_SIZE = 512
 
@@ -123,11 +126,13 @@ class PieceStack implements Disposable {
   /** Oldest first. */
   readonly #ahead = new Map<Piece, HeldBlock>()
   readonly #hold: Hold
+  readonly #window = new FetchWindow()
   #cost = 0
+  #widest = 0
 
   constructor(blocks: BlockReader, options: ReadOptions) {
     this.#blocks = blocks
-    this.#options = options
+    this.#options = { ...options, fetching: options.fetching ?? new Set() }
     this.#hold = new Hold(options.memory)
   }
 
@@ -145,6 +150,7 @@ class PieceStack implements Disposable {
     const block = piece && this.#ahead.get(piece)
     if (frame === undefined || piece === undefined || block === undefined) return undefined
     this.#ahead.delete(piece)
+    this.#window.onBlock(Math.min(piece.end - piece.start, MAX_LEAF_BYTES))
     // Before the children are pushed, so that a linked list takes constant memory.
     await this.#dropIfDone(frame)
     return { piece, block }
@@ -162,17 +168,22 @@ class PieceStack implements Disposable {
   }
 
   async #readAhead(): Promise<void> {
-    const count = readAheadOf(this.#options)
-    const due: Piece[] = []
+    const { readAhead, fetching, memory } = this.#options
+    // Only the network needs a wide window. A disk is fast enough with a few blocks.
+    const isRemote = (fetching?.size ?? 0) > 0
+    const count = readAheadOf({ memory, readAhead: readAhead ?? (isRemote ? this.#window.size : undefined) })
+    const due = new Set<Piece>()
     for (const frame of this.#frames.slice(-count).reverse()) {
-      await frame.fill(count - due.length)
-      due.push(...frame.next.slice(0, count - due.length))
+      await frame.fill(count - due.size)
+      for (const piece of frame.next.slice(0, count - due.size)) due.add(piece)
     }
     for (const piece of due)
       if (!this.#ahead.has(piece)) this.#ahead.set(piece, new HeldBlock(this.#blocks, piece.cid, this.#options))
+    // A window that has become narrower keeps the blocks that it has requested.
+    this.#widest = Math.max(this.#widest, count)
     for (const [piece, block] of this.#ahead) {
-      if (this.#ahead.size <= MAX_AHEAD) break
-      if (due.includes(piece)) continue
+      if (this.#ahead.size <= this.#widest + MAX_POSTPONED) break
+      if (due.has(piece)) continue
       this.#ahead.delete(piece)
       block[Symbol.dispose]()
     }

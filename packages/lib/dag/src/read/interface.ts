@@ -13,7 +13,7 @@ export interface ReadOptions extends AbortOptions {
   /**
    * Blocks of a file or a selection that are read at once, at least 1. They stay in memory until they are consumed.
    *
-   * @default 8
+   * @default 8, and up to 16 MiB of a file whose blocks are being fetched
    */
   readAhead?: number | undefined
   /**
@@ -38,8 +38,8 @@ export interface BlockReader {
 export interface DagBlocks extends BlockReader {
   /** Fetches a block if it is not stored. @returns its size in bytes */
   ensure(cid: CID, options?: ReadOptions): Promise<number>
-  /** Reads the first bytes and the size of a block, if it is stored. */
-  head(cid: CID, bytes: number): Promise<{ head: Uint8Array; size: number } | undefined>
+  /** Size of a stored dag-pb block in bytes, if it is known to have no links without reading it. */
+  leafSize(cid: CID): Promise<number | undefined>
 }
 
 /** Protects blocks from garbage collection while an operation uses them. */

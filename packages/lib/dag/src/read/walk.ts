@@ -3,12 +3,14 @@ import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockLease, DagBlocks, ReadOptions } from './interface.ts'
 import { CidStack } from './cid-stack.ts'
-import { canLink, decoding, isPbLeaf, linksOf, PB_HEAD } from './codecs.ts'
+import { canLink, decoding, linksOf } from './codecs.ts'
+import type { BlockLink } from './codecs.ts'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB, IDENTITY } from '../multicodec.ts'
+import { FetchWindow } from './window.ts'
 
-/** Blocks that {@link walk} reads or fetches concurrently. */
-const CONCURRENCY = 32
+/** Blocks of a walk that can have a {@link WalkOptions.base} counterpart at once. Further ones are compared with none. */
+const MAX_COUNTERPARTS = 100_000
 /** Blocks after which a walk yields to the event loop: if all are in memory, nothing else makes it wait. */
 const BLOCKS_PER_TURN = 256
 
@@ -24,6 +26,11 @@ export interface WalkOptions extends ReadOptions {
    * @default false
    */
   readLeaves?: boolean
+  /**
+   * Root of an earlier version of the DAG, all of whose blocks are stored. {@link walk} skips the subtrees that both share,
+   * so that its cost depends on their difference.
+   */
+  base?: CID | undefined
   /** Protects all visited blocks from garbage collection. */
   lease?: BlockLease
   /** Called once for each block, with its size in bytes. {@link walk} skips leaves that are contained in their CIDs. */
@@ -43,16 +50,60 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
     options.onInlineLeaf?.(link)
     return false
   }
-  await traverse(root, CONCURRENCY, async (cid) => {
+  const window = new FetchWindow()
+  const counterparts = new Map<string, CID>()
+  if (options.base !== undefined) {
+    counterparts.set(root.toString(), options.base)
+    seen.add(options.base.bytes)
+  }
+
+  /** Marks the links of the counterpart of a block as seen. @returns a function that pairs them with those of the block */
+  const compare = async (base: CID): Promise<(link: BlockLink) => void> => {
+    // Without the base, the walk only takes longer.
+    const { bytes } = await readLinking(blocks, base, { ...options, offline: true }).catch(() => ({ bytes: undefined }))
+    if (bytes === undefined) return () => {}
+    for (const link of await decoding(base, bytes, linksOf, options)) {
+      seen.add(link.cid.bytes)
+      await yieldIfDue()
+    }
+    const counterpartOf = matchLinks(await decoding(base, bytes, linksOf, options))
+    return (link) => {
+      const other = counterpartOf(link)
+      if (other === undefined || seen.has(link.cid.bytes) || counterparts.size >= MAX_COUNTERPARTS) return
+      if (canLink(link.cid.code)) counterparts.set(link.cid.toString(), other)
+    }
+  }
+
+  await traverse(root, window, async (cid) => {
+    const base = counterparts.size === 0 ? undefined : counterparts.get(cid.toString())
+    if (base !== undefined) counterparts.delete(cid.toString())
     if (!seen.add(cid.bytes)) return undefined
     try {
-      return await visitBlock(blocks, cid, isWanted, options)
+      const pair = base && (await compare(base))
+      const { links, size } = await visitBlock(blocks, cid, (link) => (pair?.(link), isWanted(link.cid)), options)
+      window.onBlock(size)
+      return links
     } catch (err) {
       if (options.onMissing === undefined) throw err
       options.onMissing(cid, err)
       return undefined
     }
   })
+}
+
+/**
+ * Matches the links of a block, in their order, with those of its earlier version: by name, or by position if they have
+ * none. dag-pb sorts links by name, so one pass is enough.
+ */
+function matchLinks(earlier: Iterator<BlockLink, void>): (link: BlockLink) => CID | undefined {
+  let next = earlier.next()
+  return ({ name }) => {
+    while (next.done !== true && next.value.name < name) next = earlier.next()
+    if (next.done === true || next.value.name !== name) return undefined
+    const { cid } = next.value
+    next = earlier.next()
+    return cid
+  }
 }
 
 /**
@@ -64,7 +115,7 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
  */
 export async function traverse(
   root: CID,
-  concurrency: number,
+  concurrency: number | FetchWindow,
   visit: (cid: CID) => Promise<Uint8Array | undefined>
 ): Promise<void> {
   const stack = new CidStack()
@@ -86,7 +137,8 @@ export async function traverse(
     }
   }
   while (running > 0 || (failure === undefined && !stack.isEmpty)) {
-    const cid = failure === undefined && running < concurrency ? stack.pop() : undefined
+    const limit = typeof concurrency === 'number' ? concurrency : concurrency.size
+    const cid = failure === undefined && running < limit ? stack.pop() : undefined
     if (cid === undefined) await new Promise<void>((resolve) => (wake = resolve))
     else {
       void run(cid)
@@ -107,7 +159,7 @@ export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: Wal
     if (!seen.add(cid.bytes)) continue
     if (++visited % BLOCKS_PER_TURN === 0) await nextTurn()
     try {
-      stack.push(await visitBlock(blocks, cid, (link) => !seen.has(link.bytes), options))
+      stack.push((await visitBlock(blocks, cid, (link) => !seen.has(link.cid.bytes), options)).links)
     } catch (err) {
       if (options.onMissing === undefined || options.signal?.aborted === true) throw err
       options.onMissing(cid, err)
@@ -118,24 +170,24 @@ export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: Wal
   }
 }
 
-/** @returns the links of the block that `isWanted` accepts, concatenated */
+/** @returns the links of the block that `isWanted` accepts, concatenated, and its size in bytes */
 async function visitBlock(
   blocks: DagBlocks,
   cid: CID,
-  isWanted: (link: CID) => boolean,
+  isWanted: (link: BlockLink) => boolean,
   options: WalkOptions
-): Promise<Uint8Array> {
+): Promise<{ links: Uint8Array; size: number }> {
   options.signal?.throwIfAborted()
   options.lease?.protect(cid.multihash.bytes)
   const { bytes, size } = await readLinking(blocks, cid, options)
   const links = new BytesBuilder()
   for (const link of bytes === undefined ? [] : await decoding(cid, bytes, linksOf, options)) {
-    if (isWanted(link.cid)) links.bytes(link.cid.bytes)
+    if (isWanted(link)) links.bytes(link.cid.bytes)
     await yieldIfDue()
     options.signal?.throwIfAborted()
   }
   options.onBlock?.(cid, size)
-  return links.finish()
+  return { links: links.finish(), size }
 }
 
 /** True if a CID contains its block, and the block has no links. */
@@ -152,8 +204,8 @@ async function readLinking(
 ): Promise<{ bytes?: Uint8Array; size: number }> {
   if (options.readLeaves !== true) {
     if (!canLink(cid.code)) return { size: await blocks.ensure(cid, options) }
-    const start = cid.code === DAG_PB ? await blocks.head(cid, PB_HEAD) : undefined
-    if (start !== undefined && isPbLeaf(start.head, start.size)) return { size: start.size }
+    const size = cid.code === DAG_PB ? await blocks.leafSize(cid) : undefined
+    if (size !== undefined) return { size }
   }
   const bytes = await blocks.get(cid, options)
   return { bytes, size: bytes.length }

@@ -16,6 +16,9 @@ const COLLECT_INTERVAL = 8 * 1024 * 1024
 /** The same for input from other peers, which decryption and framing copy about four times. */
 const INPUT_COLLECT_INTERVAL = COLLECT_INTERVAL / 4
 
+/** Milliseconds between two collections below which blocks count as a stream of content. */
+const STREAM_GAP = 500
+
 /** Access of {@link HeapGrowth} to V8. */
 export interface HeapGrowthComponents {
   readonly setGrowth: (percent: number) => void
@@ -30,9 +33,13 @@ export interface HeapGrowthComponents {
 export class HeapGrowth {
   readonly #components: HeapGrowthComponents
   #isLimited = false
+  #growth: number | undefined
   #streams = 0
   #received = 0
   #input = 0
+  #blocksCollectedAt = 0
+  /** Set while blocks count as a stream. */
+  #blocksEnd: NodeJS.Timeout | undefined
 
   constructor(components: HeapGrowthComponents = ofThisProcess) {
     this.#components = components
@@ -72,6 +79,22 @@ export class HeapGrowth {
     if (this.#isLimited && this.#input >= INPUT_COLLECT_INTERVAL) this.#collect()
   }
 
+  /** Like {@link onInput}, for the bytes of blocks. While they flow quickly, the limit is loosened as for a stream. */
+  onBlocks(bytes: number): void {
+    this.#input += bytes
+    if (!this.#isLimited || this.#input < INPUT_COLLECT_INTERVAL) return
+    this.#collect()
+    const gap = performance.now() - this.#blocksCollectedAt
+    this.#blocksCollectedAt += gap
+    if (gap > STREAM_GAP) return
+    clearTimeout(this.#blocksEnd)
+    this.#blocksEnd = setTimeout(() => {
+      this.#blocksEnd = undefined
+      this.#update()
+    }, 2 * STREAM_GAP).unref()
+    this.#update()
+  }
+
   #collect(): void {
     this.#received = 0
     this.#input = 0
@@ -79,7 +102,10 @@ export class HeapGrowth {
   }
 
   #update(): void {
-    if (this.#isLimited) this.#components.setGrowth(this.#streams > 0 ? GROWTH_WHILE_RECEIVING : GROWTH)
+    const isReceiving = this.#streams > 0 || this.#blocksEnd !== undefined
+    const growth = isReceiving ? GROWTH_WHILE_RECEIVING : GROWTH
+    // V8 hashes all its flags again after each change.
+    if (this.#isLimited && growth !== this.#growth) this.#components.setGrowth((this.#growth = growth))
   }
 }
 

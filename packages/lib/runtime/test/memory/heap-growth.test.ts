@@ -31,7 +31,7 @@ describe('HeapGrowth', () => {
     await first.next()
     await second.next()
     await first.return()
-    expect(limits).toEqual([50, 200, 200, 200])
+    expect(limits).toEqual([50, 200])
     await second.next()
     expect(limits.at(-1)).toBe(50)
   })
