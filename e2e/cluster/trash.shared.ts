@@ -105,7 +105,7 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
   await root.denylist.add(denied.cid, { unpin: true })
   // Proves that garbage collection deletes content that the trash does not keep.
   await until(async () => {
-    await root.repoGc()
+    await Array.fromAsync(root.repoGc())
     return !(await inParallel(peers, (peer) => readOffline(peer, purged.cid))).includes(purged.digest)
   })
 
@@ -127,7 +127,7 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
   expect(await pinsetOf(other)).toEqual(pinset)
   // From here on, only the restored pins protect the blocks.
   await other.trash.empty('all')
-  await other.repoGc()
+  await Array.fromAsync(other.repoGc())
   // Sharded content is read from several IPFS nodes.
   await until(async () => (await connectionCount(cluster.at(1))) >= peers.length - 1)
   await inParallel(contents, (content) => expectStored(peers, other, content))

@@ -55,7 +55,6 @@ import {
   WorkerStatus
 } from '@ipfs-cluster/api'
 import type {
-  RestoreOptions,
   AddParams,
   Bandwidth,
   JsonValue,
@@ -64,6 +63,8 @@ import type {
   PinOptions,
   PinType,
   Redundancy,
+  RepoGc,
+  RestoreOptions,
   StatusFilter,
   TrendRange,
   TrendSample
@@ -457,9 +458,16 @@ export class ClusterClient {
     return this.#requester.stream('GET', '/ipfs/untracked', UntrackedPin, options)
   }
 
-  /** Removes unpinned blocks from the IPFS nodes. */
-  async repoGc(options: LocalOptions = {}): Promise<GlobalRepoGc> {
-    return this.#requester.document('POST', `/ipfs/gc?local=${options.local === true}`, GlobalRepoGc, options)
+  /** Removes unpinned blocks from the IPFS nodes. Yields the results peer by peer, and large ones in several parts. */
+  async *repoGc(options: LocalOptions = {}): AsyncIterable<RepoGc> {
+    const path = `/ipfs/gc?local=${options.local === true}`
+    // A Go peer lists all removed blocks in one document.
+    for await (const { peerMap } of this.#requester.stream('POST', path, GlobalRepoGc, {
+      ...options,
+      hasLargeDocuments: true
+    })) {
+      yield* Object.values(peerMap)
+    }
   }
 
   /**

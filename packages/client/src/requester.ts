@@ -40,6 +40,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal
   /** The response is an endless stream: the timeout of the client does not apply. */
   readonly isEndless?: boolean
+  /** Each document of the stream can be as long as a whole response. */
+  readonly hasLargeDocuments?: boolean
   /**
    * Called when the head of a successful response has arrived, which may be long before its first byte. Reads its
    * headers, by names in lower case.
@@ -105,16 +107,21 @@ export class Requester {
     options: RequestOptions = {}
   ): AsyncGenerator<T, void, void> {
     const response = await this.#send(method, path, framed(options))
-    yield* this.#documents(response, answer)
+    const { maxAnswer = DEFAULT_MAX_ANSWER, maxDocument } = this.#init
+    yield* this.#documents(response, answer, options.hasLargeDocuments === true ? maxAnswer : maxDocument)
   }
 
-  async *#documents<T>(response: TransportResponse, answer: Decoder<T>): AsyncGenerator<T, void, void> {
+  async *#documents<T>(
+    response: TransportResponse,
+    answer: Decoder<T>,
+    limit = this.#init.maxDocument
+  ): AsyncGenerator<T, void, void> {
     if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
     if (response.status !== 200 && response.status !== 204) {
       await this.#readAll(response)
       throw new ApiError(response.status, 'expected streaming response with code 200/204')
     }
-    for await (const value of parseNdjson(streamBody(response), this.#init.maxDocument)) yield answer.fromJSON(value)
+    for await (const value of parseNdjson(streamBody(response), limit)) yield answer.fromJSON(value)
   }
 
   /** Requests a stream of documents and collects it, together with a response header. */

@@ -56,7 +56,7 @@ describe('ClusterClient', () => {
     [`POST /pins/ipfs/${TEXT}/a%20b/%3F?${EMPTY_PIN}`, (c) => c.pinPath(`/ipfs/${TEXT}/a b/?`), PIN],
     [`DELETE /pins/ipfs/${TEXT}`, (c) => c.unpin(CID), PIN],
     ['DELETE /pins/ipns/example.org', (c) => c.unpinPath('/ipns/example.org'), PIN],
-    ['POST /ipfs/gc?local=false', (c) => c.repoGc(), { peer_map: {} }],
+    ['POST /ipfs/gc?local=false', (c) => all(c.repoGc()), { peer_map: {} }],
     ['GET /health/graph', (c) => c.connectGraph(), { cluster_id: PEER }],
     ['GET /health/bandwidth', (c) => c.bandwidth(), {}]
   ])('requests %s', async (expected, ask, answer) => {

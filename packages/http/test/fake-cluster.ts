@@ -213,7 +213,7 @@ export class FakeCluster implements Cluster {
       this.#called('recoverAllLocal')
       return this.#stream('recoverAllLocal', options?.signal, async (cid) => this.#localStatus(cid))
     },
-    repoGc: async () => this.#repoGc(),
+    repoGc: () => this.#repoGc(),
     workers: () => this.workers.list(),
     queuedSince: () => undefined,
     isFull: () => false,
@@ -273,7 +273,7 @@ export class FakeCluster implements Cluster {
       this.#called('repoStat')
       return { repoSize: 100n, storageMax: 10_000_000_000n }
     },
-    repoGc: async () => ({ peerMap: { [PEER]: this.#repoGc() } })
+    repoGc: () => this.#repoGc()
   }
   readonly metrics: Cluster['metrics'] = {
     latest: (name) => this.metricList.filter((metric) => metric.name === name),
@@ -442,9 +442,9 @@ export class FakeCluster implements Cluster {
     return CID.parse(path.split('/')[2] ?? '')
   }
 
-  #repoGc(): RepoGc {
+  async *#repoGc(): AsyncGenerator<RepoGc> {
     this.#called('repoGc')
-    return {
+    yield {
       peer: PEER,
       peername: this.peername,
       keys: [{ key: CID.parse('bafkqabtimvwgy3yk'), error: '' }],

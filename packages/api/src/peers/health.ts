@@ -77,3 +77,16 @@ export const IpfsRepoStat = struct('IPFSRepoStat', {
   /** Storage limit in bytes. */
   storageMax: field('StorageMax', bigInteger)
 })
+
+/** Joins the parts in which the results of a garbage collection are streamed. */
+export function joinRepoGc(parts: Iterable<RepoGc>): GlobalRepoGc {
+  const peers = Map.groupBy(parts, ({ peer }) => peer)
+  const joined = Array.from(peers, ([peer, own]) => ({
+    peer,
+    peername: '',
+    error: '',
+    ...own.at(-1),
+    keys: own.flatMap(({ keys }) => keys)
+  }))
+  return { peerMap: Object.fromEntries(joined.map((result) => [result.peer, result])) }
+}

@@ -44,6 +44,7 @@ export function createHealth(
   health.register(checks.storage)
   health.register(checks.bucket)
   health.register(checks.gc)
+  health.register(checks.scrub)
   health.register(checks.swarmKey)
   health.register({ ...checks.swarm, isFailing: () => swarm.hasUnconnectedMembers })
   health.register(checks.network)

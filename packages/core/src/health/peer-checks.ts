@@ -96,6 +96,17 @@ export const gc: PeerCheck = {
   advice: (names) => `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
 }
 
+export const scrub: PeerCheck = {
+  name: 'scrub',
+  needsNode: true,
+  severity: 'warning',
+  ok: 'no IPFS node is behind with verifying its blocks',
+  isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined,
+  text: (names) => `the IPFS node on ${names} needs more than 30 days to verify its blocks, so damage is detected late`,
+  advice: (names) =>
+    `check the disk of ${names} for errors and other load, or add a peer and run "ipfs-cluster-ctl rebalance"`
+}
+
 export const swarmKey: PeerCheck = {
   name: 'swarm_key',
   needsNode: true,

@@ -1,16 +1,16 @@
 import { cidToText, ClusterError, encodeQuery } from '@ipfs-cluster/api'
-import { codecName, encodeCarHeader, hashName, partsOf } from '@ipfs-cluster/dag'
+import { codecName, encodeCarHeader, hashName, lengthOf, partsOf } from '@ipfs-cluster/dag'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { PartToEncode } from '@ipfs-cluster/multipart'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { equals } from 'multiformats/bytes'
 import type { CID } from 'multiformats/cid'
-import { encodeCar } from './car.ts'
+import { CHUNK_BYTES, encodeCar } from './car.ts'
 import { ALIVE_CHECK_INTERVAL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, MAX_EXCERPT, parseResponseCid } from './kubo-error.ts'
 import type { CallTimeout } from './call-timeout.ts'
 import type { CarStats } from './car.ts'
-import type { Block } from './interface.ts'
+import type { Block, Transfer, TransferState } from './interface.ts'
 import type { KuboRpc, Upload } from './kubo-rpc.ts'
 
 /**
@@ -54,6 +54,41 @@ export class BlockWriter {
       // The node or its access rules may have changed since the probe.
       this.#hasImport = undefined
       throw err
+    }
+  }
+
+  /** See `BlockTransfers.send`. */
+  async send(transfer: Transfer, blocks: AsyncIterable<Block>, options: AbortOptions): Promise<number> {
+    const path = transferPath('cluster/send', transfer)
+    const timeout = this.#rpc.startTimeout(path, { ...options, kind: 'idle' })
+    const sent: CarStats = { blocks: 0, bytes: 0, roots: [] }
+    const { contentType, body } = uploadOf([encodeCar(blocks, sent)])
+    try {
+      const upload = { contentType, body: pauseWhileReading(body, timeout, () => timeout.resume()) }
+      for await (const _ of this.#rpc.stream(path, { timeout, upload }));
+      return sent.blocks
+    } finally {
+      timeout.dispose()
+    }
+  }
+
+  /** See `BlockTransfers.receive`. @param onStored - receives the number of blocks, and their bytes */
+  async *receive(
+    transfer: Transfer,
+    options: AbortOptions,
+    onStored: (blocks: number, bytes: number) => void
+  ): AsyncGenerator<TransferState, void, undefined> {
+    const path = `${transferPath('cluster/receive', transfer)}&allow-big-block=true`
+    // An upload can pause for any time. The sender has the timeouts.
+    const objects = this.#rpc.objects<ImportObject & { ID?: string }>(path, {
+      ...options,
+      timeout: { milliseconds: 0 }
+    })
+    let node = ''
+    for await (const { ID, Stats } of objects) {
+      node = ID ?? node
+      if (Stats) onStored(Stats.BlockCount ?? 0, Stats.BlockBytesCount ?? 0)
+      yield { node, stored: Stats?.BlockCount }
     }
   }
 
@@ -144,7 +179,22 @@ async function* carFiles(
 /** Creates the request body of a command that accepts files. */
 function uploadOf(files: AsyncIterable<FileContent> | Iterable<FileContent>): Upload {
   const boundary = createBoundary()
-  return { contentType: `multipart/form-data; boundary=${boundary}`, body: encodeMultipart(toParts(files), boundary) }
+  return {
+    contentType: `multipart/form-data; boundary=${boundary}`,
+    body: coalesce(encodeMultipart(toParts(files), boundary))
+  }
+}
+
+/** Joins the small items of a body, since each costs a system call on both sides. The first one starts the request at once. */
+async function* coalesce(body: Upload['body']): AsyncGenerator<readonly Uint8Array[], void, undefined> {
+  const pending: Uint8Array[] = []
+  let isFirst = true
+  for await (const item of body) {
+    pending.push(...(item instanceof Uint8Array ? [item] : item))
+    if (isFirst || lengthOf(pending) >= CHUNK_BYTES) yield pending.splice(0)
+    isFirst = false
+  }
+  if (pending.length > 0) yield [Buffer.concat(pending)]
 }
 
 async function* toParts(
@@ -155,6 +205,10 @@ async function* toParts(
     'Content-Type': 'application/octet-stream'
   }
   for await (const body of files) yield { headers, body }
+}
+
+function transferPath(command: string, { node, id }: Transfer): string {
+  return `${command}?arg=${encodeURIComponent(node)}&arg=${encodeURIComponent(id)}`
 }
 
 function putPath(cid: CID): string {

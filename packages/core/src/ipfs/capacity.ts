@@ -4,7 +4,7 @@ import type { IpfsRepoStat, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { rawBlock, sizeOf } from '@ipfs-cluster/dag'
-import type { Block, IpfsConnector, IpfsPinOptions } from './interface.ts'
+import type { Block, BlockTransfers, IpfsConnector, IpfsPinOptions, TransferState } from './interface.ts'
 import { isOutOfSpace, KuboError } from './kubo-error.ts'
 import { isPinnedAs } from './pin-status.ts'
 
@@ -40,11 +40,11 @@ export interface CapacityInit {
    */
   storage?: number
   /**
-   * Set if the IPFS node reports the real free space of its disk, as the embedded node does.
+   * Set if the peer runs the embedded node, which reports the real free space of its disk, and enforces `storage` itself.
    *
    * @default false
    */
-  reportsDiskSpace?: boolean
+  isEmbedded?: boolean
   /**
    * Milliseconds between two test writes to a node whose disk was full.
    *
@@ -80,10 +80,10 @@ export class Capacity implements Startable {
 
   constructor(
     components: CapacityComponents,
-    { storage = 0, reportsDiskSpace = false, probeInterval = 30_000 }: CapacityInit = {}
+    { storage = 0, isEmbedded = false, probeInterval = 30_000 }: CapacityInit = {}
   ) {
-    this.isLimited = storage > 0 || reportsDiskSpace
-    this.reclaimsTrash = reportsDiskSpace
+    this.isLimited = storage > 0 || isEmbedded
+    this.reclaimsTrash = isEmbedded
     this.#components = components
     this.#limit = storage > 0 ? BigInt(storage) : undefined
     this.#task = new RepeatingTask({
@@ -94,14 +94,17 @@ export class Capacity implements Startable {
       },
       onError: (err) => components.log.debug(`could not probe the IPFS node for disk space: ${messageOf(err)}`)
     })
+    const { transfers } = components.ipfs
     const limited: Partial<IpfsConnector> = {
+      // Transfers bypass the peer, so another node would receive blocks beyond the limit.
+      transfers: isEmbedded && transfers ? this.#limitedTransfers(transfers) : undefined,
       repoStat: (options) => this.#repoStat(options),
       pin: (pin, options) => this.#pin(pin, options),
       putBlocks: (blocks, options) => this.#putBlocks(blocks, options)
     }
     this.ipfs = new Proxy(components.ipfs, {
       get: (target, name: keyof IpfsConnector): unknown => {
-        const member: unknown = limited[name] ?? target[name]
+        const member: unknown = Object.hasOwn(limited, name) ? limited[name] : target[name]
         return typeof member === 'function' ? member.bind(target) : member
       }
     })
@@ -174,6 +177,21 @@ export class Capacity implements Startable {
     )
   }
 
+  #limitedTransfers(transfers: BlockTransfers): BlockTransfers {
+    return { ...transfers, receive: (transfer, options) => this.#receive(transfers.receive(transfer, options)) }
+  }
+
+  async *#receive(states: AsyncIterable<TransferState>): AsyncGenerator<TransferState, void, undefined> {
+    const full = await this.#check()
+    if (full !== undefined) throw full
+    try {
+      yield* states
+    } catch (err) {
+      await this.#onFailure(err)
+      throw err
+    }
+  }
+
   async *#limited(blocks: AsyncIterable<Block> | Iterable<Block>): AsyncGenerator<Block, void, undefined> {
     let unchecked = 0
     for await (const block of blocks) {
@@ -190,15 +208,16 @@ export class Capacity implements Startable {
     try {
       await call
     } catch (err) {
-      if (mayBeFull(err)) await this.#investigate().catch(() => {})
+      await this.#onFailure(err)
       throw err
     }
   }
 
-  async #investigate(): Promise<void> {
+  async #onFailure(err: unknown): Promise<void> {
+    if (!mayBeFull(err)) return
     this.#isSuspect = true
     const isDue = this.#writeError === undefined && performance.now() - this.#probedAt > PROBE_GAP
-    await (isDue ? this.#probe({}) : this.#probing)
+    await (isDue ? this.#probe({}) : this.#probing)?.catch(() => {})
   }
 
   #probe(options: AbortOptions): Promise<void> {

@@ -3,7 +3,7 @@ import { encodeCarHeader, encodeSectionHeader, partsOf, sizeOf } from '@ipfs-clu
 import type { Block } from './interface.ts'
 
 /** Small blocks are sent together up to this many bytes. */
-const CHUNK_BYTES = 64 << 10
+export const CHUNK_BYTES: number = 64 << 10
 
 /** Pieces that are smaller than this on average are joined: copying them costs less than handling each. */
 const SMALL_BYTES = 8 << 10

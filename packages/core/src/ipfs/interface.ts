@@ -66,8 +66,37 @@ export interface IpfsNetworkProblems {
   openGateway?: string
   /** A host of its gateway has no content. */
   missingSite?: string
+  /** It verifies its blocks less often than once a month. */
+  scrub?: string
   /** It collects no garbage until its pins are back. */
   gcSuspended?: string
+}
+
+/** Names a transfer of blocks between two embedded nodes. */
+export interface Transfer {
+  /** The IPFS node at the other end. */
+  node: PeerId
+  /** Chosen by the peer of the sender. Unique among its transfers. */
+  id: string
+}
+
+/** State of a transfer at its receiver. */
+export interface TransferState {
+  /** The receiving IPFS node. */
+  node: PeerId
+  /** Number of blocks that are durable; undefined until the transfer has ended. */
+  stored: number | undefined
+}
+
+/** Moves blocks between embedded IPFS nodes, so that they need not pass the connection between their peers. */
+export interface BlockTransfers {
+  /**
+   * Opens a transfer from a connected node. Yields once it is open, and once its blocks are stored. They are then safe from
+   * garbage collection until the caller ends the iteration.
+   */
+  receive(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
+  /** Sends blocks to the node that has opened a transfer, without storing them. @returns their number */
+  send(transfer: Transfer, blocks: AsyncIterable<Block>, options: AbortOptions): Promise<number>
 }
 
 /** Blocks of pinned content, from any peer of the cluster. */
@@ -95,6 +124,8 @@ export interface ContentSource {
  * message if it returns an error.
  */
 export interface IpfsConnector extends Startable {
+  /** Requires the embedded node. Absent: blocks reach other nodes through their peers. */
+  readonly transfers?: BlockTransfers | undefined
   /** Identity and addresses of the node. */
   id(options?: AbortOptions): Promise<IpfsId>
   /** Program and version of the node, e.g. `kubo/0.44.0`; empty if unknown. */

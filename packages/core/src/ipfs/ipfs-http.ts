@@ -31,6 +31,7 @@ import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
   Block,
+  BlockTransfers,
   IpfsBucketStat,
   IpfsConnector,
   IpfsHttpComponents,
@@ -63,6 +64,11 @@ interface NodeIdentity {
 
 /** IPFS connector that uses the RPC API of Kubo. */
 export class IpfsHttp implements IpfsConnector {
+  readonly transfers: BlockTransfers = {
+    send: (transfer, blocks, options) => this.#writer.send(transfer, blocks, options),
+    receive: (transfer, options) =>
+      this.#writer.receive(transfer, options, (blocks, bytes) => this.#metrics?.countStored(blocks, bytes))
+  }
   readonly #components: IpfsHttpComponents
   readonly #settings: Required<IpfsHttpInit>
   readonly #log: Logger

@@ -65,10 +65,14 @@ export class IpfsMetrics {
   async *countBlocks(blocks: AsyncIterable<Block> | Iterable<Block>): AsyncGenerator<Block, void, undefined> {
     this.#puts.increment()
     for await (const block of blocks) {
-      this.#blocks.increment()
-      this.#blockBytes.increment(sizeOf(block))
+      this.countStored(1, sizeOf(block))
       yield block
     }
+  }
+
+  countStored(blocks: number, bytes: number): void {
+    this.#blocks.increment(blocks)
+    this.#blockBytes.increment(bytes)
   }
 
   updateCacheStat(stat: CacheStat): void {

@@ -18,6 +18,7 @@ import type { HoldingsSource } from '../content/replicas/index.ts'
 import type { ShardHolder } from '../content/shards/index.ts'
 import type { ReplicaHolder } from '../content/verify/index.ts'
 import type { PeerReport } from './peer-report.ts'
+import type { Transfer, TransferState } from '../ipfs/index.ts'
 
 export interface MemberListOptions extends ListPinsOptions {
   /**
@@ -60,7 +61,8 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
    * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer, which retains nothing
    */
   release(cid: CID | undefined, options?: AbortOptions): Promise<number>
-  repoGc(options?: AbortOptions): Promise<RepoGc>
+  /** Collects garbage, and yields the result in at least one part. Only the last one has `trash`. */
+  repoGc(options?: AbortOptions): AsyncIterable<RepoGc>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** The data of an overview that is not part of the ID. */
   report(options?: AbortOptions): Promise<PeerReport>
@@ -80,6 +82,11 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array>
   /** Stores blocks in the IPFS node of the member. */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void>
+  /**
+   * Makes the IPFS node of another trusted member open a transfer from that of this peer. See `BlockTransfers.receive`.
+   * Yields nothing if the member does not run the embedded node.
+   */
+  receiveBlocks?(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
 }
 
 export interface PutBlocksOptions extends AbortOptions {
@@ -132,7 +139,7 @@ const UNREACHABLE: Member = {
   recoverAll: refuse,
   holdings: async () => refuse(),
   release: async () => refuse(),
-  repoGc: async () => refuse(),
+  repoGc: refuse,
   repoStat: async () => refuse(),
   report: async () => refuse(),
   logs: async () => refuse(),

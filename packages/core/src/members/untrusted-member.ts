@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { Id, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoGc, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import { backoff, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -103,10 +103,17 @@ export class UntrustedMember implements Member {
     return this.#call((each) => this.#member.release(cid, each), options)
   }
 
-  async repoGc(options?: AbortOptions): Promise<RepoGc> {
-    const { peername, error, keys, ...result } = await this.#task((each) => this.#member.repoGc(each), options)
-    const some = keys.slice(0, this.#limits.extraItems).map((key) => ({ ...key, error: clip(key.error) }))
-    return { ...result, peername: clip(peername), error: clipError(error), keys: some }
+  /** Yields one part, with the first keys. */
+  async *repoGc(options?: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {
+    const keys: IpfsRepoGc[] = []
+    let last: RepoGc | undefined
+    await this.#task(async (each) => {
+      for await (last of this.#member.repoGc(each)) {
+        for (const key of last.keys.slice(0, this.#limits.extraItems - keys.length))
+          keys.push({ ...key, error: clip(key.error) })
+      }
+    }, options)
+    if (last !== undefined) yield { ...last, peername: clip(last.peername), error: clipError(last.error), keys }
   }
 
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {

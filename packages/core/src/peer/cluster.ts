@@ -159,12 +159,12 @@ function statusMethods(
   }
 }
 
-function localView({ local }: UseCases, { call, stream }: Gate): Cluster['local'] {
+function localView({ local }: UseCases, { stream }: Gate): Cluster['local'] {
   return {
     ...reads(local, 'id', 'version', 'peers', 'bandwidthByProtocol', 'isFull', 'diskUsage'),
     ...reads(local, 'status', 'list', 'pinCounts', 'queuedSince', 'workers'),
     recoverAll: (options) => stream({ kind: 'recover', cid: undefined }, options, () => local.recoverAll(options)),
-    repoGc: (options) => call({ kind: 'repo-gc' }, options, () => local.repoGc(options))
+    repoGc: (options) => stream({ kind: 'repo-gc' }, options, () => local.repoGc(options))
   }
 }
 
@@ -179,7 +179,7 @@ function factsView({ facts, records }: UseCases): Cluster['facts'] {
   }
 }
 
-function membersView({ members, sizes, facts, pinning }: UseCases, { call }: Gate): Cluster['members'] {
+function membersView({ members, sizes, facts, pinning }: UseCases, { call, stream }: Gate): Cluster['members'] {
   return {
     ...reads(members, 'down', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
     ...reads(members, 'trends', 'timeline', 'logs'),
@@ -202,7 +202,7 @@ function membersView({ members, sizes, facts, pinning }: UseCases, { call }: Gat
       }),
     release: (peer, cid, options) =>
       call({ kind: 'release', peer, cid }, options, () => members.release(peer, cid, options)),
-    repoGc: (options) => call({ kind: 'repo-gc' }, options, () => members.repoGc(options))
+    repoGc: (options) => stream({ kind: 'repo-gc' }, options, () => members.repoGc(options))
   }
 }
 

@@ -72,7 +72,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     }),
     ipfsHttp: { ...config.ipfsConnector.ipfshttp, connectSwarmsDelay: connectSwarmsDelay(config) },
     stateless: config.pinTracker.stateless,
-    limits: { ...config.limits, reportsDiskSpace: config.ipfsNode?.enabled === true },
+    limits: { ...config.limits, isEmbedded: config.ipfsNode?.enabled === true },
     balanced: allocatorInitFromConfig(config),
     monitor: config.monitor.pubsubmon,
     informers: {

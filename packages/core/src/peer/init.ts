@@ -52,11 +52,11 @@ export interface PeerInit {
   balanced?: AllocatorInit
   limits?: {
     /**
-     * Set if the IPFS node reports the real free space of its disk, as the embedded node does.
+     * Set if the IPFS node is the embedded one, which reports the real free space of its disk, and enforces `storage`.
      *
      * @default false
      */
-    reportsDiskSpace?: boolean
+    isEmbedded?: boolean
     /**
      * Bytes that the IPFS node may store.
      *

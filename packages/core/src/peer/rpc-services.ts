@@ -1,5 +1,5 @@
 import { ClusterError, ClusterFacts, VERSION } from '@ipfs-cluster/api'
-import type { Id, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { Id, IpfsRepoGc, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -32,6 +32,8 @@ const ONLY_ITSELF = 'an untrusted peer can add only itself. Send the request to 
 /** Milliseconds for which a holdings report waits for the changes of the caller. Well below `REFRESH_TIMEOUT`. */
 const HEADS_TIMEOUT = 500
 
+/** Results of a garbage collection in one reply. Each takes a kilobyte of memory. */
+const MAX_GC_KEYS = 50_000
 /** Filter of callers that send none. */
 const ALL_STATUSES: StatusFilter = 0
 
@@ -72,9 +74,18 @@ export function extensionServices({
       Facts: () => ClusterFacts.toText(facts.current),
       AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
       Join: (code, { caller }) => invitations.redeem(code, caller),
+      CollectGarbage: (_, { signal }) => local.repoGc({ signal }),
       Logs: (_, { signal }) => local.logs({ signal })
     }),
     serve(EXTENSIONS.IPFSConnector, {
+      async *Receive(args, { signal }) {
+        const transfers = args[Symbol.asyncIterator]()
+        const transfer = await transfers.next()
+        for await (const state of transfer.done === true ? [] : local.receiveBlocks(transfer.value, { signal })) {
+          yield state
+          if (state.stored !== undefined && (await transfers.next()).done === true) return
+        }
+      },
       LocalBlock: (cid, { caller, signal }) => forPrivateNode(caller).getBlock(cid, { signal }),
       FetchBlock: (cid, { caller, signal }) => forPrivateNode(caller).fetchBlock(cid, { signal })
     }),
@@ -120,9 +131,22 @@ function clusterService({ local, members, consensus, recoverLocal }: RpcServices
     Peers: (_, { signal }) => local.peers({ signal }),
     RecoverAllLocal: (_, { signal }) => local.recoverAll({ signal }),
     RecoverLocal: (cid, { signal }) => recoverLocal(cid, { signal }),
-    RepoGCLocal: (_, { signal }) => local.repoGc({ signal }),
+    RepoGCLocal: (_, { signal }) => inOneReply(local.repoGc({ signal })),
     Version: () => ({ version: VERSION })
   })
+}
+
+/** Joins the parts of a garbage collection for a Go peer. It receives the first keys, and an error if there are more. */
+async function inOneReply(parts: AsyncIterable<RepoGc>): Promise<RepoGc> {
+  const keys: IpfsRepoGc[] = []
+  let last: RepoGc | undefined
+  let omitted = 0
+  for await (last of parts) {
+    if (keys.length < MAX_GC_KEYS) keys.push(...last.keys)
+    else omitted += last.keys.length
+  }
+  if (omitted > 0) keys.push({ key: null, error: `${omitted} further results are not listed` })
+  return { peer: '', peername: '', error: '', ...last, keys }
 }
 
 function bareId(id: PeerId): Id {

@@ -13,6 +13,7 @@ import { joinThroughAll } from '../members/rpc/join.ts'
 import { extensionServices, rpcServices } from './rpc-services.ts'
 import { webhookService } from '../controllers/webhooks/index.ts'
 import { addressedPeers } from './create-components.ts'
+import { EXTENSIONS } from '../members/rpc/extensions.ts'
 
 interface ServerComponents {
   useCases: UseCases
@@ -35,14 +36,15 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
   const { network, rpcNetwork, rpc } = connections
   const { consensus } = useCases
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
-  const server = rpcServer(init.followerMode === true ? { closed: [SERVICES.Cluster.RepoGCLocal] } : {})({
+  const closed = init.followerMode === true ? [SERVICES.Cluster.RepoGCLocal, EXTENSIONS.Cluster.CollectGarbage] : []
+  const server = rpcServer({ closed })({
     logger,
     tracer,
     network: rpcNetwork,
     isTrusted,
     services: measuredServices(rpcServices(useCases), registry)
   })
-  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL })({
+  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL, closed })({
     logger,
     tracer,
     network: rpcNetwork,

@@ -271,6 +271,7 @@ describe('healthChecks', () => {
         'storage',
         'bucket',
         'gc',
+        'scrub',
         'swarm_key',
         'swarm',
         'network',

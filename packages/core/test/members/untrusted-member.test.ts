@@ -34,7 +34,10 @@ const FORGED: PinInfo = {
 }
 
 /** Every request to another peer, and true for those with a stream of replies. */
-const REQUESTS: Record<Exclude<keyof Member, 'logs'>, [call: (member: Member) => Promise<unknown>, isStream?: true]> = {
+const REQUESTS: Record<
+  Exclude<keyof Member, 'logs' | 'receiveBlocks'>,
+  [call: (member: Member) => Promise<unknown>, isStream?: true]
+> = {
   id: [(member) => member.id()],
   peers: [(member) => collect(member.peers()), true],
   status: [(member) => member.status(CID)],
@@ -44,7 +47,7 @@ const REQUESTS: Record<Exclude<keyof Member, 'logs'>, [call: (member: Member) =>
   recoverAll: [(member) => collect(member.recoverAll()), true],
   holdings: [(member) => member.holdings()],
   release: [(member) => member.release(CID)],
-  repoGc: [(member) => member.repoGc()],
+  repoGc: [(member) => collect(member.repoGc())],
   repoStat: [(member) => member.repoStat()],
   report: [(member) => member.report()],
   swarmPeers: [(member) => member.swarmPeers()],
@@ -187,7 +190,9 @@ describe('a member that lies', () => {
       peername: bounded.peername
     })
     const gc = { peer: PEER, peername: '', keys: [], error: '' }
-    expect(await (await responding(reply(msgpack.repoGcMsgpack, gc))).repoGc()).toMatchObject({ peer: FOLLOWER })
+    expect(await collect((await responding(reply(msgpack.repoGcMsgpack, gc))).repoGc())).toMatchObject([
+      { peer: FOLLOWER }
+    ])
   })
 
   it('cannot report other members as stalled', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { defaultPinOptions, Id, Time, TrackerStatusBits } from '@ipfs-cluster/api'
+import { defaultPinOptions, Id, joinRepoGc, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinOptions, TrackerStatus } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
@@ -767,13 +767,13 @@ describe('the components of a cluster', () => {
   it('return the results of a garbage collection', async () => {
     peer.ipfs.blocks.set(testCid(1).toString(), new Uint8Array())
     const keys = [{ key: testCid(1), error: '' }]
-    expect(await peer.cluster.members.repoGc()).toEqual({
+    expect(joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc()))).toEqual({
       peerMap: { [PEER]: { peer: PEER, peername: 'peer0', keys, error: '' } }
     })
     peer.ipfs.down = DOWN
-    const { peerMap } = await peer.cluster.members.repoGc()
+    const { peerMap } = joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc()))
     expect(peerMap[PEER]).toEqual({ peer: PEER, peername: 'peer0', keys: [], error: DOWN })
-    await expect(peer.cluster.local.repoGc()).rejects.toThrow(DOWN)
+    await expect(Array.fromAsync(peer.cluster.local.repoGc())).rejects.toThrow(DOWN)
   })
 })
 

@@ -107,7 +107,7 @@ it('pins, keeps the pins after a restart, and unpins', async () => {
     direct.toString()
   ])
   // Garbage collection reports multihashes, not the CIDs that were pinned.
-  const { keys } = await peer.cluster.local.repoGc()
+  const keys = (await Array.fromAsync(peer.cluster.local.repoGc())).flatMap((part) => part.keys)
   expect(keys.map(({ key, error }) => [key?.multihash, error])).toEqual([[cid.multihash, '']])
 })
 

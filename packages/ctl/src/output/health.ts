@@ -4,16 +4,15 @@ import {
   cidToText,
   compareText,
   escapeControls,
-  GlobalRepoGc,
   Metric,
+  RepoGc,
   Time
 } from '@ipfs-cluster/api'
-import type { Bandwidth, IpfsRepoGc, RepoGc } from '@ipfs-cluster/api'
+import type { Bandwidth, IpfsRepoGc } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { padEnd, padStart } from './text/columns.ts'
 import { fixed, humanSize, humanTime, sizeOf } from './text/humanize.ts'
-import { compareNames } from './peer-list.ts'
 import type { Columns, FullPrinter } from './printer.ts'
 
 const METRIC_COLUMNS: Columns = { PEER: 'text', METRIC: 'optional', VALUE: 'text', EXPIRES: 'fixed' }
@@ -97,17 +96,14 @@ function bandwidthLine(protocol: string, { totalIn, totalOut, rateIn, rateOut }:
   return `${padStart(escapeControls(protocol), 25)}: ${total}. RateIn: ${fixed(rateIn, 2)}B/s. RateOut: ${fixed(rateOut, 2)}B/s\n`
 }
 
-/** Prints the removed blocks by peer. */
-export const repoGcPrinter: FullPrinter<GlobalRepoGc> = {
-  text: ({ peerMap }) =>
-    byKey(peerMap)
-      .map(([peer, gc]) => repoGcText(peer, gc))
-      .join(''),
-  json: GlobalRepoGc.toJSON,
-  view: ({ peerMap }) =>
-    byKey(peerMap)
-      .sort(([, a], [, b]) => compareNames(a.peername, b.peername))
-      .map(([peer, gc]) => ({ columns: GC_COLUMNS, rows: repoGcRows(gc.peername || peer, gc) }))
+/** A part of the removed blocks of one peer. */
+type RepoGcPart = RepoGc & { isContinued?: boolean }
+
+/** Prints removed blocks. */
+export const repoGcPrinter: FullPrinter<RepoGcPart> = {
+  text: repoGcText,
+  json: RepoGc.toJSON,
+  view: (part) => [{ columns: GC_COLUMNS, rows: repoGcRows(part.peername || part.peer, part) }]
 }
 
 function repoGcRows(name: string, { error, keys }: RepoGc): string[][] {
@@ -115,10 +111,10 @@ function repoGcRows(name: string, { error, keys }: RepoGc): string[][] {
   return error === '' && keys.length > 0 ? removed : [['', name, error], ...removed]
 }
 
-function repoGcText(peer: string, { peername, error, keys }: RepoGc): string {
+function repoGcText({ peer, peername, error, keys, isContinued = false }: RepoGcPart): string {
   const name = padEnd(escapeControls(peername || peer), 15)
   const failure = error === '' ? '' : ` | ERROR: ${escapeControls(error)}`
-  return `${name}${failure}\n  > CIDs:\n${keys.map(removedLine).join('')}`
+  return `${isContinued && error === '' ? '' : `${name}${failure}\n  > CIDs:\n`}${keys.map(removedLine).join('')}`
 }
 
 function removedLine({ key, error }: IpfsRepoGc): string {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { Alert, ConnectGraph, GlobalPinInfo, GlobalRepoGc, Id, Metric, Pin, Time } from '@ipfs-cluster/api'
+import { Alert, ConnectGraph, GlobalPinInfo, Id, Metric, Pin, RepoGc, Time } from '@ipfs-cluster/api'
 import { graphText } from '../../src/output/graph.ts'
 import { alertPrinter, metricPrinter, repoGcPrinter } from '../../src/output/health.ts'
 import { idPrinter } from '../../src/output/id.ts'
@@ -110,19 +110,14 @@ describe('metrics and alerts', () => {
 
 describe('garbage collection', () => {
   it('lists removed blocks by peer', () => {
-    const gc = GlobalRepoGc.fromJSON({
-      peer_map: {
-        [B]: { peer: B, peername: '', keys: [{ key: CID }], error: '' },
-        [A]: { peer: A, peername: 'a', keys: [], error: 'no node' }
-      }
-    })
-    expect(repoGcPrinter.text(gc)).toContain('a               | ERROR: no node\n  > CIDs:\n')
+    const failed = RepoGc.fromJSON({ peer: A, peername: 'a', keys: [], error: 'no node' })
+    expect(repoGcPrinter.text(failed)).toBe('a               | ERROR: no node\n  > CIDs:\n')
+    const more = RepoGc.fromJSON({ peer: B, keys: [{ key: CID }] })
+    expect(repoGcPrinter.text({ ...more, isContinued: true })).toBe(`    - ${CID}\n`)
   })
 
   it('shows the failure of a key', () => {
-    const gc = GlobalRepoGc.fromJSON({
-      peer_map: { [A]: { peer: A, peername: 'a', keys: [{ key: CID }, { error: 'bad' }] } }
-    })
+    const gc = RepoGc.fromJSON({ peer: A, peername: 'a', keys: [{ key: CID }, { error: 'bad' }] })
     expect(repoGcPrinter.text(gc)).toBe(`a              \n  > CIDs:\n    - ${CID}\n    - ERROR: bad\n`)
   })
 })

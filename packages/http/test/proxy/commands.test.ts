@@ -210,7 +210,9 @@ describe('repo/gc', () => {
       { key: CID.parse(HELLO), error: 'never' }
     ]
     const gc = { peer: 'p', peername: 'n', keys, error: '' }
-    served.cluster.members.repoGc = async () => ({ peerMap: { p: gc, q: { ...gc, keys: [], error: 'down' } } })
+    served.cluster.members.repoGc = async function* () {
+      yield* [gc, { ...gc, peer: 'q', keys: [], error: 'down' }]
+    }
     const line = `{"Key":{"/":"${HELLO}"}}\n`
     expect(await served.send('repo/gc')).toMatchObject({
       body: `${line}{"Key":null}\n${line}`,
@@ -350,9 +352,9 @@ describe('every command', () => {
       cluster.streams.set('listStored', () => {
         throw new Error('disk failure')
       })
-      cluster.members.repoGc = async () => ({
-        peerMap: { p: { peer: 'p', peername: '', keys: [], error: 'disk failure' } }
-      })
+      cluster.members.repoGc = async function* () {
+        yield { peer: 'p', peername: '', keys: [], error: 'disk failure' }
+      }
       node.on('block/put', (request, response) => request.resume().on('end', () => response.end(`{"Key":"${HELLO}"}`)))
       node.on('dag/put', (request, response) => {
         response.writeHead(200, { Trailer: 'X-Stream-Error' }).addTrailers({ 'X-Stream-Error': 'disk failure' })

@@ -17,8 +17,10 @@ const ACTIONS = {
   retry: () => consume(client.value.recoverAll()),
   rebuild: () => rebuildShards(undefined),
   collect: async () => {
-    const { peerMap } = await client.value.repoGc()
-    throwIfAny(Object.values(peerMap).map(({ peername, error }) => error && `${peername}: ${error}`))
+    const errors: string[] = []
+    for await (const { peername, error } of client.value.repoGc())
+      if (error !== '') errors.push(`${peername}: ${error}`)
+    throwIfAny(errors)
   },
   verify: async () => {
     const errors = new Set<string>()

@@ -17,6 +17,7 @@
 import { ContentAdder } from './content-adder.ts'
 import type { Adder, AdderComponents } from './interface.ts'
 
+export { BlockQueue } from './block-queue.ts'
 export { readCar } from './car/car-reader.ts'
 export { dagBlocks } from './dag-blocks.ts'
 export { ipfsSink } from './ipfs-sink.ts'

@@ -8,6 +8,7 @@ import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
 import { joinReplyMsgpack } from './join-messages.ts'
+import type { Transfer, TransferState } from '../../ipfs/index.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -30,6 +31,16 @@ const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
   spanId: msgpack.optional('si', msgpack.text)
 })
 
+const transferMsgpack: msgpack.MsgpackCodec<Transfer> = msgpack.struct<Transfer>({
+  node: msgpack.field('n', msgpack.peerId),
+  id: msgpack.field('i', msgpack.text)
+})
+
+const transferStateMsgpack: msgpack.MsgpackCodec<TransferState> = msgpack.struct<TransferState>({
+  node: msgpack.field('n', msgpack.peerId),
+  stored: msgpack.optional('s', msgpack.absentable(msgpack.int))
+})
+
 /** RPC methods that only peers of this implementation have. They have a protocol of their own. */
 export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
@@ -40,9 +51,13 @@ export const EXTENSIONS = {
     AddFacts: unary(msgpack.text, msgpack.empty, 'trusted'),
     /** The argument is the code of an invitation. */
     Join: unary(msgpack.bytes, joinReplyMsgpack, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
+    /** Like `RepoGCLocal`, in parts. */
+    CollectGarbage: streaming(msgpack.empty, msgpack.repoGcMsgpack, 'trusted'),
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
   }),
   IPFSConnector: defineService('IPFSConnector', {
+    /** There is one argument. The blocks stay protected until the caller closes its direction. */
+    Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
     LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY }),
     /** Like `LocalBlock`, but the IPFS node fetches a block that it lacks. */
     FetchBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })

@@ -16,6 +16,7 @@ import { EXTENSIONS } from './extensions.ts'
 import type { Member, MemberListOptions, MemberStatusOptions } from '../member.ts'
 import type { PeerReport } from '../peer-report.ts'
 import { listRemote } from './remote-listing.ts'
+import type { Transfer, TransferState } from '../../ipfs/index.ts'
 
 const { Cluster, PinTracker, IPFSConnector } = SERVICES
 
@@ -73,7 +74,7 @@ export class RemoteMember implements Member {
     filter: StatusFilter,
     { keys, withPins, ...options }: MemberListOptions = {}
   ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
-    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions?.rpc : undefined
+    const extensions = await this.#extensionRpc(options)
     const components = { peer: this.#peer, rpc: this.#rpc, extensions }
     yield* endIfDead(this.#detection(options), (limited) =>
       listRemote(components, filter, { keys, withPins, ...limited })
@@ -89,16 +90,20 @@ export class RemoteMember implements Member {
   }
 
   async holdings({ heads = [], ...options }: HoldingsOptions = {}): Promise<PeerHoldings | undefined> {
-    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
-    return extensions?.rpc.call(this.#peer, EXTENSIONS.PinTracker.Holdings, [...heads], options)
+    const extensions = await this.#extensionRpc(options)
+    return extensions?.call(this.#peer, EXTENSIONS.PinTracker.Holdings, [...heads], options)
   }
 
   async release(cid: CID | undefined, options: AbortOptions = {}): Promise<number> {
     return this.#callExtension(EXTENSIONS.PinTracker.Release, cid === undefined ? [] : [cid], options)
   }
 
-  async repoGc(options?: AbortOptions): Promise<RepoGc> {
-    return { ...(await this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)), peer: this.#peer }
+  async *repoGc(options: AbortOptions = {}): AsyncGenerator<RepoGc, void, undefined> {
+    const extensions = await this.#extensionRpc(options)
+    const parts = extensions?.stream(this.#peer, EXTENSIONS.Cluster.CollectGarbage, [], options) ?? [
+      await this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)
+    ]
+    for await (const part of parts) yield { ...part, peer: this.#peer }
   }
 
   async repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
@@ -106,9 +111,9 @@ export class RemoteMember implements Member {
   }
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
-    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
+    const extensions = await this.#extensionRpc(options)
     if (extensions === undefined) return { repoStat: await this.repoStat(options) }
-    return extensions.rpc.call(this.#peer, EXTENSIONS.Cluster.Report, {}, options)
+    return extensions.call(this.#peer, EXTENSIONS.Cluster.Report, {}, options)
   }
 
   async logs({ signal }: AbortOptions = {}): Promise<LogLine[]> {
@@ -161,6 +166,33 @@ export class RemoteMember implements Member {
     throw new ClusterError('ERR_BLOCK_PUT', `${this.#peer} did not receive all blocks`)
   }
 
+  async *receiveBlocks(transfer: Transfer, options: AbortOptions): AsyncGenerator<TransferState, void, undefined> {
+    const extensions = await this.#extensionRpc(options)
+    const released = Promise.withResolvers<void>()
+    async function* untilReleased(): AsyncGenerator<Transfer, void, undefined> {
+      yield transfer
+      await released.promise
+    }
+    try {
+      for await (const state of extensions?.stream(
+        this.#peer,
+        EXTENSIONS.IPFSConnector.Receive,
+        untilReleased(),
+        options
+      ) ?? []) {
+        yield state
+        if (state.stored !== undefined) released.resolve()
+      }
+    } finally {
+      released.resolve()
+    }
+  }
+
+  /** The client for the methods that Go peers lack; undefined unless the member has them. */
+  async #extensionRpc(options: AbortOptions): Promise<RpcClient | undefined> {
+    return (await this.#extensions?.offeredBy(this.#peer, options)) === true ? this.#extensions?.rpc : undefined
+  }
+
   /** @throws ClusterError `ERR_BAD_ENCODING` if the status is that of another CID */
   #statusOf(cid: CID, info: PinInfo): PinInfo {
     if (!info.cid.equals(cid))
@@ -174,8 +206,8 @@ export class RemoteMember implements Member {
   }
 
   async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
-    const extensions = (await this.#extensions?.offeredBy(this.#peer, options)) ? this.#extensions : undefined
-    if (extensions !== undefined) return extensions.rpc.call(this.#peer, method, argument, options)
+    const extensions = await this.#extensionRpc(options)
+    if (extensions !== undefined) return extensions.call(this.#peer, method, argument, options)
     throw new ClusterError(
       'ERR_RPC_SERVER',
       `${this.#peer} is unreachable or a Go peer, which does not support this call`

@@ -17,10 +17,13 @@ import type { ClusterMetrics } from '../../members/metrics.ts'
 import { reportedShares } from '../../tracker/volunteer/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import { MAX_UNTRUSTED_SINKS } from './defaults.ts'
+import { deliver } from './deliver.ts'
+import type { DeliveryComponents } from './deliver.ts'
 
 /** Components for allocating the content of an add. */
 export interface AddingComponents {
   peerId: PeerId
+  ipfs: DeliveryComponents['ipfs']
   pinning: Pick<Pinning, 'allocate'>
   metrics: ClusterMetrics
   isTrustedToStore: StorageTrust
@@ -160,9 +163,12 @@ async function withTrustedPeer(
  * neither complete the add nor hold it up.
  */
 function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocations: readonly PeerId[]): BlockSink {
-  const { log, isTrustedToStore, onCutOff } = components
+  const { peerId, ipfs, log, isTrustedToStore, onCutOff } = components
   const open = (peer: PeerId): BlockSink => {
-    const sink = ipfsSink({ allocations, isAllocated: allocations.includes(peer) })({ ipfs: components.member(peer) })
+    const holder = components.member(peer)
+    const putBlocks: Member['putBlocks'] = (blocks, options) =>
+      peer === peerId ? holder.putBlocks(blocks, options) : deliver({ ipfs, holder }, blocks, options)
+    const sink = ipfsSink({ allocations, isAllocated: allocations.includes(peer) })({ ipfs: { putBlocks } })
     sink.failed.addEventListener(
       'abort',
       () => {

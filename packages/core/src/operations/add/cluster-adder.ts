@@ -29,7 +29,7 @@ const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocat
 
 export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'> {
   adder: (components: AdderComponents) => Adder
-  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin' | 'pinStatus'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'pin' | 'pinStatus' | 'id' | 'transfers'>
   /** Stores blocks in the IPFS node of this peer. */
   blockWriter: Pick<IpfsConnector, 'putBlocks'>
   pinning: Pinning

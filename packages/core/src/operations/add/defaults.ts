@@ -17,3 +17,15 @@ export const HINT_CREDIT = 1000
 
 /** Uploaded bytes count as recent for one to two times this period. */
 export const HINT_WINDOW = 10_000
+
+/** Bytes of an upload from which a transfer between the IPFS nodes is worth its three round trips. */
+export const MIN_TRANSFER_BYTES = 1 << 20
+
+/** Time for a holder to open a transfer, after which the blocks take the block stream. */
+export const TRANSFER_OPEN_TIMEOUT = 10_000
+
+/** Time for a holder to confirm a transfer after its last block. */
+export const TRANSFER_END_TIMEOUT = 5 * 60_000
+
+/** Time for a holder to report why a transfer has broken. */
+export const TRANSFER_ERROR_DELAY = 1000

@@ -1,7 +1,6 @@
 import type {
   Bandwidth,
   ConnectGraph,
-  GlobalRepoGc,
   HealthCheck,
   Id,
   IpfsRepoStat,
@@ -10,6 +9,7 @@ import type {
   PeerApi,
   PeerChanges,
   PeerId,
+  RepoGc,
   RetainedPinInfo,
   Safety,
   Time,
@@ -110,6 +110,6 @@ export interface ClusterMembers {
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
   /** Total size of the repositories of all IPFS nodes that respond, without those of followers. */
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
-  /** Collects garbage on all IPFS nodes. */
-  repoGc(options?: AbortOptions): Promise<GlobalRepoGc>
+  /** Collects garbage on all IPFS nodes. Yields the results in parts, peer by peer, in the order of their IDs. */
+  repoGc(options?: AbortOptions): AsyncIterable<RepoGc>
 }

@@ -29,7 +29,7 @@ import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
 import type { HealthRegistry, OpenApi } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
-import type { Capacity } from '../../ipfs/index.ts'
+import type { Capacity, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
@@ -43,6 +43,9 @@ import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { LocalPeer } from './interface.ts'
 import { exposedNode } from '../../members/trust/exclusion.ts'
 import type { Facts } from '../../members/trust/facts.ts'
+
+/** Results of a garbage collection that are passed on together. */
+const GC_PART_SIZE = 1000
 
 export interface LocalMemberComponents {
   peerId: PeerId
@@ -231,12 +234,15 @@ export class LocalMember implements Member, LocalPeer {
     return this.#components.tracker.release(cid)
   }
 
-  async repoGc(options?: AbortOptions): Promise<RepoGc> {
+  async *repoGc(options?: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {
     const { peerId, peername, ipfs } = this.#components
     const keys: IpfsRepoGc[] = []
-    for await (const key of ipfs.repoGc(options)) keys.push(key)
+    for await (const key of ipfs.repoGc(options)) {
+      if (keys.length === GC_PART_SIZE) yield { peer: peerId, peername, keys: keys.splice(0), error: '' }
+      keys.push(key)
+    }
     const trash = this.#components.localTrash.usage
-    return { peer: peerId, peername, keys, error: '', ...(trash.pins > 0 && { trash }) }
+    yield { peer: peerId, peername, keys, error: '', ...(trash.pins > 0 && { trash }) }
   }
 
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat> {
@@ -327,6 +333,11 @@ export class LocalMember implements Member, LocalPeer {
   async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {
     if (this.#components.isExposed()) throw exposedNode()
     return this.#components.blockWriter.putBlocks(blocks, options)
+  }
+
+  async *receiveBlocks(transfer: Transfer, options: AbortOptions): AsyncGenerator<TransferState, void, undefined> {
+    if (this.#components.isExposed()) throw exposedNode()
+    yield* this.#components.ipfs.transfers?.receive(transfer, options) ?? []
   }
 
   verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {

@@ -1,7 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type {
   ConnectGraph,
-  GlobalRepoGc,
   HealthCheck,
   Id,
   IpfsRepoStat,
@@ -279,12 +278,18 @@ export class Members implements ClusterMembers, Startable {
     }
   }
 
-  async repoGc(options: AbortOptions = {}): Promise<GlobalRepoGc> {
-    const members = await this.#components.consensus.peers(options)
-    const results = await Promise.all(members.map((peer) => this.#repoGcOf(peer, options)))
-    return {
-      peerMap: Object.fromEntries(results.filter((each) => each !== undefined).map((each) => [each.peer, each]))
-    }
+  /**
+   * One trusted peer collects at a time, as in the Go release, because the results of the others would have to be buffered.
+   * Those of untrusted peers are small, and any number of them can be slow.
+   */
+  async *repoGc(options: AbortOptions = {}): AsyncGenerator<RepoGc, void, undefined> {
+    const { peerId, consensus } = this.#components
+    const results = (await consensus.peers(options)).toSorted().map((peer) => {
+      const parts = this.#repoGcOf(peer, options)
+      return peer === peerId || consensus.isTrusted(peer) ? parts : Array.fromAsync(parts).catch(() => [])
+    })
+    for (const parts of results) yield* await parts
+    options.signal?.throwIfAborted()
   }
 
   #record(state: ClusterState): void {
@@ -300,14 +305,14 @@ export class Members implements ClusterMembers, Startable {
     return readState({ ...this.#components, ...health }, this.#init, options)
   }
 
-  async #repoGcOf(peer: PeerId, options: AbortOptions): Promise<RepoGc | undefined> {
+  async *#repoGcOf(peer: PeerId, options: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {
     try {
-      return await this.#components.member(peer).repoGc(options)
+      yield* this.#components.member(peer).repoGc(options)
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (isRefusal(err)) return undefined
+      if (isRefusal(err)) return
       const { peername } = pingOf(this.#components.metrics, peer)
-      return { peer, peername, keys: [], error: messageOf(err) }
+      yield { peer, peername, keys: [], error: messageOf(err) }
     }
   }
 

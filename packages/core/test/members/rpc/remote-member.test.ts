@@ -81,8 +81,8 @@ describe('RemoteMember', () => {
       [100_000, 2],
       [100_000, 3]
     ])
-    const result = await member.repoGc()
-    expect([result.peer, result.keys.length]).toEqual([PEER, 3])
+    const [result] = await Array.fromAsync(member.repoGc())
+    expect([result?.peer, result?.keys.length]).toEqual([PEER, 3])
     expect(await client.call(PEER, SERVICES.IPFSConnector.RepoStat, {})).toEqual({ repoSize: 1000n, storageMax: 5000n })
   })
 
@@ -119,7 +119,7 @@ describe('RemoteMember', () => {
   it('throws if the member is a follower and does not collect garbage for others', async () => {
     await server.stop()
     await startServer([SERVICES.Cluster.RepoGCLocal])
-    await expect(member.repoGc()).rejects.toMatchObject({ code: 'ERR_NOT_TRUSTED' })
+    await expect(Array.fromAsync(member.repoGc())).rejects.toMatchObject({ code: 'ERR_NOT_TRUSTED' })
   })
 
   it('has a timeout for a status', async () => {

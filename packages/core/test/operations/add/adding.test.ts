@@ -25,6 +25,7 @@ function cluster(
 ): AddingComponents {
   return {
     peerId,
+    ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     log: logs.logger.forComponent('cluster'),
     metrics: {
       latest: (name: string) => (name === 'volunteer' ? volunteers : peers).map((peer) => ({ peer })),

@@ -53,6 +53,7 @@ function cluster(): AddingComponents {
   const log = nullLogger.forComponent('cluster')
   return {
     peerId: 'a',
+    ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     pinning,
     metrics,
     member,

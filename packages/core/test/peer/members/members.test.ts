@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { ClusterError, defaultPinOptions, TrackerStatusBits } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, joinRepoGc, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { Id, Metric, PinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { decodeStatusEntry } from '../../../src/peer/index.ts'
@@ -82,7 +82,7 @@ class FakeMember implements Member {
     yield await this.recover(testCid(2))
   }
 
-  async repoGc(): Promise<never> {
+  repoGc(): never {
     throw this.error ?? new Error('no garbage collection')
   }
 
@@ -205,7 +205,9 @@ describe('a cluster with three members', () => {
     expect((await collect(peer.cluster.local.peers())).map(({ id }) => id).sort()).toEqual([PEER, THIRD_PEER].sort())
     const all = await collect(peer.cluster.statusAll(0))
     expect(all.map(({ peerMap }) => Object.keys(peerMap).sort())).toEqual([[PEER, THIRD_PEER].sort()])
-    expect(Object.keys((await peer.cluster.members.repoGc()).peerMap).sort()).toEqual([PEER, THIRD_PEER].sort())
+    expect(Object.keys(joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc())).peerMap).sort()).toEqual(
+      [PEER, THIRD_PEER].sort()
+    )
   })
 
   it('explains the status on all members, including those that do not trust this one', async () => {
@@ -269,7 +271,7 @@ describe('a cluster with three members', () => {
     const graph = await peer.cluster.members.connectGraph()
     expect(graph.clusterLinks[PEER]?.sort()).toEqual([OTHER_PEER, THIRD_PEER].sort())
     expect(graph.clusterToIpfs[OTHER_PEER]).toBe(`ipfs-${OTHER_PEER}`)
-    const { peerMap } = await peer.cluster.members.repoGc()
+    const { peerMap } = joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc()))
     expect(peerMap[THIRD_PEER]).toEqual({
       peer: THIRD_PEER,
       peername: 'peer2',

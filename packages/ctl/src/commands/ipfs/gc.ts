@@ -1,4 +1,5 @@
-import { escapeControls } from '@ipfs-cluster/api'
+import { escapeControls, GlobalRepoGc, joinRepoGc } from '@ipfs-cluster/api'
+import type { RepoGc } from '@ipfs-cluster/api'
 import { CtlCommand } from '../../command.ts'
 import { localFlag } from '../../arguments/flags.ts'
 import { repoGcPrinter } from '../../output/health.ts'
@@ -17,8 +18,15 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
   async run(): Promise<number> {
     const { flags } = this.input(IpfsGcCommand)
     return this.ask(async (client, output) => {
-      const result = await client.repoGc(flags)
-      output.print(repoGcPrinter, result)
+      // JSON is one document, as in the Go release. The other formats need no memory for the keys.
+      const isJson = output.encoding === 'json'
+      const parts: RepoGc[] = []
+      for await (const part of client.repoGc(flags)) {
+        if (!isJson) output.print(repoGcPrinter, { ...part, isContinued: part.peer === parts.at(-1)?.peer })
+        parts.push(isJson ? part : { ...part, keys: [] })
+      }
+      const result = joinRepoGc(parts)
+      if (isJson) output.print({ text: () => '', json: GlobalRepoGc.toJSON }, result)
       output.end()
       for (const { peer, peername, trash } of Object.values(result.peerMap)) {
         if (trash === undefined) continue

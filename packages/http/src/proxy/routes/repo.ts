@@ -1,5 +1,5 @@
 import { ACTIONS, cidToText, quote } from '@ipfs-cluster/api'
-import type { GlobalRepoGc } from '@ipfs-cluster/api'
+import type { RepoGc } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { document } from '../../reply/reply.ts'
 import type { LinesReply } from '../../reply/reply.ts'
@@ -51,18 +51,18 @@ export const repoRoutes: readonly Route<ProxyContext>[] = [
     access: ACTIONS['repo-gc'],
     summary: 'Collects garbage on the IPFS nodes of all peers',
     handle: async ({ cluster }, { query, signal }): Promise<LinesReply> => {
-      const collected = await cluster.members.repoGc({ signal })
+      const collected = cluster.members.repoGc({ signal })
       return { kind: 'lines', status: 200, eager: true, lines: gcLines(collected, query) }
     }
   })
 ]
 
-async function* gcLines({ peerMap }: GlobalRepoGc, query: CommandQuery): AsyncGenerator<string, void, undefined> {
+async function* gcLines(parts: AsyncIterable<RepoGc>, query: CommandQuery): AsyncGenerator<string, void, undefined> {
   const streamErrors = query.bool('stream-errors') === true
   // Kubo ignores `silent` if it streams errors.
   const isSilent = query.bool('silent') === true && !streamErrors
   const errors = new ItemErrors()
-  for (const [peer, { keys, error: peerError }] of Object.entries(peerMap)) {
+  for await (const { peer, keys, error: peerError } of parts) {
     if (peerError !== '') errors.add(`peer ${peer}: ${peerError}`)
     for (const { key, error } of keys) {
       const errorMember = streamErrors && error !== '' ? `,"Error":${quote(error)}` : ''

@@ -4,6 +4,7 @@ import {
   Bandwidth,
   BandwidthByProtocol,
   ConnectGraph,
+  FRAMED_STREAM_TYPE,
   GlobalRepoGc,
   Metric,
   stringify,
@@ -16,6 +17,7 @@ import type { Route } from '../../routing/route.ts'
 import { localFlag, metricNameParameter } from '../parameters.ts'
 import { clusterRoute, FAILED } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
+import { gcReply } from '../gc-reply.ts'
 
 /** Routes about the health of the peers and their IPFS nodes. */
 export const healthRoutes: readonly Route<Cluster>[] = [
@@ -44,16 +46,18 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     responses: [
       {
         status: 200,
-        doc: 'The removed blocks, grouped by peer. If collection failed on a peer, its `error` field is set',
+        doc:
+          'The removed blocks, grouped by peer. If collection failed on a peer, its `error` field is set. ' +
+          'If you accept a framed stream, a large result arrives in several documents',
         type: GlobalRepoGc
       }
     ],
     errors: { 500: `${FAILED}. Returned only with \`local=true\`` },
-    handle: async (cluster, { local }, { signal }) => {
-      if (!local) return document(GlobalRepoGc.toText(await cluster.members.repoGc({ signal })))
-      const collected = await cluster.local.repoGc({ signal })
-      return document(GlobalRepoGc.toText({ peerMap: { [collected.peer]: collected } }))
-    }
+    handle: (cluster, { local }, { signal, raw }) =>
+      gcReply(
+        (local ? cluster.local : cluster.members).repoGc({ signal }),
+        raw.headers.accept?.includes(FRAMED_STREAM_TYPE) === true
+      )
   }),
   clusterRoute({
     name: 'connectionGraph',
