@@ -15,7 +15,6 @@ import type { Scenario } from './lib/scenario.ts'
 import { median } from './lib/statistics.ts'
 import { adds } from './scenarios/adds.ts'
 import { backup } from './scenarios/backup.ts'
-import { blocks } from './scenarios/blocks.ts'
 import { calls } from './scenarios/calls.ts'
 import { changes } from './scenarios/changes.ts'
 import { churn } from './scenarios/churn.ts'
@@ -41,6 +40,8 @@ import { scrape } from './scenarios/scrape.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
 import { tokens } from './scenarios/tokens.ts'
+import { content } from './scenarios/content.ts'
+import { replacement } from './scenarios/replacement.ts'
 
 const SCENARIOS: readonly Scenario[] = [
   ctlStart,
@@ -68,7 +69,8 @@ const SCENARIOS: readonly Scenario[] = [
   adds,
   gets,
   gateway,
-  blocks,
+  content,
+  replacement,
   codedAdds,
   repairs,
   erasure,

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { root } from './project.ts'
 
 const RESULTS = 'bench/results/go.json'
+const CONTENT_RESULTS = 'bench/results/content.json'
 
 /** A row of the file that `npm run bench -- --json` writes. */
 interface Row {
@@ -84,10 +85,32 @@ function table(ofCosts: boolean): string {
   ].join('\n')
 }
 
+/** Has three rows for each step: its time, its CPU time and its peak memory. */
+const content = JSON.parse(readFileSync(join(root, CONTENT_RESULTS), 'utf8')) as { date: string; rows: Row[] }
+
+function contentTable(): string {
+  const ratioOf = (name: string): string => {
+    const row = content.rows.find(({ ours }) => ours.name === name)
+    return `${((row?.ours.value ?? NaN) / (row?.theirs?.value ?? NaN)).toFixed(2)}x`
+  }
+  const lines = content.rows
+    .filter(({ ours }) => !ours.name.includes(':'))
+    .map(({ ours: { name, value }, theirs }) => {
+      const ratios = ['', ': CPU', ': peak memory'].map((suffix) => ratioOf(name + suffix))
+      const label = name.charAt(0).toUpperCase() + name.slice(1)
+      return `| ${[label, `${format(value)} s`, `${format(theirs?.value ?? NaN)} s`, ...ratios].join(' | ')} |`
+    })
+  return [
+    '| Operation | This project | Go and Kubo | Time | CPU time | Peak memory |',
+    '|---|--:|--:|--:|--:|--:|',
+    ...lines
+  ].join('\n')
+}
+
 export function performancePage(): string {
   return `# Performance
 
-<!-- Generated from ${RESULTS} by npm run docs. The text is in scripts/lib/performance-page.ts. -->
+<!-- Generated from bench/results by npm run docs. The text is in scripts/lib/performance-page.ts. -->
 
 Compare this project with the Go release v1.1.6 on the operations that users wait for. Both ran with their default settings, in
 turn, on one machine (${machine.cpu}, ${machine.cores} cores) over loopback, on ${date.slice(0, 10)}. Adds went to Kubo; the other measurements used
@@ -108,7 +131,24 @@ A lower ratio is better, and the target is an upper limit.
 
 ${table(true)}
 
-These are the only performance targets. [Decision 29](decisions/0029-dependency-policy.md) explains when speed justifies our own
+## Real content
+
+This table compares the default setups on three peers with three replicas: this project with its embedded IPFS node, and the Go
+release with Kubo. A lower ratio is better. Each operation ends when all three nodes have the pin. CPU time covers all peers and
+nodes, and peak memory covers the busiest peer with its node.
+
+${contentTable()}
+
+The figures are from ${content.rows[0]?.ratios.length === 1 ? 'a single run' : 'several runs'} on ${content.date.slice(0, 10)}, on two shared cores without SHA instructions, and can vary by 20%.
+The embedded node syncs blocks to disk and verifies them on every read, which Kubo does not by default. Go's CRDT batching was
+on, and no node announced content. A TCP relay between the nodes added the 80 ms.
+
+Small adds are slower because each takes three HTTP calls on every holder, which cost more in Node.js than in Go. A large pin is
+slower because the source hashes each block for every replica. Two Node.js processes take about 250 MiB even when idle.
+
+## Targets
+
+The first two tables have the only performance targets. [Decision 29](decisions/0029-dependency-policy.md) explains when speed justifies our own
 code instead of a library.
 
 ## Run the benchmarks
@@ -121,6 +161,9 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 \`\`\`sh
 npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
   ${[...new Set(results.map(({ scenario }) => scenario))].join(' ')}
+npm run bench -- --against DIR --json ${CONTENT_RESULTS} \\
+  --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
+  --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms content
 npm run docs
 \`\`\`
 

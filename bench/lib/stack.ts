@@ -1,0 +1,130 @@
+/** Clusters whose peers each have a real IPFS node: the embedded one for our programs, and Kubo for others. */
+import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import type { AddressInfo, Server, Socket } from 'node:net'
+import { join } from 'node:path'
+import { TestCluster } from '../../e2e/harness/cluster.ts'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
+import { startKubo } from '../../e2e/harness/ipfs.ts'
+import type { Kubo } from '../../e2e/harness/ipfs.ts'
+import { OUR_BINS } from '../../e2e/harness/peer.ts'
+import type { Peer } from '../../e2e/harness/peer.ts'
+import { childrenOf, cpuSeconds, peakMemory } from './process-cost.ts'
+import type { Figure, ScenarioContext } from './scenario.ts'
+
+const KUBO_BIN = process.env.IPFS_KUBO_BIN
+
+/** Peers and their IPFS nodes on this machine. */
+export class Stack implements AsyncDisposable {
+  readonly #parts = new AsyncDisposableStack()
+  readonly #directory = this.#parts.use(temporaryDirectory())
+  readonly #kubos = new Map<Peer, Kubo>()
+  readonly #relays: Server[] = []
+  readonly #bins: string
+  readonly cluster: TestCluster
+
+  constructor({ bins, env }: ScenarioContext) {
+    this.#bins = bins
+    this.#parts.defer(async () => {
+      for (const relay of this.#relays) relay.close()
+      await Promise.all(this.#kubos.values().map((kubo) => kubo.kill()))
+    })
+    // The scenario connects the nodes, so that it controls their round trip.
+    const own = { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '0s', CLUSTER_CRDT_TRUSTEDPEERS: '*', ...env }
+    this.cluster = this.#parts.use(new TestCluster({ intervals: 'default', env: own }))
+  }
+
+  /** False for other programs than ours, unless `IPFS_KUBO_BIN` is set. */
+  static supports({ bins }: ScenarioContext): boolean {
+    return bins === OUR_BINS || KUBO_BIN !== undefined
+  }
+
+  /** Starts a peer, and connects its node to the others. @param roundTrip - between the nodes, in milliseconds */
+  async add(roundTrip = 0): Promise<Peer> {
+    const others = this.cluster.peers.filter(({ running }) => running)
+    const kubo = this.#bins === OUR_BINS ? undefined : await this.#startKubo()
+    const peer = await this.cluster.add(this.#bins, { ipfsPort: kubo?.port })
+    if (kubo !== undefined) this.#kubos.set(peer, kubo)
+    for (const other of others) {
+      const { Addresses } = JSON.parse(await ipfs(other, 'id')) as { Addresses: string[] }
+      const [, port = '', id = ''] = /\/tcp\/(\d+)\/p2p\/(\w+)/.exec(Addresses.join()) ?? []
+      const reached = roundTrip === 0 ? port : await this.#relay(Number(port), roundTrip / 2)
+      await ipfs(peer, `swarm/connect?arg=/ip4/127.0.0.1/tcp/${reached}/p2p/${id}`)
+    }
+    return peer
+  }
+
+  /** Wall time of an action, the CPU time of all peers and nodes, and the peak memory of the busiest pair. */
+  async measure(name: string, action: () => Promise<unknown>): Promise<Figure[]> {
+    const cpu = (): number => sum(this.#hosts().flat().map(cpuSeconds))
+    // Resets the peak memory.
+    for (const pid of this.#hosts().flat()) writeFileSync(`/proc/${pid}/clear_refs`, '5')
+    const [start, before] = [performance.now(), cpu()]
+    await action()
+    return [
+      { name, value: (performance.now() - start) / 1000, unit: 's' },
+      { name: `${name}: CPU`, value: cpu() - before, unit: 's' },
+      {
+        name: `${name}: peak memory`,
+        value: Math.max(...this.#hosts().map((pids) => sum(pids.map(peakMemory)))),
+        unit: 'MiB'
+      }
+    ]
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#parts.disposeAsync()
+  }
+
+  /** The process of each running peer, and that of its node. */
+  #hosts(): number[][] {
+    return this.cluster.peers
+      .filter(({ running }) => running)
+      .map((peer) => [peer.daemon.pid, this.#kubos.get(peer)?.pid ?? childrenOf(peer.daemon.pid)].flat())
+  }
+
+  /** Like our nodes, it announces nothing. */
+  async #startKubo(): Promise<Kubo> {
+    const repo = join(this.#directory.path, String(this.#kubos.size))
+    mkdirSync(repo)
+    const kubo = await startKubo(KUBO_BIN ?? 'ipfs', repo)
+    await post(`${kubo.rpc}/config?arg=Routing.Type&arg=none`)
+    await kubo.stop()
+    await kubo.start()
+    return kubo
+  }
+
+  /** Forwards connections to a port, with a delay in each direction. @returns its own port */
+  async #relay(port: number, delay: number): Promise<number> {
+    const forward = (from: Socket, to: Socket): void => {
+      from.setNoDelay().on('data', (bytes) => setTimeout(() => to.write(bytes), delay))
+      from.on('error', () => {}).on('close', () => setTimeout(() => to.destroy(), delay))
+    }
+    const relay = createServer((socket) => {
+      const target = connect(port, '127.0.0.1')
+      forward(socket, target)
+      forward(target, socket)
+    })
+    this.#relays.push(relay.listen(0, '127.0.0.1'))
+    await once(relay, 'listening')
+    return (relay.address() as AddressInfo).port
+  }
+}
+
+/** @throws Error unless the response has the status 200 @returns its body */
+export async function post(url: string, body?: FormData): Promise<string> {
+  const response = await fetch(url, { method: 'POST', ...(body && { body }) })
+  const text = await response.text()
+  if (!response.ok) throw new Error(`${url} failed with status ${response.status}: ${text}`)
+  return text
+}
+
+/** Calls the IPFS node of a peer. */
+export function ipfs(peer: Peer, command: string, body?: FormData): Promise<string> {
+  return post(`${peer.ipfsRpc}/${command}`, body)
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((a, b) => a + b, 0)
+}

@@ -1,0 +1,129 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Peer } from '../../e2e/harness/peer.ts'
+import { noise } from '../lib/noise.ts'
+import type { Figure, Scenario } from '../lib/scenario.ts'
+import { ipfs, post, Stack } from '../lib/stack.ts'
+
+const MIB = 1 << 20
+const THREE = 'replication-min=3&replication-max=3'
+const CLIENTS = 16
+/** Between the IPFS nodes of a wide-area network, in milliseconds. */
+const ROUND_TRIP = 80
+const SIZES = {
+  small: { large: 4, files: 100, adds: 32 },
+  full: { large: 128, files: 2000, adds: 1000 }
+}
+
+/**
+ * Real content on three peers with three replicas: ours with the embedded node, and the Go release with Kubo. Each step ends
+ * when all three IPFS nodes have the pin.
+ */
+export const content: Scenario = {
+  name: 'content',
+  async run(context) {
+    if (!Stack.supports(context)) return []
+    const { large, files, adds } = SIZES[context.scale === 'small' ? 'small' : 'full']
+    const figures: Figure[] = []
+    {
+      await using stack = new Stack(context)
+      const steps = await Steps.start(stack, 0)
+      figures.push(
+        ...(await steps.add(`add a file of ${large} MiB`, largeFile(large, 1000))),
+        ...(await steps.add(`add a tree of ${files} files`, tree(files, 10_000))),
+        ...(await steps.pin(`pin a file of ${large} MiB`, largeFile(large, 2000))),
+        ...(await steps.pin(`pin a tree of ${files} files`, tree(files, 20_000))),
+        ...(await steps.addEach(`add ${adds} files of 8 KiB one by one`, adds))
+      )
+    }
+    await using stack = new Stack(context)
+    const steps = await Steps.start(stack, ROUND_TRIP)
+    return [...figures, ...(await steps.pin(`pin a tree of ${files} files at ${ROUND_TRIP} ms`, tree(files, 20_000)))]
+  }
+}
+
+class Steps {
+  readonly #stack: Stack
+  readonly #first: Peer
+
+  private constructor(stack: Stack) {
+    this.#stack = stack
+    this.#first = stack.cluster.at(0)
+  }
+
+  static async start(stack: Stack, roundTrip: number): Promise<Steps> {
+    for (let i = 0; i < 3; i++) await stack.add(roundTrip)
+    await stack.cluster.settled()
+    const steps = new Steps(stack)
+    await steps.add('warm-up', largeFile(2, 0))
+    return steps
+  }
+
+  add(name: string, files: FormData): Promise<Figure[]> {
+    return this.#stack.measure(name, async () => this.#untilPinned(await this.#upload(files)))
+  }
+
+  /** Pins content that the first node has. */
+  async pin(name: string, files: FormData): Promise<Figure[]> {
+    const cid = lastMatch(await ipfs(this.#first, 'add?quieter=true', files), /"Hash":"(\w+)"/g)
+    return this.#stack.measure(name, async () => {
+      await post(`${this.#first.rest}/pins/${cid}?${THREE}`)
+      await this.#untilPinned(cid)
+    })
+  }
+
+  addEach(name: string, count: number): Promise<Figure[]> {
+    const numbers = Array.from({ length: count }, (_, i) => i).values()
+    const client = async (): Promise<void> => {
+      let last: string | undefined
+      for (const i of numbers) last = await this.#upload(formOf([['file', noise(100_000 + i, 8192)]]))
+      if (last !== undefined) await this.#untilPinned(last)
+    }
+    return this.#stack.measure(name, () => Promise.all(Array.from({ length: CLIENTS }, client)))
+  }
+
+  async #upload(files: FormData): Promise<string> {
+    return lastMatch(await post(`${this.#first.rest}/add?stream-channels=false&${THREE}`, files), /"cid":"(\w+)"/g)
+  }
+
+  async #untilPinned(cid: string): Promise<void> {
+    for (const peer of this.#stack.cluster.peers) await untilPinned(peer, cid)
+  }
+}
+
+/** Polls less often as time passes, which keeps both the error and the load near 3%. */
+export async function untilPinned(peer: Peer, cid: string): Promise<void> {
+  const start = performance.now()
+  while ((await ipfs(peer, `pin/ls?type=recursive&arg=${cid}`).catch(() => undefined)) === undefined) {
+    if (!peer.running) throw new Error(`the peer has exited:\n${peer.daemon.stderr}`)
+    await sleep(Math.max(20, (performance.now() - start) / 30))
+  }
+}
+
+function lastMatch(text: string, pattern: RegExp): string {
+  return [...text.matchAll(pattern)].at(-1)?.[1] ?? ''
+}
+
+function largeFile(mebibytes: number, seed: number): FormData {
+  return formOf([['file', noise(seed, mebibytes * MIB)]])
+}
+
+/** Files of 1 to 23 KiB, 50 in each directory. */
+function tree(count: number, seed: number): FormData {
+  const entries: [string, Uint8Array<ArrayBuffer> | undefined][] = [['tree', undefined]]
+  for (let i = 0; i < count; i++) {
+    const directory = `tree/${Math.floor(i / 50)}`
+    if (i % 50 === 0) entries.push([directory, undefined])
+    entries.push([`${directory}/${i}`, noise(seed + i, 1024 * (1 + (i % 23)))])
+  }
+  return formOf(entries)
+}
+
+/** @param entries - paths, with the bytes of a file or undefined for a directory */
+export function formOf(entries: readonly [string, Uint8Array<ArrayBuffer> | undefined][]): FormData {
+  const form = new FormData()
+  for (const [path, bytes] of entries) {
+    const type = bytes === undefined ? 'application/x-directory' : 'application/octet-stream'
+    form.append('file', new Blob(bytes === undefined ? [] : [bytes], { type }), encodeURIComponent(path))
+  }
+  return form
+}
