@@ -240,14 +240,19 @@ describe('an export file', () => {
     const stores = await storesOfEachMoment(replica.datastore, () =>
       importState(pieces(file, 1 << 16), replica.consensus)
     )
-    const after = await dumpWithoutChanges(replica.datastore)
+    const after = await dumpWithoutPages(replica.datastore)
+    const exported = await textOf(exportState(replica.consensus.state))
     expect(Object.keys(after).filter((key) => key.startsWith('/c/b/blocks/')).length).toBeGreaterThan(2)
     const counts: number[] = []
     for (const store of stores) {
       const restarted = testReplica({}, { datastore: store })
       await restarted.consensus.start()
       counts.push(await restarted.consensus.state.count())
-      if (counts.at(-1) !== 1) expect(await dumpWithoutChanges(store)).toEqual(after)
+      if (counts.at(-1) !== 1) {
+        expect(await dumpWithoutPages(store)).toEqual(after)
+        // The pages are a cache that is written afterwards, and must be right at any moment.
+        expect((await textOf(exportState(restarted.consensus.state))) === exported).toBe(true)
+      }
       await restarted.stop()
     }
     expect(counts).toEqual(counts.toSorted((a, b) => a - b))
@@ -277,7 +282,7 @@ describe('an export file', () => {
     const lines = file.trim().split('\n')
     // Merged delta by delta because a CID occurs twice. The result is the same: the last occurrence counts.
     await importState(pieces([lines[0], ...lines].join('\n'), 1 << 16), replica.consensus)
-    const merged = await dumpWithoutChanges(replica.datastore)
+    const merged = await dumpWithoutPages(replica.datastore)
     const ofPins = (all: Record<string, string>): unknown =>
       Object.entries(all).filter(([key]) => /^\/(c\/s\/k|ts\/crdt\/c\/index)\//.test(key) && !key.endsWith('/p'))
     expect(ofPins(merged)).toEqual(ofPins(filled))
@@ -342,10 +347,10 @@ describe('an export file', () => {
   })
 })
 
-/** All entries but the records of changed pins, which have random IDs. */
-async function dumpWithoutChanges(store: Datastore): Promise<Record<string, string>> {
+/** All entries but the cached pages, and the records of their changed pins. */
+async function dumpWithoutPages(store: Datastore): Promise<Record<string, string>> {
   const entries = Object.entries(await dump(store, '/'))
-  return Object.fromEntries(entries.filter(([key]) => !key.startsWith('/ts/crdt/c/index/changes/')))
+  return Object.fromEntries(entries.filter(([key]) => !/^\/ts\/crdt\/c\/index\/(changes|pages|names)\//.test(key)))
 }
 
 describe('an export of whatever is stored', () => {
