@@ -58,11 +58,9 @@ export class RemoteMember implements Member {
   }
 
   async status(cid: CID, { readsBytes = false, ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
-    if (readsBytes && (await this.#extensions?.offeredBy(this.#peer, options)) === true)
-      return this.#statusOf(
-        cid,
-        await this.#callWithTimeout(EXTENSIONS.PinTracker.Sample, cid, options, this.#extensions?.rpc)
-      )
+    const extensions = readsBytes ? await this.#extensionRpc(options) : undefined
+    if (extensions !== undefined)
+      return this.#statusOf(cid, await this.#callWithTimeout(EXTENSIONS.PinTracker.Sample, cid, options, extensions))
     return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Status, cid, options))
   }
 
