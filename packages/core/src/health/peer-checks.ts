@@ -100,7 +100,7 @@ export const scrub: PeerCheck = {
   name: 'scrub',
   needsNode: true,
   severity: 'warning',
-  ok: 'no IPFS node is behind with verifying its blocks',
+  ok: 'no embedded IPFS node reports an overdue scrub. Kubo and blocks in S3 are not covered',
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined,
   text: (names) => `the IPFS node on ${names} needs more than 30 days to verify its blocks, so damage is detected late`,
   advice: (names) =>
