@@ -1,4 +1,3 @@
-import { UnixFS } from 'ipfs-unixfs'
 import { encode as varintOf } from 'uint8-varint'
 
 /** Optional [UnixFS metadata](https://specs.ipfs.tech/unixfs/#metadata) of a file, directory or symlink. */
@@ -9,11 +8,8 @@ export interface FileMetadata {
   mtime?: { secs: bigint; nsecs?: number } | undefined
 }
 
-/** Protobuf tag of the UnixFS field `mode`. */
-const MODE_TAG = 0x38
-
-/** Length of the UnixFS field `Type`, in bytes. */
-const TYPE_BYTES = 2
+/** Protobuf tags of the UnixFS fields `mode` and `mtime`, and of the two fields of a time. */
+const TAGS = { mode: 0x38, mtime: 0x42, seconds: 0x08, nanoseconds: 0x15 }
 
 /** Parses the field name of a multipart body part like Kubo, such as `file?mode=0644&mtime=1600000000`. */
 export function metadataOfField(name: string): FileMetadata {
@@ -31,14 +27,20 @@ export function metadataOfField(name: string): FileMetadata {
 }
 
 /**
- * Encodes metadata as the last fields of a UnixFS message; empty if there is none. `ipfs-unixfs` cannot encode the mode:
- * it omits 0644 and 0755, which Kubo stores.
+ * Encodes metadata as the last fields of a UnixFS message; empty if there is none. `ipfs-unixfs` can encode neither:
+ * it omits the modes 0644 and 0755, which Kubo stores, and corrupts times after 2038 (docs/upstream/protons-uint64.md).
  */
 export function encodeMetadata({ mode = 0, mtime }: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
   const permissions = ((mode & 0xc0_0000) >> 12) | ((mode & 0x10_0000) >> 11) | (mode & 0o777)
   const hasMode = kind === 'directory' ? mode !== 0 : kind === 'file' && permissions !== 0
-  return [
-    ...(hasMode ? [MODE_TAG, ...varintOf(permissions)] : []),
-    ...(mtime === undefined ? [] : new UnixFS({ type: 'directory', mtime }).marshal().subarray(TYPE_BYTES))
-  ]
+  return [...(hasMode ? [TAGS.mode, ...varintOf(permissions)] : []), ...(mtime === undefined ? [] : encodeTime(mtime))]
+}
+
+function encodeTime({ secs, nsecs }: NonNullable<FileMetadata['mtime']>): number[] {
+  const fields = [TAGS.seconds]
+  let rest = BigInt.asUintN(64, secs)
+  for (; rest > 0x7fn; rest >>= 7n) fields.push(Number(rest & 0x7fn) | 0x80)
+  fields.push(Number(rest))
+  if (nsecs !== undefined) fields.push(TAGS.nanoseconds, ...[0, 8, 16, 24].map((shift) => (nsecs >>> shift) & 0xff))
+  return [TAGS.mtime, fields.length, ...fields]
 }

@@ -58,26 +58,28 @@ export class NodeBuilder {
     return Object.assign(block, { size, fileSize })
   }
 
-  /** An inner node of a file. */
+  /** An inner node of a file. `ipfs-unixfs` would corrupt sizes from 2 to 4 GiB (docs/upstream/protons-uint64.md). */
   inner(children: readonly DagNode[]): BuiltNode {
-    const unixfs = new UnixFS({ type: 'file', blockSizes: children.map((child) => BigInt(child.fileSize)) })
+    const total = children.reduce((sum, { fileSize }) => sum + fileSize, 0)
+    const blockSizes = children.flatMap(({ fileSize }) => [0x20, ...varintOf(fileSize)])
+    const unixfs = Uint8Array.from([0x08, LEAF_TYPES.file, 0x18, ...varintOf(total)].concat(blockSizes))
     const links = children.map(({ cid, size }): PBLink => ({ Hash: cid, Name: '', Tsize: size }))
     return this.#node(unixfs, links, children)
   }
 
   /** A directory in a single node. The links must be sorted by the bytes of their names. */
   directory(links: readonly NamedNode[]): BuiltNode {
-    return this.#node(new UnixFS({ type: 'directory' }), links.map(toLink), links)
+    return this.#node(new UnixFS({ type: 'directory' }).marshal(), links.map(toLink), links)
   }
 
   /** A node of a HAMT, a directory in several nodes. */
   shard(links: readonly NamedNode[], bitfield: Uint8Array, fanout: number, hashCode: number): BuiltNode {
     const options = { data: new Uint8Array(bitfield), fanout: BigInt(fanout), hashType: BigInt(hashCode) }
-    return this.#node(new UnixFS({ type: 'hamt-sharded-directory', ...options }), links.map(toLink), links)
+    return this.#node(new UnixFS({ type: 'hamt-sharded-directory', ...options }).marshal(), links.map(toLink), links)
   }
 
   symlink(target: Uint8Array): BuiltNode {
-    return this.#node(new UnixFS({ type: 'symlink', data: new Uint8Array(target) }), [], [])
+    return this.#node(new UnixFS({ type: 'symlink', data: new Uint8Array(target) }).marshal(), [], [])
   }
 
   /** Returns a dag-pb node with metadata from `encodeMetadata`. */
@@ -89,8 +91,8 @@ export class NodeBuilder {
     return { cid: this.#cid(DAG_PB, [data]), data, size, fileSize: node.fileSize }
   }
 
-  #node(unixfs: UnixFS, links: PBLink[], children: readonly DagNode[]): BuiltNode {
-    const data = encode(createNode(unixfs.marshal(), links))
+  #node(unixfs: Uint8Array, links: PBLink[], children: readonly DagNode[]): BuiltNode {
+    const data = encode(createNode(unixfs, links))
     if (data.length > MAX_BLOCK_BYTES) {
       const problem = `a node with ${links.length} links exceeds the block size limit of 2 MiB`
       throw new ClusterError('ERR_ADD_OPTION', `${problem}: lower max-file-links or max-directory-links`)
