@@ -278,7 +278,7 @@ describe('an export file', () => {
   it('produces the same store with or without duplicate CIDs', async () => {
     const file = longFile(300)
     await importState(pieces(file, 1 << 16), replica.consensus)
-    const filled = await dump(replica.datastore, '/')
+    const filled = await dumpWithoutPages(replica.datastore)
     const lines = file.trim().split('\n')
     // Merged delta by delta because a CID occurs twice. The result is the same: the last occurrence counts.
     await importState(pieces([lines[0], ...lines].join('\n'), 1 << 16), replica.consensus)
