@@ -41,6 +41,7 @@ import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
 import { tokens } from './scenarios/tokens.ts'
 import { content } from './scenarios/content.ts'
+import { snapshot } from './scenarios/snapshot.ts'
 import { replacement } from './scenarios/replacement.ts'
 
 const SCENARIOS: readonly Scenario[] = [
@@ -70,6 +71,7 @@ const SCENARIOS: readonly Scenario[] = [
   gets,
   gateway,
   content,
+  snapshot,
   replacement,
   codedAdds,
   repairs,

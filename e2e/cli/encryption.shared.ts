@@ -1,6 +1,7 @@
 import { expect } from '@jest/globals'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { readExamples } from '../docs/examples.ts'
 import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 
@@ -31,13 +32,16 @@ export async function shell(peer: Peer, script: string, env: Record<string, stri
   return stdout.trim()
 }
 
-/** Verifies that `age` and `tar` restore `data` from a CID, and that no file of the peer contains the marker. */
+/** Verifies that the script in the guide restores `data` from a CID with `age`, and that no file of the peer contains the marker. */
 export async function expectEncryptedData(peer: Peer, CID: string): Promise<void> {
+  const { code = '' } =
+    readExamples('docs/how-to/encrypt-content.md').find(({ section }) => section.includes('age program')) ?? {}
   const restore = `
-    target=$(mktemp -d -p .)
-    $CTL get --no-decrypt -o - $CID | age -d -i key.txt | tar x -C $target 2>&1
-    diff -rq --no-dereference data $target/data
-    rm -r $target`
+    $CTL get --no-decrypt -o encrypted $CID
+    KEY=key.txt
+    ${code.slice(code.indexOf('age -d'), code.indexOf('cat '))}
+    diff -rq --no-dereference data by-hand
+    rm -r encrypted by-hand`
   expect(await shell(peer, restore, { CID })).toBe('')
   const search = (text: string) => runProgram('grep', ['-rlF', text, join(peer.directory, 'peer')])
   // Shows that the search covers the blocks.

@@ -6,8 +6,8 @@ import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { createData, expectEncryptedData, shell } from './encryption.shared.ts'
 
-needs('linux', 'age', 'bash', 'tar').describe('client-side encryption', () => {
-  it('interoperates with age and tar, in the executable and in the Node bundle', async () => {
+needs('linux', 'age', 'bash').describe('client-side encryption', () => {
+  it('interoperates with age, in the executable and in the Node bundle', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
     createData(peer, 2 << 20, 10)
@@ -28,9 +28,9 @@ needs('linux', 'age', 'bash', 'tar').describe('client-side encryption', () => {
     const url = `${peer.rest}/version`
     expect(await shell(peer, `$CTL get -o - $($CTL add --encrypt -Q ${url})`)).toContain('"version"')
 
-    // An error in the middle of the archive must not leave a pin of its first half.
+    // An error in the middle of the directory must not leave a pin of its first half.
     const pins = await shell(peer, '$CTL pin ls')
-    await expect(shell(peer, 'mkfifo data/pipe; $CTL add --encrypt -r data')).rejects.toThrow('unrecognized file type')
+    await expect(shell(peer, "touch data/$'latin-\\xe9'; $CTL add --encrypt -r data")).rejects.toThrow('exited with 4')
     expect(await shell(peer, '$CTL pin ls')).toBe(pins)
   })
 

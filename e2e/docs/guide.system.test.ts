@@ -92,6 +92,18 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
   'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
   'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
+  'how-to/home-directories': {
+    'Set up the workstations': async () => {
+      for (const [machine, user] of Object.entries({ node4: 'bob', node5: 'carol' })) {
+        await install(machine)
+        await machines.write(machine, 'api.crt', await machines.run('node1', 'cat /etc/ipfs-cluster/api.crt'))
+        await machines.write(machine, 'my.token', await machines.run('node1', `cat ${user}.token`))
+      }
+    },
+    'Import a directory': () =>
+      machines.run('node1', 'mkdir -p /srv/home/bob/notes; echo Buy milk > /srv/home/bob/notes/todo.txt'),
+    'Leave the cluster': checkPrivacy
+  },
   'how-to/leave-a-pinning-service': {
     'Preview the import': async () => {
       await deployAlone('node4')
@@ -158,6 +170,10 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
   [DEPLOYMENT_GUIDE]: checkHealth,
   'how-to/raft': checkHealth,
+  'how-to/home-directories': async () => {
+    await until(async () => !(await machines.run('node1', 'ipfs-cluster-ctl peers ls')).includes('node4'))
+    await checkHealth()
+  },
   'how-to/replace-a-peer': checkHealth,
   'how-to/backup': checkRecovery
 }
@@ -233,6 +249,30 @@ async function createToken(machine: string, role: string): Promise<string> {
 async function checkHealth(): Promise<void> {
   const step = { place: 'health checks', machines: NODES, code: 'ipfs-cluster-ctl health checks', output: undefined }
   await machines.reader.follow(step)
+}
+
+/** Neither a third user, a former writer, the gateway nor the disk of a workstation has the plaintext of Bob. */
+async function checkPrivacy(): Promise<void> {
+  const cid = (await machines.run('node4', 'ipfs-cluster-ctl --enc json alias log notes | jq -r .cid')).trim()
+  const attempts = `
+    ipfs-cluster-ctl get -o - @bob:notes/todo.txt || true
+    ipfs-cluster-ctl pin add --wait ${cid}
+    ipfs-cluster-ctl get -o - ${cid}/todo.txt || true`
+  const asDana = 'export CLUSTER_TOKEN=$(cat dana.token) CLUSTER_KEY_FILE=dana.key; ipfs-cluster-ctl key new'
+  for (const output of [await machines.run('node5', attempts), await machines.run('node1', `(${asDana}${attempts})`)])
+    expect(output).toMatch(/Code: 403[^]*not encrypted for any key/)
+  const served = await machines.run(
+    'node1',
+    `curl -s 'http://127.0.0.1:8080/ipfs/${cid}?format=car' | tr -cd '[:print:]'; echo`
+  )
+  const stored = await machines.run(
+    'node4',
+    "grep -raohE 'age-encryption.org|milk|todo.txt' .ipfs-cluster-follow | sort -u"
+  )
+  for (const text of [served, stored]) {
+    expect(text).toContain('age-encryption.org')
+    expect(text).not.toMatch(/milk|todo\.txt/)
+  }
 }
 
 /** Makes the REST API, the Pinning Service API and the gateway reachable, each on its port plus 10,000. */

@@ -21,10 +21,10 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
       'cli-output',
       'take-down-content',
       'webhooks',
+      'home-directories',
       'encrypt-content',
       'team',
-      'deploy-site',
-      'home-directories'
+      'deploy-site'
     )
   ],
   peers: [

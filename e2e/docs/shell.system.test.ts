@@ -28,6 +28,7 @@ const SETUP = `
 /** Further commands to run before an example: the first pattern that matches its code selects them. */
 const PREPARATIONS: readonly (readonly [RegExp, string])[] = [
   [/ipfs-cluster-service init/, ''],
+  [/--encrypt/, 'ipfs-cluster-ctl key new'],
   [/ipfs-cluster-service/, 'ipfs-cluster-service init --embedded-ipfs'],
   [
     /ipfs-cluster-follow/,

@@ -173,6 +173,8 @@ export const ERRORS = {
     status: 500,
     next: 'To allow unpinning, set `ipfs_connector.ipfshttp.unpin_disable` to false.'
   },
+  /** An upload has omitted blocks, and none of its holders has all of them. */
+  ERR_BLOCKS_MISSING: { status: 422, next: 'Nothing was pinned. Add the content again.' },
   /** Uploaded blocks could not be stored on the IPFS nodes. */
   ERR_BLOCK_PUT: {
     status: 500,

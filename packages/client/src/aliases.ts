@@ -1,4 +1,4 @@
-import { Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import { Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
 import { listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
@@ -51,6 +51,23 @@ export class AliasClient {
     return this.#requester.document('POST', `${pathOf(name)}/rollback`, Alias, { ...options, content })
   }
 
+  /** Lets another user read the alias of a user. With `write`, they can also add versions. */
+  async share(
+    name: string,
+    user: string,
+    { write = false, ...options }: AbortOptions & Partial<AliasAccess> = {}
+  ): Promise<Alias> {
+    return this.#requester.document('PUT', sharePath(name, user), Alias, {
+      ...options,
+      content: AliasAccess.toJSON({ write })
+    })
+  }
+
+  /** Withdraws the access of another user. They can still decrypt the versions that were encrypted for them. */
+  async unshare(name: string, user: string, options: AbortOptions = {}): Promise<Alias> {
+    return this.#requester.document('DELETE', sharePath(name, user), Alias, options)
+  }
+
   /**
    * Removes an alias with all versions.
    *
@@ -63,4 +80,8 @@ export class AliasClient {
 
 function pathOf(name: string): string {
   return `/aliases/${encodeURIComponent(name)}`
+}
+
+function sharePath(name: string, user: string): string {
+  return `${pathOf(name)}/shares/${encodeURIComponent(user)}`
 }

@@ -3,6 +3,7 @@ import {
   Alert,
   BandwidthByProtocol,
   BatchResult,
+  BlockQuery,
   cidToText,
   CodedPinInfo,
   CodedStatusInfo,
@@ -12,6 +13,7 @@ import {
   DrainProgressInfo,
   encodeQuery,
   ExplainedPinInfo,
+  FileInfo,
   formatGoDuration,
   givenPinOptionsToQuery,
   GlobalPinInfo,
@@ -23,6 +25,7 @@ import {
   KnownPeerInfo,
   LogLine,
   Metric,
+  MissingBlocks,
   Overview,
   PeerApi,
   PeerChanges,
@@ -307,6 +310,23 @@ export class ClusterClient {
     }
   }
 
+  /** True if the credentials are the token of a user, so that roles, scopes and settings of that user apply. */
+  get hasUserToken(): boolean {
+    return this.#requester.hasUserToken
+  }
+
+  /**
+   * Finds the blocks that an add with the format `blocks` has to include (docs/spec/rest.md#incremental-uploads). Not
+   * available on Go peers.
+   *
+   * @param params - those of the add. Without `holders`, the peer selects them, and `cids` are a sample of the content
+   */
+  async missingBlocks(cids: CID[], params: Partial<AddParams>, options: AbortOptions = {}): Promise<MissingBlocks> {
+    const { addPath } = await import('./add/index.ts')
+    const content = BlockQuery.toJSON({ cids })
+    return this.#requester.document('POST', addPath(params, '/add/missing'), MissingBlocks, { ...options, content })
+  }
+
   /**
    * Converts a pin to erasure coding, or back to replication with `none`. Yields progress updates, followed by the
    * result. An interrupted conversion leaves the pin unchanged.
@@ -335,6 +355,16 @@ export class ClusterClient {
   /** Reads a file or directory as a tar archive. Entry names start with the last segment of the path. */
   contentArchive(path: string, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
     return this.#requester.bytes(`/content/${escapePath(path)}?format=tar`, options)
+  }
+
+  /** Describes a file, directory or symbolic link. */
+  contentStat(path: string, options: AbortOptions = {}): Promise<FileInfo> {
+    return this.#requester.document('GET', `/content/${escapePath(path)}?format=stat`, FileInfo, options)
+  }
+
+  /** Like {@link contentList}, with the type, size, mode and time of each entry. The peer reads a block for each. */
+  contentDetails(path: string, options: AbortOptions = {}): AsyncIterable<FileInfo> {
+    return this.#requester.stream('GET', `/content/${escapePath(path)}?format=details`, FileInfo, options)
   }
 
   /** Lists a directory. */

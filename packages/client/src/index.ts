@@ -14,7 +14,7 @@ import type { ClusterClientComponents, ClusterClientInit } from './client.ts'
 
 export { readContent } from './add/content.ts'
 export { fileEntries } from './add/file-entries.ts'
-export { encodeEntries } from './add/multipart.ts'
+export { encodeEntries, fieldName } from './add/multipart.ts'
 export { ClusterClient } from './client.ts'
 export { authority, endpointOf, isPeerAddress, originOf, parseEndpoint, portOrDefault } from './endpoint.ts'
 export { ApiError, TransportError } from './errors.ts'

@@ -4,6 +4,8 @@ export const EXIT = {
   failed: 1,
   /** The peer returned an error, some of several changes failed, or content is not available. */
   refused: 2,
+  /** A snapshot was refused, because some of its files are unreadable. */
+  unreadable: 4,
   /** A time limit has passed: the number of ETIME. */
   timedOut: 62,
   /** Ctrl-C, as shells report it: 128 and the number of SIGINT. */

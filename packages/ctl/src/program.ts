@@ -94,6 +94,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       load: async () => (await import('./commands/get.ts')).GetCommand
     },
+    { name: 'ls', isAddition: true, load: async () => (await import('./commands/ls.ts')).LsCommand },
     {
       name: 'key',
       isAddition: true,
@@ -234,6 +235,16 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           name: 'rollback',
           isAddition: true,
           load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand
+        },
+        {
+          name: 'share',
+          isAddition: true,
+          load: async () => (await import('./commands/alias/share.ts')).AliasShareCommand
+        },
+        {
+          name: 'unshare',
+          isAddition: true,
+          load: async () => (await import('./commands/alias/unshare.ts')).AliasUnshareCommand
         },
         { name: 'rm', isAddition: true, load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand }
       ]

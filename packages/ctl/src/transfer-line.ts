@@ -1,9 +1,16 @@
-import { lstat } from 'node:fs/promises'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import { sizeOf } from './output/text/humanize.ts'
-import { isWebUrl } from './add/web.ts'
 
-const BAR_WIDTH = 30
+const BAR_WIDTH = 20
+
+export interface TransferProgress {
+  /** The current file. */
+  readonly name: string
+  /** Bytes of all files that were transferred so far. */
+  readonly bytes: number
+  /** Bytes that the destination had already. Absent if the transfer skips nothing. */
+  readonly skipped?: number
+}
 
 /** Shows the progress of an upload or download, as a percentage if the total size is known. */
 export class TransferLine {
@@ -16,12 +23,12 @@ export class TransferLine {
     this.#total = total
   }
 
-  /** @param progress - current file, and the bytes of all files so far */
-  show({ name, bytes }: { readonly name: string; readonly bytes: number }): void {
+  show({ name, bytes, skipped }: TransferProgress): void {
     this.#line.show(() => {
       const seconds = (performance.now() - this.#start) / 1000
       const rate = `${sizeOf(seconds === 0 ? 0 : bytes / seconds)}/s`
-      return `${this.#barOf(bytes)} ${rate} ${name}`
+      const parts = skipped === undefined ? '' : ` (${sizeOf(bytes)} sent, ${sizeOf(skipped)} skipped)`
+      return `${this.#barOf(bytes + (skipped ?? 0))}${parts} ${rate} ${name}`
     })
   }
 
@@ -31,15 +38,4 @@ export class TransferLine {
     const bar = '='.repeat(Math.round(part * BAR_WIDTH)).padEnd(BAR_WIDTH)
     return `[${bar}] ${Math.floor(part * 100)}% ${sizeOf(bytes)} of ${sizeOf(this.#total)}`
   }
-}
-
-/** Total size of files in bytes; undefined if there are directories or URLs among them. */
-export async function totalSize(paths: readonly string[]): Promise<number | undefined> {
-  let total = 0
-  for (const path of paths) {
-    const stats = isWebUrl(path) ? undefined : await lstat(path).catch(() => undefined)
-    if (stats?.isFile() !== true) return undefined
-    total += stats.size
-  }
-  return total
 }

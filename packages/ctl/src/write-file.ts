@@ -6,6 +6,8 @@ import { explainSystemError } from './system-error.ts'
 export interface WriteOptions {
   /** @default the permissions of the existing file */
   mode?: number | undefined
+  /** Modification time in Unix seconds. @default now */
+  mtime?: string | undefined
   /**
    * Replaces a symbolic link at the path instead of following it.
    *
@@ -23,10 +25,11 @@ export interface WriteOptions {
 export async function writeAtomically(
   path: string,
   content: AsyncIterable<Uint8Array>,
-  { mode, replacesLink = false }: WriteOptions = {}
+  { mode, mtime, replacesLink = false }: WriteOptions = {}
 ): Promise<void> {
   await using file = await (replacesLink ? openReplacement : openOutputFile)(path, mode).catch(failToOpen(path))
   for await (const bytes of content) await file.handle.writeFile(bytes).catch(failToWrite(path))
+  if (mtime !== undefined && !file.isDevice) await file.handle.utimes(new Date(), mtime).catch(failToWrite(path))
   await file.commit().catch(failToWrite(path))
 }
 
@@ -52,13 +55,13 @@ function attempt<T>(call: () => T, fail: (error: unknown) => never): T {
   }
 }
 
-function failToOpen(path: string): (error: unknown) => never {
+export function failToOpen(path: string): (error: unknown) => never {
   return (error) => {
     throw ExitError.during('creating output file', explainSystemError(error, 'open', path))
   }
 }
 
-function failToWrite(path: string): (error: unknown) => never {
+export function failToWrite(path: string): (error: unknown) => never {
   return (error) => {
     throw ExitError.during('writing output file', explainSystemError(error, 'write', path))
   }

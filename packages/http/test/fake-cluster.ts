@@ -94,6 +94,7 @@ export class FakeCluster implements Cluster {
   declare access: Cluster['access']
   declare webhooks: Cluster['webhooks']
   declare policies: Cluster['policies']
+  declare missingBlocks: Cluster['missingBlocks']
   declare aliases: Cluster['aliases']
   declare backup: Cluster['backup']
   declare trash: Cluster['trash']

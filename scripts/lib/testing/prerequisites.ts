@@ -71,6 +71,7 @@ const PREREQUISITES = {
       }
   },
   age: debian('age'),
+  rsync: debian('rsync'),
   bash: debian('bash'),
   curl: debian('curl'),
   faketime: { ...debian('faketime'), isPossible: isLinux },

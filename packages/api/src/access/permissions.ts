@@ -39,6 +39,8 @@ export const ACTIONS = {
   restore: 'pins:write',
   recover: 'pins:write',
   'remove-alias': 'pins:write',
+  'share-alias': 'pins:write',
+  'unshare-alias': 'pins:write',
   'set-alias': 'aliases:write',
   'roll-back-alias': 'aliases:write',
   'create-session': 'account:read',

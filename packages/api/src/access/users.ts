@@ -55,6 +55,8 @@ export const User = struct('User', {
   policy: optional('policy', absentable(text)),
   /** Other placement policies that the user can select. */
   allowedPolicies: optional('allowed_policies', absentable(list(text))),
+  /** True if `ipfs-cluster-ctl add` encrypts by default for this user. */
+  encrypt: optional('encrypt', absentable(boolean)),
   /** Time when the user was created. */
   created: field('created', time),
   ...CREATOR_FIELDS
@@ -82,7 +84,9 @@ export const UserSettings = struct('UserSettings', {
   /** Placement policy of the user's new pins. The default is empty, which selects the default of the cluster. */
   policy: optional('policy', absentable(text)),
   /** Other placement policies that the user can select. The default is none. */
-  allowedPolicies: optional('allowed_policies', absentable(list(text)))
+  allowedPolicies: optional('allowed_policies', absentable(list(text))),
+  /** Makes `ipfs-cluster-ctl add` encrypt by default. Other clients ignore it. The default is false. */
+  encrypt: optional('encrypt', absentable(boolean))
 })
 
 /** A user to add. */
@@ -201,6 +205,8 @@ export const WhoAmI = struct('WhoAmI', {
   permissions: field('permissions', list(text)),
   /** Quotas and usage. Omitted for administrators from `service.json`, and for add-only tokens. */
   user: optional('user', absentable(UserInfo)),
+  /** The setting `encrypt` of the user, which add-only tokens need too. */
+  encrypt: optional('encrypt', absentable(boolean)),
   /** The token of this request. Omitted for administrators from `service.json`. */
   token: optional('token', absentable(TokenInfo))
 })

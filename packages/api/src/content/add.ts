@@ -1,9 +1,11 @@
+import type { CID } from 'multiformats/cid'
 import { absentable, list, nullable, text, unsigned } from '../json/codec.ts'
 import { cid, peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import type { ImportOptions } from './import-options.ts'
 import type { PinOptions } from '../pins/pin.ts'
+import type { PeerId } from '../identifiers/peer.ts'
 
 /** A file, directory or block that was added. An object whose `cid` is null reports progress. */
 export interface AddedOutput extends Infer<typeof AddedOutput> {}
@@ -26,6 +28,27 @@ export const AddedOutput = struct('AddedOutput', {
   redundancy: optional('redundancy', absentable(text)),
   /** Set near the end of the response if the content was pinned already, and now expires sooner. */
   warning: optional('warning', absentable(text))
+})
+
+/** Most CIDs in one {@link BlockQuery}. */
+export const MAX_QUERIED_BLOCKS = 1000
+
+/** Blocks that a client is about to upload. */
+export interface BlockQuery extends Infer<typeof BlockQuery> {}
+export const BlockQuery = struct('BlockQuery', {
+  /** CIDs of up to 1000 blocks. Without `holders`, send a sample of the content. */
+  cids: field('cids', list(cid))
+})
+
+/** The result of a {@link BlockQuery}. */
+export interface MissingBlocks extends Infer<typeof MissingBlocks> {}
+export const MissingBlocks = struct('MissingBlocks', {
+  /** Positions in `cids` of the blocks that none of the holders has. */
+  missing: field('missing', list(unsigned)),
+  /** Peers that have responded, best first. If there are none, send a regular upload. */
+  holders: field('holders', list(peerId)),
+  /** All peers that the content would be allocated to. Omitted if the request names the holders. */
+  allocations: optional('allocations', list(peerId))
 })
 
 /**
@@ -63,7 +86,14 @@ export interface AddParams extends PinOptions, ImportOptions {
   redundancy: Redundancy | ErasureCode
   /** If true, results are streamed. If false, they are sent as one array at the end. */
   streamChannels: boolean
-  format: 'unixfs' | 'car'
+  /** `blocks` is a DAG that the client has built, without the blocks that its holders have (docs/spec/rest.md#incremental-uploads). */
+  format: 'unixfs' | 'car' | 'blocks'
+  /**
+   * Trusted peers that have blocks of the content. They are preferred if they are eligible. Go peers ignore it.
+   *
+   * @default none
+   */
+  holders?: readonly PeerId[] | undefined
   noPin: boolean
   layout: 'balanced' | 'trickle'
   /** `size-N`, `rabin...` or `buzhash`. */
@@ -82,9 +112,9 @@ export interface AddParams extends PinOptions, ImportOptions {
    */
   sizeHint?: number | undefined
   /**
-   * Makes the root a new version of an alias. See `NewAliasVersion.keep`. Go peers ignore it.
+   * Makes the root a new version of an alias. See `NewAliasVersion` for `keep` and `ifCid`. Go peers ignore it.
    *
    * @default none
    */
-  alias?: { name: string; keep?: number | undefined } | undefined
+  alias?: { name: string; keep?: number | undefined; ifCid?: CID | undefined } | undefined
 }

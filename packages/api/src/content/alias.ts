@@ -1,4 +1,4 @@
-import { absentable, choice, integer, list, record, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, choice, integer, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -19,6 +19,17 @@ export const FollowedName = struct('FollowedName', {
   interval: field('interval', unsigned)
 })
 
+/** The earlier version with which a version shares blocks. While it is kept, only the added bytes count toward the quota. */
+export interface VersionBase extends Infer<typeof VersionBase> {}
+export const VersionBase = struct('VersionBase', {
+  /** ID of the pin request of the earlier version. */
+  id: field('id', text),
+  /** Bytes of the blocks that both versions have. */
+  sharedBytes: field('shared_bytes', unsigned),
+  /** Bytes of the other blocks of the later version. */
+  addedBytes: field('added_bytes', unsigned)
+})
+
 /** Makes a pin request a version of an alias. */
 export interface AliasTag extends Infer<typeof AliasTag> {}
 export const AliasTag = struct('AliasTag', {
@@ -36,6 +47,8 @@ export const AliasTag = struct('AliasTag', {
   replicationFactorMax: optional('replication_factor_max', integer),
   /** Name to follow while this version is the newest. */
   follow: optional('follow', absentable(FollowedName)),
+  /** Earlier version with some of the same blocks. Omitted if there is none. */
+  base: optional('base', absentable(VersionBase)),
   /** Time when the content had its minimum number of replicas. Omitted until then. */
   readyAt: optional('ready_at', time)
 })
@@ -71,6 +84,21 @@ export const AliasVersion = struct('AliasVersion', {
   reason: optional('reason', text)
 })
 
+/** The access of another user to an alias. */
+export interface AliasAccess extends Infer<typeof AliasAccess> {}
+export const AliasAccess = struct('AliasAccess', {
+  /** True if the user can also add versions. They count toward the quota of the owner. */
+  write: optional('write', boolean)
+})
+
+/** The record that shares an alias with a user, or ends that. */
+export interface ShareRecord extends Infer<typeof ShareRecord> {}
+export const ShareRecord = struct('ShareRecord', {
+  ...AliasAccess.fields,
+  /** A share is in force if its generation is higher than that of the last revocation. */
+  generation: field('generation', unsigned)
+})
+
 /** A name with its current content and its history. */
 export interface Alias extends Infer<typeof Alias> {}
 export const Alias = struct('Alias', {
@@ -86,6 +114,10 @@ export const Alias = struct('Alias', {
   follow: optional('follow', absentable(FollowedName)),
   /** Reason why the alias cannot follow that name. */
   followError: optional('follow_error', text),
+  /** Other users who can read the versions. Omitted if there are none. */
+  readers: optional('readers', list(text)),
+  /** Other users who can read and add versions. Omitted if there are none. */
+  writers: optional('writers', list(text)),
   /** In the response to a change, the CID of the version that the request has added. */
   requested: optional('requested', absentable(cid)),
   /** All versions, newest first. */

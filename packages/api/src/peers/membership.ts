@@ -22,6 +22,8 @@ export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
 export const ClusterFacts = struct('ClusterFacts', {
   /** Peers that were invited or trusted, in addition to those in the configuration. */
   trusted: optional('trusted', list(peerId)),
+  /** Followers that a production cluster has invited. Those with a storage budget get additional replicas. */
+  followers: optional('followers', list(peerId)),
   /** Peers that are never trusted again. */
   revoked: optional('revoked', list(peerId)),
   /** True in a production cluster: the secret alone grants no trust, and removing a peer revokes it. */

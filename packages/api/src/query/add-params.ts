@@ -13,6 +13,8 @@ import type { ImportOptions } from '../content/import-options.ts'
 import { pinOptionsFromQuery } from './pin-options.ts'
 import { getBoolean, getInteger, getText, invalidParameter } from './query.ts'
 import type { QueryParams } from './query.ts'
+import { tryParseCid } from '../identifiers/cid.ts'
+import { parsePeerId } from '../identifiers/peer-id.ts'
 
 /**
  * Reads the parameters of an add from a URL query. Ignores `mode` and `pin-update`: added content is pinned
@@ -27,7 +29,7 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
   const importOptions = readImportOptions(query, defaults)
   const pinOptions = pinOptionsFromQuery(query)
   const layout = readWord(query, 'layout', ['balanced', 'trickle'], defaults.layout)
-  const format = readWord(query, 'format', ['unixfs', 'car'], defaults.format)
+  const format = readWord(query, 'format', ['unixfs', 'car', 'blocks'], defaults.format)
   const flag = (name: string, absent: boolean): boolean => getBoolean(query, name, absent)
   const cidVersion = getInteger(query, 'cid-version', defaults.cidVersion)
   const sizeHint = getInteger(query, 'size-hint', 0)
@@ -54,6 +56,7 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
     hash: getText(query, 'hash') || defaults.hash,
     noCopy: flag('nocopy', defaults.noCopy),
     ...(sizeHint > 0 && { sizeHint }),
+    ...readHolders(query),
     ...readAlias(query)
   }
 }
@@ -61,7 +64,21 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
 function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   const name = getText(query, 'alias')
   if (name === '') return {}
-  return { alias: { name, keep: getText(query, 'keep') === '' ? undefined : getInteger(query, 'keep', 0) } }
+  const keep = getText(query, 'keep') === '' ? undefined : getInteger(query, 'keep', 0)
+  if (getText(query, 'if-cid') === '') return { alias: { name, keep } }
+  const ifCid = tryParseCid(getText(query, 'if-cid'))
+  if (ifCid === undefined) throw invalidParameter('if-cid')
+  return { alias: { name, keep, ifCid } }
+}
+
+function readHolders(query: QueryParams): Pick<AddParams, 'holders'> {
+  const text = getText(query, 'holders')
+  if (text === '') return {}
+  try {
+    return { holders: [...new Set(text.split(',').map(parsePeerId))] }
+  } catch {
+    throw invalidParameter('holders')
+  }
 }
 
 function readImportOptions(query: QueryParams, defaults: ImportOptions): ImportOptions {

@@ -2,6 +2,7 @@ import type { AddParams } from '../content/add.ts'
 import { importOptionsToParams } from '../content/import-options.ts'
 import { encodeQuery } from './query.ts'
 import { pinOptionsToParams } from './write.ts'
+import { cidToText } from '../identifiers/cid-text.ts'
 
 /** Encodes the parameters of an add as a URL query without `?`, sorted by name and escaped as in the Go release. */
 export function addParamsToQuery(params: AddParams): string {
@@ -27,9 +28,11 @@ export function addParamsToQuery(params: AddParams): string {
     .set('format', params.format)
   // Go peers do not know these parameters.
   for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
-  const { redundancy, sizeHint = 0, alias } = params
+  const { redundancy, sizeHint = 0, alias, holders = [] } = params
   if (alias !== undefined) query.set('alias', alias.name)
   if (alias?.keep !== undefined) query.set('keep', String(alias.keep))
+  if (alias?.ifCid !== undefined) query.set('if-cid', cidToText(alias.ifCid))
+  if (holders.length > 0) query.set('holders', holders.join())
   if (sizeHint !== 0) query.set('size-hint', String(sizeHint))
   if (typeof redundancy === 'object') {
     query.set('erasure', 'true')

@@ -79,7 +79,7 @@ async function* toParts<T>(
 const SECOND_NS = 1_000_000_000n
 
 /** Encodes metadata like Kubo's clients, with setuid, setgid and sticky at their positions in Go's `fs.FileMode`. */
-function fieldName({ mode, mtimeNs }: AddEntry): string {
+export function fieldName({ mode, mtimeNs }: Pick<AddEntry, 'mode' | 'mtimeNs'>): string {
   const params: string[] = []
   if (mode !== undefined) {
     params.push(`mode=0${((mode & 0o777) | ((mode & 0o6000) << 12) | ((mode & 0o1000) << 11)).toString(8)}`)

@@ -567,6 +567,8 @@ export const de: Texts = {
     quotaHint: '0 bedeutet unbegrenzt.',
     quotaIgnored: 'Kontingente und Richtlinien sind für diese Rolle ohne Wirkung. Sie gelten nur für die Rolle „user“.',
     allowedPolicies: 'Weitere erlaubte Richtlinien, durch Kommas getrennt',
+    encrypt:
+      'In „ipfs-cluster-ctl add“ standardmäßig verschlüsseln. Die Konsole und andere Clients verschlüsseln nicht',
     removeMeaning: 'Alle Tokens des Benutzers werden ungültig. Der Name bleibt reserviert.',
     unpin: (number) => `Auch die Inhalte des Benutzers entfernen (${pins(number)})`,
     revokeCreated: 'Auch die Tokens, Schlüssel und Webhooks widerrufen, die der Benutzer für andere erstellt hat',

@@ -568,6 +568,7 @@ export const en = {
     quotaHint: 'Give the storage with a unit, such as 10GB. Enter 0 for no limit.',
     quotaIgnored: 'Quotas and policies have no effect for this role. They apply only to the role “user”.',
     allowedPolicies: 'Other allowed policies, separated by commas',
+    encrypt: 'Encrypt by default in “ipfs-cluster-ctl add”. The console and other clients do not encrypt',
     removeMeaning: 'All tokens of the user stop working, and the name stays reserved.',
     unpin: (number: number) => `Also unpin the content of the user (${pins(number)})`,
     revokeCreated: 'Also revoke the tokens, public keys and webhooks that the user has created for others',

@@ -14,7 +14,15 @@ const RATES = {
 type Activity = keyof typeof RATES
 
 const ACCOUNT_CHANGES = new Set<Change['kind']>(['create-token', 'create-session', 'set-public-keys'])
-const REQUEST_CHANGES = new Set<Change['kind']>(['pin', 'change-pin', 'unpin', 'restore', 'recover'])
+const REQUEST_CHANGES = new Set<Change['kind']>([
+  'pin',
+  'change-pin',
+  'unpin',
+  'restore',
+  'recover',
+  'share-alias',
+  'unshare-alias'
+])
 
 /** Bytes of labels that count as one more change, because the history of the records keeps each version. */
 const BYTES_PER_CHANGE = 1024

@@ -129,12 +129,13 @@ export class Users {
       maxPins = user.maxPins,
       maxInProgress = user.maxInProgress,
       policy = user.policy,
-      allowedPolicies = user.allowedPolicies
+      allowedPolicies = user.allowedPolicies,
+      encrypt = user.encrypt
     } = settings
     for (const name of new Set([settings.policy || [], settings.allowedPolicies ?? []].flat()))
       if ((await this.#records.get(POLICIES, name))?.removed !== false) throw unknownPolicy(name)
     const policies = { policy: policy || undefined, allowedPolicies: allowedPolicies && [...new Set(allowedPolicies)] }
-    const changed = { ...user, role, maxBytes, maxPins, maxInProgress, ...policies }
+    const changed = { ...user, role, maxBytes, maxPins, maxInProgress, ...policies, encrypt: encrypt || undefined }
     await this.#records.change([...related, USERS.put(user.name, changed)])
     return this.#withUsage(changed)
   }

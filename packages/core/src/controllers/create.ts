@@ -102,7 +102,7 @@ export function createControllers(
   runtime.add(sizes.controller)
   runtime.add(scrub)
 
-  // Registers `repair`, `moves`, `shard-placement` and `drains`, which pass keys to each other.
+  // Registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
   const repair = new Repair(
     {
       ...memberCalls({ peers, consensus, metrics, known, trust, finder }),

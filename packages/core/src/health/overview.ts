@@ -40,7 +40,7 @@ export interface OverviewComponents {
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
-  peers: Pick<PeerDirectory, 'trustOf'>
+  peers: Pick<PeerDirectory, 'trustOf' | 'isSupplementary'>
   facts: Pick<Facts, 'current'>
   findWriteFailures: (options: WriteTrialOptions) => Promise<WriteFailure[]>
   records: { readonly hasUsers: boolean }
@@ -118,7 +118,7 @@ export async function readState(
     .sort(byName)
   const isOptional = (peer: PeerOverview): boolean =>
     (peer.trust === 'follower' || (peer.trust === 'untrusted' && facts.requiresInvitation)) &&
-    peer.allocated === 0 &&
+    (peer.allocated === 0 || components.peers.isSupplementary(peer.id)) &&
     peer.id !== peerId
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
   return {

@@ -11,6 +11,7 @@ interface DagStatObject {
   TotalSize?: unknown
   /** Older versions of Kubo report this instead. */
   Size?: unknown
+  DagStats?: { Size?: unknown }[] | null
 }
 
 export function isDagSize(value: unknown): value is number {
@@ -19,14 +20,23 @@ export function isDagSize(value: unknown): value is number {
 
 /** See `IpfsConnector.dagSize`. */
 export async function dagSize(rpc: KuboRpc, root: CID, options: AbortOptions): Promise<number> {
-  const query = `arg=${cidToText(root)}&offline=true`
+  const block = `block/stat?arg=${cidToText(root)}&offline=true`
   // Kubo's `dag/stat` returns no result for an empty block.
-  if ((await rpc.json<{ Size?: unknown }>(`block/stat?${query}`, options)).Size === 0) return 0
+  if ((await rpc.json<{ Size?: unknown }>(block, options)).Size === 0) return 0
+  return (await dagStat(rpc, [root], options)).total
+}
+
+/** Bytes of the distinct blocks of some DAGs together, and of each one if the node reports that. */
+export async function dagStat(
+  rpc: KuboRpc,
+  roots: readonly CID[],
+  options: AbortOptions
+): Promise<{ total: number; sizes: number[] }> {
   // Progress keeps a large DAG from timing out.
-  const path = `dag/stat?${query}&progress=true`
-  let size: unknown
-  for await (const { TotalSize, Size } of rpc.objects<DagStatObject>(path, { ...options, timeout: { kind: 'idle' } }))
-    size = TotalSize ?? Size
-  if (!isDagSize(size)) throw invalidResponse(path, 'no valid size')
-  return size
+  const path = `dag/stat?${roots.map((root) => `arg=${cidToText(root)}`).join('&')}&offline=true&progress=true`
+  let last: DagStatObject | undefined
+  for await (last of rpc.objects<DagStatObject>(path, { ...options, timeout: { kind: 'idle' } }));
+  const total = last?.TotalSize ?? last?.Size
+  if (!isDagSize(total)) throw invalidResponse(path, 'no valid size')
+  return { total, sizes: (last?.DagStats ?? []).map(({ Size }) => Size).filter(isDagSize) }
 }

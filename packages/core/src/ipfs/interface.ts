@@ -99,6 +99,29 @@ export interface BlockTransfers {
   send(transfer: Transfer, blocks: AsyncIterable<Block>, options: AbortOptions): Promise<number>
 }
 
+/** A DAG, and an earlier version of it. */
+export interface Versions {
+  root: CID
+  base?: CID | undefined
+}
+
+/** The size of a DAG beside that of an earlier version, in bytes of distinct blocks. */
+export interface DagSizes {
+  bytes: number
+  /** The part that the earlier version has too; 0 if the node lacks that version. */
+  sharedBytes: number
+}
+
+/** The blocks that an IPFS node stores, for uploads that omit them. No method fetches a block. */
+export interface StoredBlocks {
+  /** True for each block that the node has. Garbage collection can remove it at any time. */
+  has(cids: readonly CID[], options: AbortOptions): Promise<boolean[]>
+  /** Measures a DAG. Fails if the node lacks a block of it. */
+  measure(dag: Versions, options: AbortOptions): Promise<DagSizes>
+  /** The distinct CIDs below a root. Fails if the node lacks a block. */
+  refs(root: CID, options: AbortOptions): AsyncIterable<CID>
+}
+
 /** Blocks of pinned content, from any peer of the cluster. */
 export interface ContentSource {
   /**
@@ -161,6 +184,8 @@ export interface IpfsConnector extends Startable {
   exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
   /** Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. Absent: the peer reads each block. */
   dagSize?(root: CID, options?: AbortOptions): Promise<number>
+  /** Absent: uploads to this node include the blocks that it has. */
+  readonly stored?: StoredBlocks | undefined
   /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
   /**

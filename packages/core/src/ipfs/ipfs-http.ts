@@ -39,8 +39,10 @@ import type {
   IpfsNetworkProblems,
   IpfsPin,
   IpfsPinOptions,
-  IpfsPinStatus
+  IpfsPinStatus,
+  StoredBlocks
 } from './interface.ts'
+import { hasBlocks, measure, refs } from './stored-blocks.ts'
 
 /** Kubo's error for a `pin/update` whose source is not pinned. */
 const UPDATE_SOURCE_NOT_PINNED = "'from' cid was not recursively pinned already"
@@ -68,6 +70,15 @@ export class IpfsHttp implements IpfsConnector {
     send: (transfer, blocks, options) => this.#writer.send(transfer, blocks, options),
     receive: (transfer, options) =>
       this.#writer.receive(transfer, options, (blocks, bytes) => this.#metrics?.countStored(blocks, bytes))
+  }
+  readonly stored: StoredBlocks = {
+    has: async (cids, options) => {
+      // The proxy of another cluster reads the blocks of one peer, but stores them on others.
+      if (await this.isCluster(options)) throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node is a cluster')
+      return hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.#isEmbedded(options) })
+    },
+    measure: (dag, options) => measure(this.#rpc, dag, options),
+    refs: (root, options) => refs(this.#rpc, root, options)
   }
   readonly #components: IpfsHttpComponents
   readonly #settings: Required<IpfsHttpInit>

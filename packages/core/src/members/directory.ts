@@ -25,6 +25,8 @@ export interface PeerDirectory {
   readonly volunteers: () => PeerId[]
   readonly isTrusted: (peer: PeerId) => boolean
   readonly isTrustedToStore: StorageTrust
+  /** True for an invited follower of a production cluster. Its replicas never count toward the minimum of a pin. */
+  readonly isSupplementary: StorageTrust
   /** How this peer regards another one, or itself. */
   readonly trustOf: (peer: PeerId) => PeerTrust
   /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
@@ -72,6 +74,7 @@ export function peerDirectory(
     const isFollower = isTrusted(peer) ? known.roleOf(peer) === 'follower' : consensus.quorum === undefined
     return isFollower ? 'follower' : isTrusted(peer) ? 'trusted' : 'untrusted'
   }
+  const isTrustedToStore = storageTrust(isTrusted, init)
   return {
     peerId,
     trustOf,
@@ -80,7 +83,8 @@ export function peerDirectory(
     livePeers: () => livePeers(metrics, peerId),
     volunteers: () => [...reportedShares(metrics).keys()],
     isTrusted,
-    isTrustedToStore: storageTrust(isTrusted, init),
+    isTrustedToStore,
+    isSupplementary: (peer, pin) => facts.current.followers.includes(peer) && !isTrustedToStore(peer, pin),
     canRebuild: (peer) => peer === peerId || schedulingStates.subscribers().includes(peer),
     nameOf: (peer) => plainLine(peernameOf(metrics, peer, known.down())) || peer,
     limits,

@@ -18,7 +18,7 @@ import type { HoldingsSource } from '../content/replicas/index.ts'
 import type { ShardHolder } from '../content/shards/index.ts'
 import type { ReplicaHolder } from '../content/verify/index.ts'
 import type { PeerReport } from './peer-report.ts'
-import type { Transfer, TransferState } from '../ipfs/index.ts'
+import type { StoredBlocks, Transfer, TransferState } from '../ipfs/index.ts'
 
 export interface MemberListOptions extends ListPinsOptions {
   /**
@@ -87,6 +87,8 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
    * Yields nothing if the member does not run the embedded node.
    */
   receiveBlocks?(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
+  /** Absent for an untrusted member, whose replies would prove nothing. All calls to a Go peer fail. */
+  readonly stored?: StoredBlocks | undefined
 }
 
 export interface PutBlocksOptions extends AbortOptions {

@@ -32,6 +32,7 @@ import { Trash } from './removal/trash.ts'
 import { PinRequests, RecentUploads, Reservations } from './requests/index.ts'
 import { Invitations } from './invitations.ts'
 import type { InvitationsComponents, InvitationsInit } from './invitations.ts'
+import { Holders } from './add/holders.ts'
 
 export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
   logger: ComponentLogger
@@ -65,6 +66,7 @@ export interface OperationsParts {
   readonly childPins: ChildPins
   readonly pinning: Pinning
   readonly replacements: Replacements
+  readonly holders: Holders
   readonly adder: ClusterAdder
   readonly requests: PinRequests
   readonly reservations: Reservations
@@ -125,8 +127,10 @@ export function createOperations(
     { followerMode, disableRepinning, replicationFactorMin, replicationFactorMax }
   )
   const replacements = new Replacements({ log, consensus, writer, events })
+  const holders = new Holders({ ...peers, denials })
   const adder = new ClusterAdder({
     ...peers,
+    holders,
     adder: dependencies.adder,
     log,
     ipfs,
@@ -146,6 +150,9 @@ export function createOperations(
   const table = new AliasTable(records, events)
   const aliases = new Aliases({
     peerId,
+    livePeers: peers.livePeers,
+    holders,
+    users,
     records,
     table,
     requests,
@@ -168,6 +175,7 @@ export function createOperations(
     childPins,
     pinning,
     replacements,
+    holders,
     adder,
     requests,
     reservations,

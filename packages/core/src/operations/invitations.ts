@@ -119,7 +119,7 @@ export class Invitations {
       const refusal = await this.#whyInvalid(stored, caller)
       if (refusal !== undefined) return refuse(refusal)
       await this.#put(key, { ...stored, usedBy: caller })
-      await facts.change(caller, { trust: !stored.follower, tags: stored.tags })
+      await facts.change(caller, { trust: !stored.follower, isFollower: stored.follower, tags: stored.tags })
       log.info(`${caller} has accepted an invitation${stored.follower ? ' as a follower' : ''}`)
       const config = this.#init?.sharedConfig() ?? ''
       // The configuration of this peer need not list its own ID.

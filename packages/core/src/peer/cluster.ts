@@ -20,6 +20,7 @@ import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
 import { callUnpin, trashView } from './views/removal-views.ts'
 import { webhooksView } from './views/webhooks-view.ts'
+import { missingBlocks } from './views/blocks-view.ts'
 
 /**
  * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of {@link Cluster}
@@ -45,6 +46,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     ready: (options) => readiness.wait(options),
     waitingFor: () => readiness.waitingFor,
     ...pinMethods(useCases, gate),
+    missingBlocks: missingBlocks(useCases, gate),
     ...statusMethods(useCases, gate),
     verify: (cid, options) => gate.stream({ kind: 'verify', cid }, options, () => useCases.verify(cid, options)),
     local: localView(useCases, gate),

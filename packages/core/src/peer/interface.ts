@@ -7,6 +7,7 @@ import type {
   Histories,
   Invitation,
   InvitationSettings,
+  MissingBlocks,
   PeerId,
   Pin,
   PinChanges,
@@ -191,6 +192,13 @@ export interface Cluster {
    * pinned before the last output.
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
+  /**
+   * Finds the blocks that an add with the format `blocks` has to include. Without `params.holders`, it selects the holders
+   * first, and `cids` are a sample of the content.
+   *
+   * @throws ClusterError `ERR_DENIED`, and the errors with which that add would be refused
+   */
+  missingBlocks(cids: readonly CID[], params: AddParams, options?: AbortOptions): Promise<MissingBlocks>
   /**
    * Converts a pin to an erasure code, or to replicas with `none`. Its CID stays the same, and the former shards
    * or replicas are kept until the new ones are complete.

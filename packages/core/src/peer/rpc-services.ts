@@ -6,7 +6,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import type { Block } from '../ipfs/interface.ts'
+import type { Block, StoredBlocks } from '../ipfs/interface.ts'
 import type { Member } from '../members/member.ts'
 import { EXTENSIONS } from '../members/rpc/extensions.ts'
 import { encodeListing } from '../members/rpc/listing-messages.ts'
@@ -67,6 +67,10 @@ export function extensionServices({
     if (peers.isExposed(caller)) throw exposedNode()
     return local
   }
+  const stored = (): StoredBlocks => {
+    if (local.stored !== undefined) return local.stored
+    throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS connector of this peer cannot list its blocks')
+  }
   return [
     serve(EXTENSIONS.Cluster, {
       Report: (_, { signal }) => local.report({ signal }),
@@ -85,6 +89,12 @@ export function extensionServices({
           yield state
           if (state.stored !== undefined && (await transfers.next()).done === true) return
         }
+      },
+      Has: (cids, { signal }) => stored().has(cids, { signal }),
+      Measure: (dag, { signal }) => stored().measure(dag, { signal }),
+      async *Refs(roots, { signal }) {
+        const root = await first(roots)
+        if (root !== undefined) yield* stored().refs(root, { signal })
       },
       LocalBlock: (cid, { caller, signal }) => forPrivateNode(caller).getBlock(cid, { signal }),
       FetchBlock: (cid, { caller, signal }) => forPrivateNode(caller).fetchBlock(cid, { signal })

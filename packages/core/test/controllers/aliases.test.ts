@@ -63,6 +63,8 @@ async function setUp(creator = SELF) {
   const aliases = new Aliases({
     ...base,
     peerId: creator,
+    livePeers: () => world.writers,
+    holders: { measure: () => Promise.reject(new Error('no blocks')) },
     requests,
     confirmations: { confirm },
     removalGate: openGate()

@@ -54,7 +54,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     holdings: { latest: () => holders },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     records: { hasUsers: false },
-    peers: { trustOf: () => 'trusted' },
+    peers: { trustOf: () => 'trusted', isSupplementary: () => false },
     facts: { current: ClusterFacts.zero() },
     findWriteFailures: async () => [],
     aliases: { describe: async () => [] },

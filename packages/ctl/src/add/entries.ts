@@ -3,6 +3,8 @@ import type { AddEntry } from '@ipfs-cluster/client'
 import { localEntries } from './local.ts'
 import type { WalkOptions } from './local.ts'
 import { isWebUrl, webEntries } from './web.ts'
+import type { UploadSource } from './interface.ts'
+import type { Survey } from './survey.ts'
 
 export interface EntryOptions extends WalkOptions {
   /** True if the content stays at its URL, so that only URLs are allowed. */
@@ -24,9 +26,23 @@ export async function collectEntries(
     else if (options.noCopy) throw new ExitError('error : nocopy option is only valid for URLs')
     else sources.push(await localEntries(path, options))
   }
-  return concatenate(sources)
+  return concatenate(sources, options)
 }
 
-async function* concatenate(sources: readonly AsyncIterable<AddEntry>[]): AsyncGenerator<AddEntry, void, void> {
+async function* concatenate(
+  sources: readonly AsyncIterable<AddEntry>[],
+  { snapshot }: WalkOptions
+): AsyncGenerator<AddEntry, void, void> {
   for (const source of sources) yield* source
+  snapshot?.check()
+}
+
+/** The content of the arguments. It is uploaded incrementally unless it is small, or has a URL. */
+export function plainSource(paths: readonly string[], options: EntryOptions, survey: Survey): UploadSource {
+  const entries = (): Promise<AsyncIterable<AddEntry>> => collectEntries(paths, options)
+  async function* sample(): AsyncGenerator<AddEntry, void, void> {
+    for (const path of survey.sample) yield* await localEntries(path, { ...options, snapshot: undefined })
+  }
+  const isIncremental = survey.isLarge && !options.noCopy && !paths.some(isWebUrl)
+  return { entries, incremental: isIncremental ? { entries, sample, sampleSize: survey.sample.length } : undefined }
 }

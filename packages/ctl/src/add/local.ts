@@ -1,12 +1,14 @@
 import { createReadStream } from 'node:fs'
-import type { Dirent, Stats } from 'node:fs'
+import type { BigIntStats, Dirent, Stats } from 'node:fs'
 import { lstat, readdir, readlink, realpath } from 'node:fs/promises'
-import { basename, join, normalize } from 'node:path'
+import { basename, join, normalize, relative } from 'node:path'
 import { compareText } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { AddEntry } from '@ipfs-cluster/client'
 import { explainSystemError } from '../system-error.ts'
 import { SmallFiles } from './small-files.ts'
+import { metadataOf } from './snapshot.ts'
+import type { Snapshot } from './snapshot.ts'
+import type { LocalEntry } from './interface.ts'
 
 export interface WalkOptions {
   readonly recursive: boolean
@@ -14,12 +16,10 @@ export interface WalkOptions {
   readonly hidden: boolean
   readonly preserveMode?: boolean
   readonly preserveMtime?: boolean
-}
-
-export type LocalEntry = AddEntry & {
-  readonly content?: Uint8Array | AsyncIterable<Uint8Array>
-  /** Bytes. Set only with `preserveMode` or `preserveMtime`. */
-  readonly size?: number
+  /** True for a path to leave out. It is relative to the argument, and ends with a slash for a directory. @default none */
+  readonly ignores?: ((path: string) => boolean) | undefined
+  /** Reads a directory that is in use. Absent: any entry that cannot be added fails the upload. */
+  readonly snapshot?: Snapshot | undefined
 }
 
 /** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
@@ -42,10 +42,22 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
       hints: ['To add a directory, use -r.']
     })
   }
-  return walk(cleaned, basename(cleaned), stats, { ...options, smallFiles: new SmallFiles() })
+  const entries = walk(cleaned, basename(cleaned), stats, { ...options, root: cleaned, smallFiles: new SmallFiles() })
+  return options.snapshot?.ofRoot(cleaned, stats, entries) ?? entries
+}
+
+/** True if an entry of a directory below `root` is left out. */
+export function isExcluded(
+  { hidden, ignores }: Pick<WalkOptions, 'hidden' | 'ignores'>,
+  root: string,
+  child: Dirent
+): boolean {
+  if (child.name.startsWith('.') && !hidden) return true
+  return ignores?.(relative(root, join(child.parentPath, child.name)) + (child.isDirectory() ? '/' : '')) === true
 }
 
 interface Walk extends WalkOptions {
+  readonly root: string
   readonly smallFiles: SmallFiles
 }
 
@@ -55,7 +67,9 @@ async function* walk(
   type: FileType,
   options: Walk
 ): AsyncGenerator<LocalEntry, void, void> {
-  const metadata = options.preserveMode === true || options.preserveMtime === true ? await metadataOf(path) : {}
+  const { snapshot, preserveMode = false, preserveMtime = false } = options
+  if (snapshot !== undefined && type.isFile()) return yield* snapshot.file(path, name)
+  const metadata = preserveMode || preserveMtime ? metadataOf(await statsOf(path)) : {}
   if (type.isDirectory()) {
     yield { type: 'directory', name, ...metadata }
     yield* walkDirectory(path, name, options)
@@ -63,16 +77,11 @@ async function* walk(
     yield { type: 'symlink', name, ...metadata, target: await readlink(path) }
   } else if (type.isFile()) {
     yield { type: 'file', name, ...metadata, content: options.smallFiles.read(path) ?? readFile(path) }
+  } else if (snapshot !== undefined) {
+    snapshot.skipSpecial(path)
   } else {
     throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
   }
-}
-
-async function metadataOf(path: string): Promise<Pick<LocalEntry, 'mode' | 'mtimeNs' | 'size'>> {
-  const { mode, mtimeNs, size } = await lstat(path, { bigint: true }).catch((error: unknown) => {
-    throw lstatError(error, path)
-  })
-  return { mode: Number(mode), mtimeNs, size: Number(size) }
 }
 
 async function* walkDirectory(directory: string, name: string, options: Walk): AsyncGenerator<LocalEntry, void, void> {
@@ -80,9 +89,14 @@ async function* walkDirectory(directory: string, name: string, options: Walk): A
     throw explainSystemError(error, 'open', directory)
   })
   for (const child of children.sort((a, b) => compareText(a.name, b.name))) {
-    if (child.name.startsWith('.') && !options.hidden) continue
+    if (isExcluded(options, options.root, child)) continue
     const path = join(directory, child.name)
-    yield* walk(path, `${name}/${child.name}`, await typeOf(child, path), options)
+    try {
+      yield* walk(path, `${name}/${child.name}`, await typeOf(child, path), options)
+    } catch (error) {
+      if (options.snapshot === undefined) throw error
+      options.snapshot.skipFailed(path, error)
+    }
   }
 }
 
@@ -90,7 +104,11 @@ async function* walkDirectory(directory: string, name: string, options: Walk): A
 async function typeOf(child: Dirent, path: string): Promise<FileType> {
   const isKnown = child.isFile() || child.isDirectory() || child.isSymbolicLink()
   if (isKnown && !child.name.includes('\uFFFD')) return child
-  return lstat(path).catch((error: unknown) => {
+  return statsOf(path)
+}
+
+function statsOf(path: string): Promise<BigIntStats> {
+  return lstat(path, { bigint: true }).catch((error: unknown) => {
     throw lstatError(error, path)
   })
 }
@@ -99,13 +117,11 @@ async function typeOf(child: Dirent, path: string): Promise<FileType> {
 function lstatError(error: unknown, path: string): Error {
   const failure = explainSystemError(error, 'lstat', path)
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || !path.includes('\uFFFD')) return failure
-  return new Error(`${failure.message}. The file name is not valid UTF-8. Rename the file and try again.`, {
-    cause: error
-  })
+  return new Error(`${failure.message}. The file name is not valid UTF-8. Rename the file and try again.`)
 }
 
 /** Reads a file lazily. */
-export async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
+async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
   try {
     for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_SIZE })) yield chunk as Uint8Array
   } catch (error) {

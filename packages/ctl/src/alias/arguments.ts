@@ -1,6 +1,8 @@
 import { ALIAS_NAME, DEFAULT_KEEP } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, int } from '@ipfs-cluster/cli-kit'
+import type { NewAliasVersion } from '@ipfs-cluster/api'
+import { arg, bool, ExitError, int, string } from '@ipfs-cluster/cli-kit'
 import { waitTimeoutFlag } from '../arguments/flags.ts'
+import { readCid } from '../arguments/parse.ts'
 
 export const aliasArg = arg({ required: true, description: 'name of the alias, or USER:NAME for the alias of a user' })
 
@@ -8,6 +10,10 @@ export const keepFlag = int({
   default: DEFAULT_KEEP,
   summary: 'number of versions that the alias keeps. Later versions inherit it'
 })
+
+export const ifFlag = string({ summary: 'fail unless the alias points to this CID, and no other content is pending' })
+
+export const memberFlag = string({ summary: 'name of the other user' })
 
 export const waitFlags = {
   wait: bool({ summary: 'wait until the alias has switched' }),
@@ -21,4 +27,21 @@ export function readAliasName(text = ''): string {
   throw new ExitError(
     `error : invalid alias name ${JSON.stringify(text)}. Use up to 63 lowercase letters, digits, hyphens, underscores and single dots, and start with a letter or a digit.`
   )
+}
+
+/** The settings of a new version that are on the command line. */
+export function readVersionFlags(
+  flags: { keep: number; if: string },
+  given: ReadonlySet<string>
+): Pick<NewAliasVersion, 'keep' | 'ifCid'> {
+  return {
+    keep: given.has('keep') ? flags.keep : undefined,
+    ifCid: given.has('if') ? readCid(flags.if, 'parsing --if') : undefined
+  }
+}
+
+/** @throws ExitError if `--with` is missing */
+export function readMember(user: string): string {
+  if (/^\w/.test(user)) return user
+  throw new ExitError('error : specify the other user with --with')
 }

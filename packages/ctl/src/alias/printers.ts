@@ -25,7 +25,13 @@ export const aliasPrinter: Printer<Alias> = {
       versions: [newest]
     } = alias
     const update = newest?.state === 'current' ? '' : `version ${newest?.version}: ${newest?.state}`
-    const notes = joined(update, newest?.reason, followNote(alias))
+    const notes = joined(
+      update,
+      newest?.reason,
+      followNote(alias),
+      usersNote('readers', alias.readers),
+      usersNote('writers', alias.writers)
+    )
     return [{ columns: ALIAS_COLUMNS, rows: [[name, version, cid ? cidToText(cid) : '', keep, notes]] }]
   }
 }
@@ -46,6 +52,10 @@ function followNote({ follow, followError }: Alias): string {
   if (follow === undefined) return ''
   if (followError !== '') return `cannot follow ${follow.path}: ${followError}`
   return `follows ${follow.path} every ${formatGoDuration(follow.interval * 1000)}`
+}
+
+function usersNote(label: string, users: readonly string[]): string {
+  return users.length === 0 ? '' : `${label}: ${users.join(', ')}`
 }
 
 function joined(...notes: (string | undefined)[]): string {

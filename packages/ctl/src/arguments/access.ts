@@ -1,6 +1,6 @@
 import { parseByteSize, ROLES } from '@ipfs-cluster/api'
 import type { UserInfo, UserSettings } from '@ipfs-cluster/api'
-import { arg, ExitError, string, uint } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, string, uint } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 
 export const userArg = arg({ required: true, description: 'name of the user' })
@@ -12,7 +12,8 @@ export const userFlags = {
   'max-pins': uint({ summary: 'quota on pin requests (0 for no limit)' }),
   'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' }),
   policy: string({ summary: 'placement policy of new pins ("" for the default of the cluster)' }),
-  'allow-policies': string({ summary: 'other policies that the user can select, separated by commas ("" for none)' })
+  'allow-policies': string({ summary: 'other policies that the user can select, separated by commas ("" for none)' }),
+  encrypt: bool({ summary: 'make "add" encrypt by default for the user (--encrypt=false to end that)' })
 }
 
 /** The settings that are on the command line. */
@@ -22,6 +23,7 @@ export function givenSettings(flags: FlagValues<typeof userFlags>, given: Readon
     ...(given.has('max-bytes') && { maxBytes: readSize(flags['max-bytes']) }),
     ...(given.has('max-pins') && { maxPins: flags['max-pins'] }),
     ...(given.has('max-in-progress') && { maxInProgress: flags['max-in-progress'] }),
+    ...(given.has('encrypt') && { encrypt: flags.encrypt }),
     ...(given.has('policy') && { policy: flags.policy }),
     ...(given.has('allow-policies') && { allowedPolicies: flags['allow-policies'].split(',').filter(Boolean) })
   }
@@ -29,7 +31,7 @@ export function givenSettings(flags: FlagValues<typeof userFlags>, given: Readon
 
 /** A line for standard error if quotas or policies were set for a role that ignores them; otherwise empty. */
 export function ignoredSettingsWarning({ role }: UserInfo, settings: UserSettings): string {
-  if (role === 'user' || Object.keys(settings).every((key) => key === 'role')) return ''
+  if (role === 'user' || Object.keys(settings).every((key) => key === 'role' || key === 'encrypt')) return ''
   return `warning: quotas and policies have no effect for the role "${role}". They apply only to the role "user".\n`
 }
 

@@ -4,18 +4,24 @@ import {
   defaultAddParams,
   escapeControls,
   importOptionsToParams,
+  parseByteSize,
   REDUNDANCIES,
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, PeerId, WhoAmI } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
-import { collectEntries } from '../add/entries.ts'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { plainSource } from '../add/entries.ts'
+import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
+import type { UploadSource } from '../add/interface.ts'
+import type { WalkOptions } from '../add/local.ts'
 import { AddReport } from '../add/report.ts'
-import { sizeHintOf } from '../add/size-hint.ts'
-import { keepFlag, readAliasName } from '../alias/arguments.ts'
+import { Snapshot } from '../add/snapshot.ts'
+import { surveyOf } from '../add/survey.ts'
+import { upload } from '../add/upload.ts'
+import { ifFlag, keepFlag, readAliasName, readVersionFlags } from '../alias/arguments.ts'
 import { waitForAlias } from '../alias/wait.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
@@ -32,14 +38,15 @@ import {
 import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
 import { findPeers } from '../arguments/peer-argument.ts'
 import { policyFlag, withPolicy } from '../arguments/policy.ts'
-import { totalSize, TransferLine } from '../transfer-line.ts'
+import { TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
-
-/** File name that the peer receives instead of the real one. */
-const ENCRYPTED_NAME = 'encrypted.age'
+import { hasManifest } from '../encryption/format.ts'
 
 const flags = {
   recursive: bool({ char: 'r', summary: 'add directories recursively' }),
+  archive: bool({
+    summary: 'add a snapshot with dot files, modes and times, and skip special files. Implies --recursive'
+  }),
   quiet: bool({ char: 'q', summary: 'print only CIDs, one per line' }),
   quieter: bool({ char: 'Q', summary: 'print only the root CID' }),
   'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
@@ -47,6 +54,7 @@ const flags = {
   name: nameFlag,
   alias: string({ summary: 'make the content a new version of this alias' }),
   keep: keepFlag,
+  if: ifFlag,
   'replication-min': replicationMinFlag,
   'replication-max': replicationMaxFlag,
   policy: policyFlag,
@@ -70,7 +78,7 @@ const flags = {
   'size-hint': string({
     summary: 'disk space to check for, such as 5GB, or 0 to skip. Defaults to the size of the files'
   }),
-  encrypt: bool({ summary: 'encrypt the content before uploading it' }),
+  encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can make that your default' }),
   to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
   'key-file': keyFileFlag,
   'expire-in': expireInFlag,
@@ -86,6 +94,8 @@ const flags = {
   }),
   layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
   hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
+  ignore: strings({ summary: 'rule for paths to leave out, in the format of .gitignore (repeatable)' }),
+  'ignore-rules-path': string({ summary: 'file with further rules for --ignore' }),
   ...importFlags
 }
 
@@ -100,6 +110,14 @@ If you pass several paths, they are wrapped in one directory.
 To import a CAR file (an archive of IPFS blocks), use "--format car". The file
 must have a single root CID. Options such as --chunker have no effect on a CAR
 file.
+
+The command skips the blocks that the cluster has already. To resume an
+interrupted upload, run it again. Small, erasure-coded and URL uploads send
+everything, as do uploads to a Go peer.
+
+With --archive or --encrypt, special files and files that change or vanish
+cause a warning. If a file is unreadable, the command pins nothing and exits
+with status 4.
 
 By default, the command sends the content to every peer that will store the
 pin. With --local, it sends the content only to the contacted peer, and the
@@ -125,10 +143,11 @@ content can survive.
 With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until the alias has switched. See "alias set".
 
-With --encrypt, the command uploads a single file in the age format. A
-directory is first packed into a TAR archive, which hides its file names. The
-content is encrypted for your key (see "key new") and for each recipient in
---to. The name and metadata of the pin are not encrypted.
+With --encrypt, each file is encrypted in the age format, and a directory hides
+its file names. The recipients are you (see "key new"), those in --to, the
+USER in "--alias USER:NAME", and those that you have shared the alias with. A
+new version of an alias uploads only the files that have changed. The name and
+metadata of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
@@ -136,41 +155,58 @@ content is encrypted for your key (see "key new") and for each recipient in
   static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
 
   async run(): Promise<number> {
-    const { argv: paths, flags, given } = this.input(AddCommand)
+    const { argv: paths, flags: typed, given } = this.input(AddCommand)
     return this.ask(async (client, output) => {
       if (paths.length === 0) throw new ExitError('error : need at least one path')
-      checkEncryptionFlags(flags, given)
+      const caller = client.hasUserToken ? await client.access.whoami() : undefined
+      const flags = withImplied(typed, given, caller)
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
       if (params.alias !== undefined) await requireExtended(client, 'deploy to an alias')
+      const line = new LiveLine(this.context.stderr)
+      const warn = (text: string): void => {
+        line.clear()
+        this.context.stderr.write(`warning: ${escapeControls(text)}\n`)
+      }
+      const snapshot = flags.archive || flags.encrypt ? new Snapshot(warn) : undefined
+      const walk = { ...params, snapshot, ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']) }
+      // The manifest has the wrapping directory, the modes and the times.
+      if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
+      else if (!given.has('encrypt')) await checkNotEncrypted(client, params, caller)
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
-      const entries = flags.encrypt
-        ? [await this.#encrypt(client, paths, params, flags)]
-        : await collectEntries(paths, params)
-      // The wrapping directory is inside the encrypted file.
-      if (flags.encrypt) params.wrap = false
-      params.sizeHint = sizeHintOf(paths, flags)
+      const survey = surveyOf(paths, walk)
+      const source = flags.encrypt
+        ? await this.#encrypted(client, paths, walk, flags, caller)
+        : plainSource(paths, walk, survey)
+      params.sizeHint =
+        flags['size-hint'] === '' ? Number(survey.isLarge) * survey.bytes : readSizeHint(flags['size-hint'])
       const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
-      const line = new LiveLine(this.context.stderr)
-      const upload = new TransferLine(line, await totalSize(paths))
+      const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
       let redundancy: string | undefined
+      let isComplete = false
       try {
-        for await (const { warning, ...added } of client.add(entries, params, {
-          onProgress: (progress) => upload.show(progress)
-        })) {
-          line.clear()
-          if (warning !== undefined) this.context.stderr.write(`warning: ${escapeControls(warning)}\n`)
+        for await (const { warning, ...added } of upload(client, source, params, (each) => progress.show(each))) {
+          // The age files of a directory mean nothing to the user.
+          if (flags.encrypt && added.name.includes('/')) continue
+          if (!flags.quieter) line.clear()
+          if (warning !== undefined) warn(warning)
           if (added.redundancy !== undefined && added.redundancy !== redundancy) {
+            line.clear()
             redundancy = added.redundancy
             this.context.stderr.write(`${escapeControls(redundancy)}\n`)
           }
           if (added.cid !== null) report.add(added)
         }
+        isComplete = true
+      } catch (error) {
+        snapshot?.check()
+        throw error
       } finally {
         line.clear()
-        report.finish()
+        // A script must not take the last file for the snapshot.
+        if (isComplete || snapshot === undefined || !flags.quieter) report.finish()
         output.end()
       }
       if (!flags.wait) return
@@ -207,11 +243,16 @@ content is encrypted for your key (see "key new") and for each recipient in
     return params
   }
 
-  async #encrypt(client: ClusterClient, paths: readonly string[], params: AddParams, flags: Flags): Promise<AddEntry> {
-    const { encrypt, openPlaintext, resolveRecipients } = await import('../encryption/index.ts')
-    const plaintext = await openPlaintext(paths, params)
-    const publicKeys = await resolveRecipients(client, this.context, flags.to, flags['key-file'])
-    return { type: 'file', name: ENCRYPTED_NAME, content: await encrypt(plaintext, publicKeys) }
+  async #encrypted(
+    client: ClusterClient,
+    paths: readonly string[],
+    walk: AddParams & WalkOptions,
+    flags: Flags,
+    caller: WhoAmI | undefined
+  ): Promise<UploadSource> {
+    const { encryptedSource } = await import('../encryption/index.ts')
+    const recipients = { to: flags.to, keyFile: flags['key-file'], alias: walk.alias?.name, self: caller?.name }
+    return encryptedSource(client, this.context, paths, { ...walk, ...recipients })
   }
 
   /** As in the Go release, unknown peers are skipped. */
@@ -223,19 +264,55 @@ content is encrypted for your key (see "key new") and for each recipient in
   }
 }
 
-function checkEncryptionFlags({ encrypt, nocopy, format }: Flags, given: ReadonlySet<string>): void {
+/** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
+function withImplied(typed: Flags, given: ReadonlySet<string>, caller: WhoAmI | undefined): Flags {
+  const { archive, nocopy, format } = typed
+  const encrypt = given.has('encrypt') ? typed.encrypt : caller?.encrypt === true
   // Ignoring these flags would publish content that the user meant to encrypt.
   if (!encrypt && (given.has('to') || given.has('key-file'))) {
     throw new ExitError('error : --to and --key-file need --encrypt')
   }
-  if (encrypt && (nocopy || format === 'car')) {
-    throw new ExitError('error : --encrypt cannot be combined with --nocopy or "--format car"')
+  if ((encrypt || archive) && (nocopy || format === 'car')) {
+    const hints = encrypt && !typed.encrypt ? ['Your uploads are encrypted by default. Add --encrypt=false.'] : []
+    throw new ExitError(
+      `error : ${archive ? '--archive' : '--encrypt'} cannot be combined with --nocopy or "--format car"`,
+      1,
+      { hints }
+    )
+  }
+  return {
+    ...typed,
+    encrypt,
+    ...(archive && { recursive: true, hidden: true, 'preserve-mode': true, 'preserve-mtime': true })
   }
 }
 
-function readAlias({ alias, keep }: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
-  if (given.has('alias')) return { alias: { name: readAliasName(alias), keep: given.has('keep') ? keep : undefined } }
-  if (given.has('keep')) throw new ExitError('error : --keep needs --alias')
+/** A forgotten flag must not publish the next version of a private directory. */
+async function checkNotEncrypted(
+  client: ClusterClient,
+  { alias }: AddParams,
+  caller: WhoAmI | undefined
+): Promise<void> {
+  if (alias === undefined || caller?.permissions.includes('content:read') === false) return
+  // A version that is lost must not block its replacement.
+  if (await hasManifest(client, `@${alias.name}`).catch(() => false))
+    throw new ExitError(
+      `error : the alias ${alias.name} is encrypted. Add --encrypt, or --encrypt=false to store plaintext.`
+    )
+}
+
+function readSizeHint(text: string): number {
+  try {
+    return parseByteSize(text)
+  } catch (error) {
+    throw ExitError.during('parsing --size-hint', error)
+  }
+}
+
+function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
+  if (given.has('alias')) return { alias: { name: readAliasName(flags.alias), ...readVersionFlags(flags, given) } }
+  const needless = ['keep', 'if'].find((name) => given.has(name))
+  if (needless !== undefined) throw new ExitError(`error : --${needless} needs --alias`)
   return {}
 }
 

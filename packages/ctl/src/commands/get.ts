@@ -1,20 +1,24 @@
-import { arg, bool, ExitError, LiveLine, string } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import type { FileInfo } from '@ipfs-cluster/api'
 import { CtlCommand } from '../command.ts'
-import { isEncrypted, isPackedDirectory, peek } from '../encryption/format.ts'
+import { isEncrypted, peek, SIGNATURE_SIZE } from '../encryption/format.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
-import { prepareTarget, saveFile, saveLink, unpackDirectory } from '../get/unpack.ts'
+import type { Archive } from '../get/archive.ts'
+import { locate, pathArg } from '../get/locate.ts'
+import { MIN_RESUMABLE } from '../get/resume.ts'
+import { mtimeOf, prepareTarget, resumeFile, saveFile, saveLink, unpackDirectory } from '../get/unpack.ts'
 import { keyFileFlag } from '../arguments/flags.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { TransferLine } from '../transfer-line.ts'
+import type { WriteOptions } from '../write-file.ts'
 
 const STDOUT = '-'
 
 /** Permissions of decrypted content. */
 const PRIVATE_FILE = 0o600
-const PRIVATE_DIRECTORY = 0o700
 
 const flags = {
   output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
@@ -35,30 +39,29 @@ another path, or "--output -" to write a file to standard output.
 
 If you download a file, it overwrites any file at the output path. If you
 download a directory, the output path must be a new or empty directory. If the
-download fails, the partial result is removed.
+download fails, the partial result is removed, except for a large unencrypted
+file: run the command again to resume it.
 
-For safety, the command removes setuid, setgid and sticky bits from downloaded
-files. It creates symbolic links without checking their targets. However, it
-never writes files through a symbolic link, except for a link that you pass as
---output.
+The command restores stored modes and times, but not owners. For safety, it
+applies your umask, and removes setuid, setgid and sticky bits. It creates
+symbolic links without checking their targets. However, it never writes files
+through a symbolic link, except for a link that you pass as --output.
 
 Use a peer and a connection that you trust. The command does not verify that
 the content matches its CID, because it leaves that check to the peer. The
 command also does not limit the download size.
 
-If the content is an age file, such as the result of "add --encrypt", the
-command decrypts it with your key. Only you can read the saved file or
-directory. With "--output -", an encrypted directory is written as a TAR
-archive. Check the exit status, because standard output may be incomplete.
+The command decrypts an age file, an encrypted directory or a path inside it
+with your key. Only you can read the result, unless the directory was added
+with --archive. With "--output -", check the exit status, because standard
+output may be incomplete.
 
 For erasure-coded content, the peer reconstructs missing shards during the
 download. "ecget" is an alias for this command.
 `
   static override usage = '<CID>[/path]'
   static override flags = flags
-  static override args = {
-    path: arg({ required: true, description: 'CID, @ALIAS or /ipns/NAME, with an optional path below it' })
-  }
+  static override args = { path: pathArg }
 
   async run(): Promise<number> {
     const { args, flags } = this.input(GetCommand)
@@ -82,63 +85,96 @@ download. "ecget" is an alias for this command.
   }
 
   async #save(client: ClusterClient, path: string, flags: Flags, signal: AbortSignal): Promise<void> {
-    const { output, archive } = flags
     const name = path.split('/').at(-1) ?? path
     const line = new LiveLine(this.context.stderr)
-    const bytes = withProgress(client.contentArchive(path, { signal }), name, line)
+    const track = progressTracker(name, line)
     try {
-      if (archive) return await this.#write(output, `${name}.tar`, bytes)
-      const { root, descendants } = await readArchive(bytes)
-      const { type = 'file', mode, linkname = '' } = root.header
-      if (type === 'file') {
-        const content = await peek(root.body)
-        if (isEncrypted(content) && !flags['no-decrypt']) return await this.#decrypt(name, content, flags)
-        return await this.#write(output, name, content, mode)
+      if (flags.archive)
+        return await this.#write(flags.output, `${name}.tar`, track(client.contentArchive(path, { signal })))
+      const location = await locate(client, path, { decrypts: !flags['no-decrypt'], signal })
+      if (location.isEncrypted) {
+        const { EncryptedPath } = await import('../encryption/index.ts')
+        const opened = await EncryptedPath.open(client, this.context, {
+          ...location,
+          keyFile: flags['key-file'],
+          signal
+        })
+        return await this.#unpack(name, opened.archive(track), { ...flags, 'no-decrypt': true })
       }
-      if (type !== 'directory' && type !== 'symlink')
-        throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
-      if (output === STDOUT)
-        throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --archive.`)
-      if (type === 'symlink') await saveLink(output, name, linkname)
-      else await unpackDirectory(await prepareTarget(output, name, true), descendants)
+      if (await this.#resume(client, location, { ...flags, name, line, signal })) return
+      await this.#unpack(name, await readArchive(track(client.contentArchive(location.path, { signal }))), flags)
     } finally {
       line.clear()
     }
   }
 
-  async #decrypt(name: string, ciphertext: AsyncIterable<Uint8Array>, flags: Flags): Promise<void> {
-    const { output, 'key-file': keyFile } = flags
-    const { decrypt, hasKeyFile, readKeyFile } = await import('../encryption/index.ts')
-    if (!hasKeyFile(this.context, keyFile)) {
-      throw new ExitError(`error : ${name} is encrypted, but you have no key file`, 1, {
-        hints: ['Select a key with --key-file, or save the encrypted file with --no-decrypt.']
-      })
-    }
-    const plaintext = await peek(decrypt(ciphertext, await readKeyFile(this.context, keyFile)))
-    if (output === STDOUT || !isPackedDirectory(plaintext)) return this.#write(output, name, plaintext, PRIVATE_FILE)
-    const { root, descendants } = await readArchive(plaintext)
-    if (root.header.type !== 'directory') {
-      throw new ExitError('error : the encrypted archive has no root directory. To inspect it, use "--output -".')
-    }
-    await unpackDirectory(await prepareTarget(output, name, true), descendants, PRIVATE_DIRECTORY)
+  /** @returns false if the content cannot be resumed */
+  async #resume(
+    client: ClusterClient,
+    { path, info }: { path: string; info: FileInfo },
+    { output, name, line, signal, ...flags }: Flags & { name: string; line: LiveLine; signal: AbortSignal }
+  ): Promise<boolean> {
+    const { size, mode, mtime } = info
+    if (size < MIN_RESUMABLE || output === STDOUT) return false
+    const head = Buffer.concat(await Array.fromAsync(client.content(path, { length: SIGNATURE_SIZE, signal })))
+    if (isEncrypted({ head: head.toString('latin1') }) && !flags['no-decrypt']) return false
+    return resumeFile(output, name, {
+      cid: String(info.cid),
+      size,
+      mode,
+      mtime: mtime.isZero ? undefined : String(Number(mtime.toUnixNanoseconds() / 1000n) / 1e6),
+      read: (offset) => progressTracker(name, line, size - offset)(client.content(path, { offset, signal })),
+      onInterrupted: (partial) => {
+        line.clear()
+        this.context.stderr.write(`Kept ${partial}. To resume the download, run the command again.\n`)
+      }
+    })
   }
 
-  async #write(output: string, name: string, content: AsyncIterable<Uint8Array>, mode?: number): Promise<void> {
-    if (output !== STDOUT) return saveFile(output, name, content, mode)
+  async #unpack(name: string, archive: Archive, flags: Flags): Promise<void> {
+    const { output } = flags
+    const { header, body } = archive.root
+    const { type = 'file', mode, linkname = '' } = header
+    if (type === 'file') {
+      const content = await peek(body)
+      if (!isEncrypted(content) || flags['no-decrypt'])
+        return this.#write(output, name, content, { mode, mtime: mtimeOf(header) })
+      const { decrypt, requireKeyFile } = await import('../encryption/index.ts')
+      const plaintext = await peek(decrypt(content, await requireKeyFile(this.context, flags['key-file'], name)))
+      return this.#write(output, name, plaintext, { mode: PRIVATE_FILE })
+    }
+    if (type !== 'directory' && type !== 'symlink')
+      throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
+    if (output === STDOUT)
+      throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --archive.`)
+    if (type === 'symlink') await saveLink(output, name, linkname)
+    else await unpackDirectory(await prepareTarget(output, name, true), archive)
+  }
+
+  async #write(
+    output: string,
+    name: string,
+    content: AsyncIterable<Uint8Array>,
+    metadata?: WriteOptions
+  ): Promise<void> {
+    if (output !== STDOUT) return saveFile(output, name, content, metadata)
     for await (const bytes of content) this.context.stdout.writeBytes?.(bytes)
   }
 }
 
-async function* withProgress(
-  source: AsyncIterable<Uint8Array>,
+/** Returns a function that adds the bytes of a stream to the progress. */
+function progressTracker(
   name: string,
-  line: LiveLine
-): AsyncGenerator<Uint8Array> {
-  const transfer = new TransferLine(line, undefined)
+  line: LiveLine,
+  total?: number
+): (source: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array> {
+  const transfer = new TransferLine(line, total)
   let bytes = 0
-  for await (const chunk of source) {
-    bytes += chunk.length
-    transfer.show({ name, bytes })
-    yield chunk
+  return async function* (source) {
+    for await (const chunk of source) {
+      bytes += chunk.length
+      transfer.show({ name, bytes })
+      yield chunk
+    }
   }
 }

@@ -1,17 +1,16 @@
 /** Recognizes encrypted content without loading the age library (docs/decisions/0056-client-side-encryption.md). */
 
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+
 /** First line of an age file (https://age-encryption.org/v1). */
 const AGE_VERSION_LINE = 'age-encryption.org/v1\n'
 
-/** Pax comment of the first entry. It distinguishes an encrypted directory from an encrypted TAR file. */
-export const DIRECTORY_COMMENT = 'ipfs-cluster-ctl directory'
+/** Entry of a directory that marks it as encrypted. */
+export const MANIFEST_NAME = 'encrypted-manifest.age'
 
-const TAR_BLOCK_SIZE = 512
-const TAR_TYPE_OFFSET = 156
-const TAR_TYPE_PAX = 'x'
-
-/** Bytes that identify a format: a TAR header, and pax records with a file name of the maximum length. */
-const SIGNATURE_SIZE = 3 * TAR_BLOCK_SIZE
+/** Bytes that identify an age file. */
+export const SIGNATURE_SIZE = AGE_VERSION_LINE.length
 
 /** A complete stream whose first bytes are known. */
 export interface PeekedStream extends AsyncIterable<Uint8Array> {
@@ -38,13 +37,20 @@ export async function peek(source: AsyncIterable<Uint8Array>, length = SIGNATURE
   }
 }
 
-export function isEncrypted({ head }: PeekedStream): boolean {
+export function isEncrypted({ head }: Pick<PeekedStream, 'head'>): boolean {
   return head.startsWith(AGE_VERSION_LINE)
 }
 
-/** True if plaintext is the archive that `add --encrypt` creates from a directory. */
-export function isPackedDirectory({ head }: PeekedStream): boolean {
-  if (head[TAR_TYPE_OFFSET] !== TAR_TYPE_PAX) return false
-  const [records = ''] = head.slice(TAR_BLOCK_SIZE).split('\0', 1)
-  return records.includes(` comment=${DIRECTORY_COMMENT}\n`)
+/**
+ * True if a directory is encrypted.
+ *
+ * @param root - a CID or a name
+ */
+export async function hasManifest(client: ClusterClient, root: string, signal?: AbortSignal): Promise<boolean> {
+  try {
+    return (await client.contentStat(`${root}/${MANIFEST_NAME}`, { signal })).type === 'file'
+  } catch (error) {
+    if (error instanceof ApiError && [400, 404].includes(error.status)) return false
+    throw error
+  }
 }

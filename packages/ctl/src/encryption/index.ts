@@ -1,5 +1,6 @@
 /** Import this module dynamically, so that commands load the age library only when they use it. */
-export { decrypt, encrypt } from './cipher.ts'
-export { createKeyFile, hasKeyFile, readKeyFile } from './key-file.ts'
-export { openPlaintext } from './plaintext.ts'
-export { resolveRecipients, trustKeys } from './recipients.ts'
+export { decrypt } from './cipher.ts'
+export { createKeyFile, readKeyFile, requireKeyFile } from './key-file.ts'
+export { EncryptedPath } from './read-directory.ts'
+export { confirmRecipient, forgetRecipient, trustKeys } from './recipients.ts'
+export { encryptedSource } from './source.ts'

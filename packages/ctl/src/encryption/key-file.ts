@@ -67,6 +67,18 @@ export async function readKeyFile(io: Io, flag: string): Promise<KeyFile> {
   return { path, privateKeys, publicKeys }
 }
 
+/**
+ * Reads the key file for content that is known to be encrypted.
+ *
+ * @throws ExitError if there is none, and like {@link readKeyFile}
+ */
+export function requireKeyFile(io: Io, flag: string, content: string): Promise<KeyFile> {
+  if (hasKeyFile(io, flag)) return readKeyFile(io, flag)
+  throw new ExitError(`error : ${content} is encrypted, but you have no key file`, 1, {
+    hints: ['Select a key with --key-file, or save the encrypted file with --no-decrypt.']
+  })
+}
+
 function pathOf(io: Io, flag: string): string {
   const path = flag || userFile(io, DEFAULT_NAME)
   if (path === undefined) throw new ExitError('error : cannot locate the key file. Set HOME, or use --key-file.')

@@ -1,6 +1,9 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { escapeControls } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
 import { requireExtended } from '../connection/extended.ts'
 import { explainSystemError } from '../system-error.ts'
 import { openDefaults, readDefaults, userFile } from '../user-defaults.ts'
@@ -10,27 +13,99 @@ import { hasKeyFile, readKeyFile } from './key-file.ts'
 /** Matches unsupported and private keys too, which must not be sent to the peer as user names. */
 const LOOKS_LIKE_KEY = /^age1|AGE-(SECRET-KEY|PLUGIN)-|\s/i
 
+/** Public keys by user. It is shared by all hosts. Otherwise, each peer of a cluster would get its own first use. */
+const TRUSTED_KEYS = 'trusted-keys.json'
+
+/** The confirmed users of each shared alias. */
+const CONFIRMED_USERS = 'recipients.json'
+
+export interface RecipientOptions {
+  /** User names and public keys. */
+  readonly to: readonly string[]
+  /** Value of `--key-file`. */
+  readonly keyFile: string
+  /** Name of the alias as the user has typed it. */
+  readonly alias?: string | undefined
+  /** That alias, if it exists. */
+  readonly described?: Alias | undefined
+  /** Name of the caller, if it is a user. */
+  readonly self?: string | undefined
+}
+
 /**
- * Returns the public keys to encrypt for: those of the recipients, and the user's own. The result is never empty.
+ * Returns the public keys to encrypt for: the user's own, and those of the users that were named or confirmed on this
+ * machine. The peer can only shorten that list, because anyone who controls it could otherwise add a reader. The result is
+ * never empty.
  *
- * @param recipients - user names and public keys
- * @param keyFile - value of `--key-file`
  * @throws ExitError if a key is missing, invalid or not trusted
  */
 export async function resolveRecipients(
   client: ClusterClient,
   io: Io,
-  recipients: readonly string[],
-  keyFile: string
+  options: RecipientOptions
 ): Promise<Set<string>> {
+  const { to, keyFile, alias = '', self } = options
   const keys: string[] = []
-  for (const recipient of recipients) {
+  for (const recipient of to) {
     if (LOOKS_LIKE_KEY.test(recipient)) keys.push(parsePublicKey(recipient))
     else keys.push(...(await keysOfUser(client, io, recipient)))
   }
+  const owner = /^(.+):/.exec(alias)?.[1]
+  // With --to, the owner may have handed over a key instead of publishing it.
+  if (owner !== undefined && owner !== self) keys.push(...(await keysOfUser(client, io, owner, to.length === 0)))
+  for (const user of await confirmedUsers(io, options)) keys.push(...(await keysOfUser(client, io, user, false)))
   if (keys.length === 0 || hasKeyFile(io, keyFile)) keys.push(...(await readKeyFile(io, keyFile)).publicKeys)
   else io.stderr.write('warning: you have no key file, so only the recipients can decrypt this content\n')
   return new Set(keys)
+}
+
+/** Returns undefined if the alias does not exist yet. */
+export async function findAlias(client: ClusterClient, name: string | undefined): Promise<Alias | undefined> {
+  try {
+    return name === undefined ? undefined : checkName(await client.aliases.get(name), name)
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return undefined
+    throw error
+  }
+}
+
+/** Confirmations are stored by the full name, so the peer must not pass off one alias as another. */
+function checkName(alias: Alias, requested: string): Alias {
+  if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias
+  throw new ExitError(`error : the peer returned another alias than ${requested}. Use another peer.`)
+}
+
+/** Makes this machine encrypt the further versions of an alias for a user. */
+export async function confirmRecipient(io: Io, alias: Alias, requested: string, user: string): Promise<void> {
+  await changeConfirmed(io, checkName(alias, requested).name, (users) => [...users, user])
+}
+
+/** The inverse of {@link confirmRecipient}. */
+export async function forgetRecipient(io: Io, alias: string, user: string): Promise<void> {
+  await changeConfirmed(io, alias, (users) => users.filter((each) => each !== user))
+}
+
+/** Naming a reader or a writer confirms them. A confirmation ends with the share, so that the peer cannot revive it. */
+async function confirmedUsers(io: Io, { described, to, self }: RecipientOptions): Promise<string[]> {
+  if (described === undefined || userFile(io, CONFIRMED_USERS) === undefined) return []
+  const members = [...described.readers, ...described.writers].filter((user) => user !== self)
+  const confirmed = await changeConfirmed(io, described.name, (users) =>
+    [...users, ...to].filter((user) => members.includes(user))
+  )
+  for (const user of members.filter((each) => !confirmed.includes(each)).map(escapeControls))
+    io.stderr.write(
+      `warning: the alias is shared with ${user}, who cannot decrypt this version. To confirm them once, add "--to ${user}".\n`
+    )
+  return confirmed
+}
+
+function changeConfirmed(io: Io, alias: string, change: (users: string[]) => string[]): Promise<string[]> {
+  return withUserFile(io, CONFIRMED_USERS, async (path) => {
+    const before = new Map(Object.entries(await readDefaults(path))).get(alias) ?? ''
+    const users = [...new Set(change(before.split(' ').filter(Boolean)))].sort()
+    if (users.join(' ') !== before) (await openDefaults(path)).set(alias, users.join(' '))
+    return users
+  })
 }
 
 /**
@@ -40,13 +115,18 @@ export async function resolveRecipients(
  */
 export async function trustKeys(io: Io, user: string, keys: readonly string[]): Promise<void> {
   const value = keys.map(parsePublicKey).join(' ')
-  await withTrustFile(io, async (path) => (await openDefaults(path)).set(user, value))
+  await withUserFile(io, TRUSTED_KEYS, async (path) => (await openDefaults(path)).set(user, value))
 }
 
 /** Trusts keys on first use only, because an administrator or a peer can replace the published keys. */
-async function keysOfUser(client: ClusterClient, io: Io, user: string): Promise<readonly string[]> {
-  const published = await publishedKeys(client, user)
-  const trusted = new Map(Object.entries(await withTrustFile(io, readDefaults))).get(user)?.split(' ')
+async function keysOfUser(client: ClusterClient, io: Io, user: string, isRequired = true): Promise<readonly string[]> {
+  const published = await publishedKeys(client, user).catch((error: unknown) => {
+    if (isRequired || !(error instanceof ExitError || error instanceof ApiError)) throw error
+    io.stderr.write(`warning: not encrypting for ${user}: ${escapeControls(error.message.replace(/^error : /, ''))}\n`)
+    return []
+  })
+  if (published.length === 0) return []
+  const trusted = new Map(Object.entries(await withUserFile(io, TRUSTED_KEYS, readDefaults))).get(user)?.split(' ')
   if (trusted === undefined) {
     await trustKeys(io, user, published)
     for (const key of published) io.stderr.write(`trusting the public key of ${user} on first use: ${key}\n`)
@@ -78,9 +158,8 @@ function parsePublicKey(text: string): string {
   })
 }
 
-/** The file is shared by all hosts. Otherwise, each peer of a cluster would get its own first use. */
-async function withTrustFile<T>(io: Io, use: (path: string) => Promise<T>): Promise<T> {
-  const path = userFile(io, 'trusted-keys.json')
+async function withUserFile<T>(io: Io, name: string, use: (path: string) => Promise<T>): Promise<T> {
+  const path = userFile(io, name)
   if (path === undefined) throw new ExitError('error : cannot locate the trusted keys. Set HOME or XDG_CONFIG_HOME.')
   return use(path).catch((error: unknown) => {
     throw error instanceof ExitError ? error : ExitError.during('', explainSystemError(error, 'open', path))

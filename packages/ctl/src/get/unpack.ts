@@ -1,11 +1,14 @@
-import { realpathSync } from 'node:fs'
+import { lutimesSync, realpathSync } from 'node:fs'
 import { lstat, mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { temporaryPath } from '@ipfs-cluster/cli-kit/output-file'
 import { explainSystemError } from '../system-error.ts'
 import { writeAtomically, writeNew } from '../write-file.ts'
-import type { ArchiveEntry } from './archive.ts'
+import type { WriteOptions } from '../write-file.ts'
+import type { Archive, ArchiveEntry } from './archive.ts'
+import { downloadTo } from './resume.ts'
+import type { Download } from './resume.ts'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */
 const PERMISSIONS = 0o777
@@ -48,34 +51,55 @@ export async function saveFile(
   output: string,
   name: string,
   content: AsyncIterable<Uint8Array>,
-  mode?: number
+  { mode, mtime }: Pick<WriteOptions, 'mode' | 'mtime'> = {}
 ): Promise<void> {
   const target = await prepareTarget(output, name, false)
   const existing = await lstat(target).catch(() => undefined)
   await writeAtomically(target, content, {
     mode: mode === undefined ? undefined : mode & PERMISSIONS,
+    mtime,
     replacesLink: !isNamedBy(output, target) && existing?.isSymbolicLink() === true
   })
+}
+
+/**
+ * Like {@link saveFile}, and continues an earlier download of the same content.
+ *
+ * @returns false, without reading anything, if the target is a device or a link that the user has named
+ */
+export async function resumeFile(output: string, name: string, download: Download): Promise<boolean> {
+  const target = await prepareTarget(output, name, false)
+  const existing = await lstat(target).catch(() => undefined)
+  if (existing?.isFile() === false) return false
+  await downloadTo(target, { ...download, mode: download.mode & PERMISSIONS })
+  return true
+}
+
+/** The stored modification time in Unix seconds. As text, it can be negative. Node.js would round finer fractions. */
+export function mtimeOf({ pax }: ArchiveEntry['header']): string | undefined {
+  return /^-?\d{1,12}(?!\d)(\.\d{1,6})?/.exec(pax?.mtime ?? '')?.[0]
 }
 
 /**
  * Writes a directory, and removes it if it is incomplete. Its names may come from anyone: none can leave the directory, and
  * symbolic links are not followed.
  *
- * @param entries - entries after the directory itself, each with the same first step
- * @param mode - permissions of the directory itself
+ * @param archive - the descendants have the same first step as the root
  * @throws ExitError if writing fails, or a name is not valid for a file
  */
-export async function unpackDirectory(
-  target: string,
-  entries: AsyncIterable<ArchiveEntry>,
-  mode = PERMISSIONS
-): Promise<void> {
+export async function unpackDirectory(target: string, { root: { header }, descendants }: Archive): Promise<void> {
   const temporary = temporaryPath(target)
   try {
-    await mkdir(temporary, { mode })
+    await mkdir(temporary, { mode: ((header.mode ?? PERMISSIONS) & PERMISSIONS) | OWNER_ALL })
     const root = realpathSync(temporary)
-    for await (const entry of entries) await unpackEntry(root, entry)
+    // Each new entry changes the time of its directory.
+    const directories = new Map<string, string | undefined>()
+    for await (const entry of descendants) {
+      const path = await unpackEntry(root, entry)
+      if (entry.header.type === 'directory') directories.set(path, mtimeOf(entry.header))
+      else setTime(path, mtimeOf(entry.header))
+    }
+    for (const [path, mtime] of directories.set(root, mtimeOf(header))) setTime(path, mtime)
     await rename(temporary, target)
   } catch (error) {
     await rm(temporary, { recursive: true, force: true })
@@ -107,7 +131,12 @@ async function writeLink(path: string, leadsTo: string): Promise<void> {
   })
 }
 
-async function unpackEntry(root: string, { header, body }: ArchiveEntry): Promise<void> {
+function setTime(path: string, mtime: string | undefined): void {
+  if (mtime !== undefined) lutimesSync(path, new Date(), mtime)
+}
+
+/** @returns the path of the entry */
+async function unpackEntry(root: string, { header, body }: ArchiveEntry): Promise<string> {
   const { name, type = 'file', mode = PERMISSIONS, linkname = '' } = header
   const path = join(root, ...safeSteps(name))
   const parent = dirname(path)
@@ -125,6 +154,7 @@ async function unpackEntry(root: string, { header, body }: ArchiveEntry): Promis
     default:
       throw new ExitError(`error : ${JSON.stringify(name)} is not a file, directory or symbolic link`)
   }
+  return path
 }
 
 /** Steps of a path below the directory. @throws ExitError if one is not a plain file name */

@@ -1,30 +1,19 @@
-import {
-  appendFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  statSync,
-  symlinkSync,
-  writeFileSync
-} from 'node:fs'
+import { hash } from 'node:crypto'
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { Encrypter, generateIdentity, identityToRecipient } from 'age-encryption'
 import { packTar } from 'modern-tar'
-import type { TarEntry, TarHeader } from 'modern-tar'
-import { DIRECTORY_COMMENT } from '../../src/encryption/format.ts'
-import { openPlaintext } from '../../src/encryption/plaintext.ts'
-import { cannedPeer } from '../canned-peer.ts'
+import { formatEntry, formatHeader } from '../../src/encryption/manifest.ts'
+import type { ManifestEntry } from '../../src/encryption/manifest.ts'
+import { cannedPeer, withStat } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 /** Plaintext bytes in a chunk of an age file, and the size of its authentication tag. */
 const [CHUNK, TAG] = [64 * 1024, 16]
-const WALK = { recursive: true, hidden: false, wrap: false }
 
 let home = ''
 let publicKey = ''
@@ -68,19 +57,22 @@ describe('key', () => {
 
 describe('add --encrypt', () => {
   /** Adds the directory to a peer on which every user has the keys `published`. */
-  async function add(words: readonly string[], published: readonly string[] = []) {
+  async function add(words: readonly string[], published: readonly string[] = [], readers: string[] = []) {
     await using peer = await cannedPeer((request) => {
       if (request === 'GET /version') return { document: { version: '1.1.6+ts.0.1.0' } }
+      if (request.includes(' /aliases/')) return { document: { name: 'me:docs', readers } }
       return request.endsWith('/keys')
         ? { document: { keys: published } }
-        : { stream: [{ name: 'encrypted.age', cid: CID }] }
+        : { stream: [{ name: 'encrypted', cid: CID }] }
     })
     const outcome = await ctl('--host', peer.host, 'add', '-r', ...words, at('secret-directory'))
     const upload = peer.bodies.join('')
-    return { ...outcome, requests: peer.requests, upload, recipients: upload.split('\n-> X25519 ').length - 1 }
+    // Of the one file, and of the manifest.
+    const stanzas = upload.split('\n-> X25519 ').length - 1
+    return { ...outcome, requests: peer.requests, upload, recipients: stanzas / 2 }
   }
 
-  it('sends one file, without names or plaintext', async () => {
+  it('sends neither names nor plaintext', async () => {
     const { status, requests, upload, recipients } = await add(['--encrypt', '-w', '--to', await otherKey()])
     expect([status, recipients]).toEqual([0, 2])
     expect(requests).toEqual([expect.stringContaining('wrap-with-directory=false')])
@@ -115,13 +107,18 @@ describe('add --encrypt', () => {
     expect(await add(['--encrypt', at('secret-directory')])).toMatchObject(failure('no unique name'))
   })
 
-  it('fails if a file grows while it is archived', async () => {
-    // Larger than the buffer of the packer.
-    writeFileSync(at('out/log'), new Uint8Array(16 << 20))
-    const read = async (): Promise<void> => {
-      for await (const _ of await openPlaintext([at('out')], WALK)) appendFileSync(at('out/log'), 'x')
-    }
-    await expect(read()).rejects.toThrow('out/log changed size')
+  it('encrypts a shared alias only for the users that were confirmed on this machine', async () => {
+    const [keys, words] = [[await otherKey()], ['--encrypt', '--alias', 'docs']]
+    // Trusting the key of a user does not make them a reader of everything.
+    await add(['--encrypt', '--to', 'bob'], keys)
+    expect(await add(words, keys, ['bob'])).toMatchObject({
+      recipients: 1,
+      stderr: expect.stringContaining('--to bob')
+    })
+    await add([...words, '--to', 'bob'], keys, ['bob'])
+    expect(await add(words, keys, ['bob'])).toMatchObject({ recipients: 2, stderr: '' })
+    expect(await add(words, keys, [])).toMatchObject({ recipients: 1 })
+    expect(await add(words, keys, ['bob'])).toMatchObject({ recipients: 1 })
   })
 
   it.each(['bob', 'constructor'])('trusts the keys of the user %s on first use only', async (user) => {
@@ -149,8 +146,6 @@ describe('add --encrypt', () => {
 })
 
 describe('get of encrypted content', () => {
-  const ROOT: TarEntry = { header: { name: 'd/', type: 'directory', size: 0, pax: { comment: DIRECTORY_COMMENT } } }
-
   function encrypted(plaintext: Uint8Array | string, key = publicKey): Promise<Uint8Array> {
     const encrypter = new Encrypter()
     encrypter.addRecipient(key)
@@ -160,10 +155,12 @@ describe('get of encrypted content', () => {
   /** @param error - makes the peer fail just before the end of the file */
   async function get(body: Uint8Array, words = ['-o', at('out/result')], error = '') {
     const archive = await packTar([{ header: { name: CID, size: body.length }, body }])
-    await using peer = await cannedPeer(() => (_request, response) => {
-      response.writeHead(200, { trailer: 'X-Stream-Error' }).addTrailers({ 'X-Stream-Error': error })
-      response.end(error === '' ? archive : archive.subarray(0, body.length))
-    })
+    await using peer = await cannedPeer(
+      withStat(() => (_request, response) => {
+        response.writeHead(200, { trailer: 'X-Stream-Error' }).addTrailers({ 'X-Stream-Error': error })
+        response.end(error === '' ? archive : archive.subarray(0, body.length))
+      })
+    )
     return { ...(await ctl('--host', peer.host, 'get', ...words, CID)), files: readdirSync(at('out')) }
   }
 
@@ -171,30 +168,6 @@ describe('get of encrypted content', () => {
     expect(await get(await encrypted('x'.repeat(size)))).toMatchObject({ status: 0 })
     expect(readFileSync(at('out/result'), 'utf8')).toBe('x'.repeat(size))
     expect(statSync(at('out/result')).mode & 0o777).toBe(0o600)
-  })
-
-  it('restores several paths in a private directory', async () => {
-    symlinkSync('secret-directory', at('link'))
-    const archive = await buffer(await openPlaintext([at('secret-directory'), at('link')], { ...WALK, wrap: true }))
-    expect(await get(await encrypted(archive))).toMatchObject({ status: 0 })
-    expect(readlinkSync(at('out/result/link'))).toBe('secret-directory')
-    expect(readFileSync(at('out/result/link/secret-name'), 'utf8')).toBe('secret-content')
-    for (const path of ['out/result', 'out/result/link/secret-name'])
-      expect(statSync(at(path)).mode & 0o777).toBe(0o700)
-    expect(await get(await encrypted(archive), ['-o', '-'])).toMatchObject({ stdout: archive.toString() })
-  })
-
-  it('restores an empty directory with a long name', async () => {
-    const path = at('é'.repeat(127))
-    mkdirSync(path)
-    await get(await encrypted(await buffer(await openPlaintext([path], WALK))))
-    expect(readdirSync(at('out/result'))).toEqual([])
-  })
-
-  it('does not unpack a TAR file', async () => {
-    const archive = await packTar([{ header: { ...ROOT.header, pax: { comment: 'other' } } }])
-    await get(await encrypted(archive))
-    expect(readFileSync(at('out/result')).equals(archive)).toBe(true)
   })
 
   it('tries every key in the file', async () => {
@@ -221,14 +194,8 @@ describe('get of encrypted content', () => {
     ['a flipped bit', (file) => file.with(-1, file.at(-1)! ^ 1)],
     ['appended bytes', (file) => Buffer.concat([file, Buffer.of(0)])]
   ])('leaves no plaintext of content with %s', async (_, damage) => {
-    // The archive is complete before the damage, which is in its padding.
-    const archive = Buffer.concat([await packTar([ROOT, { header: { name: 'd/f', size: 1 }, body: 'x' }])], 4 * CHUNK)
-    for (const plaintext of ['x'.repeat(4 * CHUNK), archive]) {
-      expect(await get(damage(await encrypted(plaintext)))).toMatchObject({
-        ...failure('truncated or corrupt'),
-        files: []
-      })
-    }
+    const outcome = await get(damage(await encrypted('x'.repeat(4 * CHUNK))))
+    expect(outcome).toMatchObject({ ...failure('truncated or corrupt'), files: [] })
   })
 
   it('limits the size of the header', async () => {
@@ -241,20 +208,47 @@ describe('get of encrypted content', () => {
     expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('a block is missing'), files: [] })
   })
 
-  it.each<[string, Omit<TarHeader, 'size'>[]]>([
-    ['invalid file name', [{ name: 'd/../escaped' }]],
-    ['leads through a link', [{ name: 'd/l', type: 'symlink', linkname: '..' }, { name: 'd/l/escaped' }]],
-    ['file exists', [{ name: 'd/l', type: 'symlink', linkname: '../escaped' }, { name: 'd/l' }]],
-    ['is not a file', [{ name: 'd/l', type: 'link', linkname: '/etc/passwd' }]]
-  ])('rejects an archive that escapes its directory: %s', async (message, headers) => {
-    const archive = await packTar([ROOT, ...headers.map((header) => ({ header: { ...header, size: 0 } }))])
-    expect(await get(await encrypted(archive))).toMatchObject({ ...failure(message), files: [] })
-  })
+  describe('with a hostile manifest', () => {
+    type Entry = Partial<ManifestEntry> & Pick<ManifestEntry, 'path'>
+    const CONTENT = { size: 4, content: { sha256: hash('sha256', 'text'), object: 'a'.repeat(32) } }
+    const link = (target: string): Entry => ({ type: 'symlink', path: './l', target })
 
-  it('rejects a malformed archive', async () => {
-    const link = await packTar([{ header: { ...ROOT.header, name: 'd', type: 'symlink', linkname: '..' } }])
-    expect(await get(await encrypted(link))).toMatchObject({ ...failure('no root directory'), files: [] })
-    const truncated = (await packTar([ROOT])).subarray(0, -600)
-    expect(await get(await encrypted(truncated))).toMatchObject({ ...failure('truncated'), files: [] })
+    async function getDirectory(entries: readonly Entry[], plaintext = 'text') {
+      const lines = [{ type: 'directory', path: '.' } as const, ...entries].map((entry) =>
+        formatEntry({ type: 'file', mode: 0o7777, uid: 0, gid: 0, mtime: '1.000000000', size: 0, ...entry })
+      )
+      const [manifest, file] = [await encrypted(formatHeader(new Set()) + lines.join('')), await encrypted(plaintext)]
+      await using peer = await cannedPeer((request) => {
+        const isManifest = request.includes('manifest')
+        if (request.endsWith('?format=stat')) return { document: { type: isManifest ? 'file' : 'directory' } }
+        return (_request, response) => response.end(isManifest ? manifest : file)
+      })
+      return { ...(await ctl('--host', peer.host, 'get', '-o', at('out/result'), CID)), files: readdirSync(at('out')) }
+    }
+
+    it('restores any name, without special mode bits', async () => {
+      expect(await getDirectory([{ path: './a\tb\n\\n', ...CONTENT }])).toMatchObject({ status: 0 })
+      expect(readFileSync(at('out/result/a\tb\n\\n'), 'utf8')).toBe('text')
+      expect(statSync(at('out/result/a\tb\n\\n'))).toMatchObject({ mode: 0o100777 & ~process.umask(), mtimeMs: 1000 })
+    })
+
+    it.each<[string, Entry[]]>([
+      ['invalid file name', [{ path: './../escaped' }]],
+      ['invalid file name', [{ path: './/escaped' }]],
+      ['line 3 is invalid', [{ path: '/escaped' }]],
+      ['leads through a link', [link('..'), { path: './l/escaped' }]],
+      ['file exists', [link('../escaped'), { path: './l' }]],
+      ['file exists', [link('..'), { type: 'directory', path: './l' }]],
+      ['line 3 is invalid', [{ path: './f', size: 4, content: { ...CONTENT.content, object: '../other' } }]]
+    ])('writes nothing outside the target: %s', async (message, entries) => {
+      expect(await getDirectory(entries)).toMatchObject({ ...failure(message), files: [] })
+    })
+
+    it.each(['next', 'tex', 'text and more'])('rejects the content %j of another file', async (plaintext) => {
+      expect(await getDirectory([{ path: './f', ...CONTENT }], plaintext)).toMatchObject({
+        ...failure('does not match'),
+        files: []
+      })
+    })
   })
 })

@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { packTar } from 'modern-tar'
 import type { TarHeader } from 'modern-tar'
-import { cannedPeer } from '../canned-peer.ts'
+import { cannedPeer, withStat } from '../canned-peer.ts'
 import type { CannedResponse } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
@@ -48,9 +48,9 @@ async function get(
     if (cut === 0) response.end()
     else setImmediate(() => response.destroy())
   }
-  await using peer = await cannedPeer(() => answer)
+  await using peer = await cannedPeer(withStat(() => answer))
   const outcome = await run(['--host', peer.host, 'get', ...words, path])
-  return { ...outcome, requests: peer.requests }
+  return { ...outcome, requests: peer.requests.slice(-1) }
 }
 
 const directoryEntry = (name: string): Entry => ({ name: `${name}/`, type: 'directory' })
@@ -151,13 +151,15 @@ describe('get', () => {
   })
 
   it('prints the error of a response that is cut short', async () => {
-    await using peer = await cannedPeer(() => (_request, response) => {
-      response.writeHead(200, { trailer: 'X-Stream-Error' })
-      response.addTrailers({ 'X-Stream-Error': `block ${CID} is not available: nobody has it` })
-      void packTar([{ header: { name: 'f', size: 3 }, body: 'abc' }]).then((bytes) =>
-        response.end(bytes.subarray(0, 513))
-      )
-    })
+    await using peer = await cannedPeer(
+      withStat(() => (_request, response) => {
+        response.writeHead(200, { trailer: 'X-Stream-Error' })
+        response.addTrailers({ 'X-Stream-Error': `block ${CID} is not available: nobody has it` })
+        void packTar([{ header: { name: 'f', size: 3 }, body: 'abc' }]).then((bytes) =>
+          response.end(bytes.subarray(0, 513))
+        )
+      })
+    )
     const outcome = await run(['--host', peer.host, 'get', CID, '-o', join(directory, 'f')])
     expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('nobody has it') })
     expect(readdirSync(directory)).toEqual([])

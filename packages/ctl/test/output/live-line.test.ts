@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from '@jest/globals'
 import { LiveLine } from '@ipfs-cluster/cli-kit'
-import { totalSize, TransferLine } from '../../src/transfer-line.ts'
+import { TransferLine } from '../../src/transfer-line.ts'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
+import { surveyOf } from '../../src/add/survey.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const CLEAR = '\r\u001b[K'
@@ -48,7 +49,7 @@ describe('TransferLine', () => {
   it('shows the sent part if the total size is known', () => {
     const terminal = sink(true)
     new TransferLine(new LiveLine(terminal), 2_000_000).show({ name: 'a.bin', bytes: 1_000_000 })
-    expect(terminal.text).toMatch(/^\r\S+\[={15} {15}\] 50% 1\.0 MB of 2\.0 MB \d\S* \w+\/s a\.bin$/)
+    expect(terminal.text).toMatch(/^\r\S+\[={10} {10}\] 50% 1\.0 MB of 2\.0 MB \d\S* \w+\/s a\.bin$/)
   })
 
   it('shows the sent size if the total size is unknown', () => {
@@ -57,11 +58,16 @@ describe('TransferLine', () => {
     expect(terminal.text).toMatch(/K14 kB \d\S* \w+\/s a\.bin$/)
   })
 
-  it('has a total size only for local files', async () => {
-    expect(await totalSize([file, file])).toBe(2_000_000)
-    for (const other of [directory, 'https://example.org/x', join(directory, 'none')]) {
-      expect(await totalSize([file, other])).toBeUndefined()
-    }
+  it('shows sent and skipped bytes', () => {
+    const terminal = sink(true)
+    new TransferLine(new LiveLine(terminal), 2_000_000).show({ name: 'a', bytes: 100_000, skipped: 900_000 })
+    expect(terminal.text).toContain('50% 1.0 MB of 2.0 MB (100 kB sent, 900 kB skipped)')
+  })
+
+  it('has a total size only for local files', () => {
+    expect(surveyOf([file, directory], { hidden: false })).toMatchObject({ bytes: 2_000_000, isComplete: true })
+    for (const other of ['https://example.org/x', join(directory, 'none')])
+      expect(surveyOf([file, other], { hidden: false }).isComplete).toBe(false)
   })
 })
 

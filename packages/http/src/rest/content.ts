@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, ContentEntry } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, ContentEntry, FileInfo, Time } from '@ipfs-cluster/api'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import {
   KuboError,
@@ -8,13 +8,14 @@ import {
   readStart,
   resolve,
   unixfsNode,
+  walkTree,
   writeTar
 } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/dag/read'
 import { contentType, disposition, isKnownTag, requestedRange } from '@ipfs-cluster/ipfs-node/gateway'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
-import { empty, lines } from '../reply/reply.ts'
+import { document, empty, lines } from '../reply/reply.ts'
 import { blockReader } from '../routing/block-reader.ts'
 import { failure, restErrorBody } from '../reply/failure.ts'
 import type { HttpRequest } from '../routing/request.ts'
@@ -26,10 +27,15 @@ const OPENING_TIMEOUT = 10_000
 /** Content of a CID never changes. It is `private`, as shared caches do not check credentials. */
 const IMMUTABLE = 'private, max-age=29030400, immutable'
 
+export const CONTENT_FORMATS = ['tar', 'list', 'stat', 'details'] as const
+
+/** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
+const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
+
 /** Requested form of the content. */
 export interface ContentForm {
   /** @default the content of a file, and the entries of a directory */
-  readonly format?: 'tar' | 'list' | undefined
+  readonly format?: (typeof CONTENT_FORMATS)[number] | undefined
   /** Name for the saved file; empty: the name in the path. */
   readonly filename: string
   readonly isDownload: boolean
@@ -57,8 +63,9 @@ export async function contentReply(
     const node = await findNode(opening, path, request)
     const found = { node, name, opening, blocks: readerBelow(source, path) }
     if (form.format === 'tar') return await tarReply(source, found, request)
-    if (node.type === 'directory') return listReply(found, node, request)
-    if (form.format === 'list')
+    if (form.format === 'stat') return document(FileInfo.toText(infoOf(name, node)))
+    if (node.type === 'directory') return (form.format === 'details' ? detailsReply : listReply)(found, node, request)
+    if (form.format !== undefined)
       throw new ClusterError('ERR_BAD_REQUEST', `cannot list ${name}: it is a file, not a directory`)
     return await fileReply(found, form, request)
   } catch (err) {
@@ -117,6 +124,25 @@ function listReply(
 ): Reply {
   const entries = mapStream(listDirectory(blocks, directory, { signal, memory }), ContentEntry.toLine)
   return { ...lines(entries), ownContentType: true, contentType: 'application/x-ndjson' }
+}
+
+function detailsReply({ blocks }: Found, directory: UnixfsNode, { signal, memory }: HttpRequest): Reply {
+  const entries = walkTree(blocks, directory, '', { signal, memory, isShallow: true })
+  return lines(mapStream(entries, ({ path, node }) => FileInfo.toLine(infoOf(path.slice('/'.length), node))))
+}
+
+function infoOf(name: string, node: UnixfsNode): FileInfo {
+  const { cid, type, mode = 0o644, mtime } = node
+  const hasTime = mtime !== undefined && mtime.secs >= TIME_RANGE.min && mtime.secs <= TIME_RANGE.max
+  return {
+    name,
+    cid,
+    type,
+    size: node.type === 'file' ? node.size : 0,
+    mode: type === 'symlink' ? 0o777 : mode & 0o7777,
+    mtime: hasTime ? new Time(Number(mtime.secs), (mtime.nsecs ?? 0) % 1e9) : Time.ZERO,
+    target: node.type === 'symlink' ? node.target : ''
+  }
 }
 
 async function fileReply(

@@ -205,6 +205,11 @@ export const addParams: QueryGroup<AddParams> = {
     { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },
     { name: 'keep', type: 'integer', doc: 'Number of versions that the alias keeps, from 1 to 100' },
     {
+      name: 'if-cid',
+      type: 'string',
+      doc: 'Fail unless the alias points to this CID, and no other content is pending'
+    },
+    {
       name: 'size-hint',
       type: 'integer',
       default: 0,
@@ -213,10 +218,11 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'format',
       type: 'string',
-      choices: ['unixfs', 'car'],
+      choices: ['unixfs', 'car', 'blocks'],
       default: 'unixfs',
-      doc: 'Format of the upload, which is either regular files or a CAR archive'
+      doc: 'Format of the upload: regular files, a CAR archive, or the blocks that `POST /add/missing` has reported'
     },
+    { name: 'holders', type: 'string', doc: 'Peers from `POST /add/missing`, separated by commas' },
     {
       name: 'layout',
       type: 'string',

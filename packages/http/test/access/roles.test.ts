@@ -25,7 +25,8 @@ const READ_OWN =
   getPins getPinByRequestId aliases alias trash`)
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content ecget')
-const PINS = names(`add pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
+const PINS =
+  names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
   deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames

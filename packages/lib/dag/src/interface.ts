@@ -17,6 +17,8 @@ export interface AddEntry extends FileMetadata {
   source?: string
   /** All blocks of a DAG, the root last. */
   blocks?: AsyncIterable<Block>
+  /** In place of `blocks`: the root and the cumulative size of a DAG that the target has already. */
+  link?: { cid: CID; size: number }
 }
 
 /** Receives the blocks of an import, children before their parents. */

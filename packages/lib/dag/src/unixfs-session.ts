@@ -112,6 +112,7 @@ export class UnixfsSession {
 
   async *#build(entry: AddEntry, name: string): AsyncGenerator<AddedOutput, DagNode, undefined> {
     if (entry.kind === 'file') return yield* this.#file(entry, name)
+    if (entry.link !== undefined) return { ...entry.link, fileSize: 0 }
     return entry.kind === 'dag' ? yield* this.#dag(entry, name) : this.#symlink(entry)
   }
 

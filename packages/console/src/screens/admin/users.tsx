@@ -99,7 +99,8 @@ function EditUser({ user }: { user: UserInfo }): JSX.Element {
   const [before, setBefore] = useState<UserInfo>()
   const save = (form: FormData): Promise<unknown> => {
     const edited = Object.entries(settingsOf(form)).filter(
-      ([key, value]) => String(value) !== String(before?.[key as keyof UserSettings] ?? '')
+      ([key, value]) =>
+        String(value) !== String(before?.[key as keyof UserSettings] ?? (key === 'encrypt' ? false : ''))
     )
     return client.value.access.changeUser(user.name, Object.fromEntries(edited))
   }
@@ -169,6 +170,7 @@ function UserFields({ user }: { user?: UserInfo }): JSX.Element {
         choices={choicesOf(policies, t.addOptions.byDefault)}
       />
       <Field label={t.users.allowedPolicies} name="allowedPolicies" value={user?.allowedPolicies?.join(', ')} />
+      <Checkbox label={t.users.encrypt} name="encrypt" isChecked={user?.encrypt === true} />
     </>
   )
 }
@@ -180,6 +182,7 @@ function settingsOf(form: FormData): UserSettings {
     ...(read('maxBytes') !== '' && { maxBytes: parseByteSize(read('maxBytes')) }),
     ...(read('maxPins') !== '' && { maxPins: Number(read('maxPins')) }),
     policy: read('policy'),
-    allowedPolicies: wordsOf(read('allowedPolicies'))
+    allowedPolicies: wordsOf(read('allowedPolicies')),
+    encrypt: form.has('encrypt')
   }
 }

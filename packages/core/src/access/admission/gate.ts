@@ -53,7 +53,11 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
     )
   const admit: Gate['admit'] = async (change, { signal } = {}) => {
     try {
-      const refusal = refusalOf(caller, permissionFor(change, caller))
+      // An upload that omits blocks reveals whether the cluster has them.
+      const isIncremental = change.kind === 'add' && change.params.format === 'blocks'
+      const refusal =
+        refusalOf(caller, permissionFor(change, caller)) ??
+        (isIncremental ? refusalOf(caller, 'content:read') : undefined)
       if (refusal !== undefined) throw new ClusterError('ERR_FORBIDDEN', refusal)
       for (const check of checks) await check(change, caller, { signal })
     } catch (error) {
@@ -112,6 +116,7 @@ function permissionFor(change: Change, { token }: Caller): Permission {
 function targetOf(change: Change): string | undefined {
   if ('cid' in change && change.cid !== undefined) return cidToText(change.cid)
   if ('peer' in change) return change.peer
+  if ('member' in change) return `${change.alias}/${change.member}`
   if ('alias' in change) return change.alias
   if ('policy' in change) return change.policy
   if ('user' in change) return change.user

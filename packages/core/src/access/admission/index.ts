@@ -85,6 +85,8 @@ export type Change =
   | { readonly kind: 'restore-backup' }
   /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
   | { readonly kind: 'set-alias' | 'roll-back-alias' | 'remove-alias'; readonly alias: string }
+  /** `member` is the user who gains or loses access. */
+  | { readonly kind: 'share-alias' | 'unshare-alias'; readonly alias: string; readonly member: string }
   /** `policy` is the name. */
   | { readonly kind: 'set-policy' | 'remove-policy' | 'set-default-policy'; readonly policy: string }
 

@@ -12,6 +12,7 @@ import {
   ReleaseRecord,
   RemovedAlias,
   RoleRecord,
+  ShareRecord,
   SizeRecord,
   StoredKeys,
   StoredPolicy,
@@ -143,6 +144,10 @@ export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 /** By the full name of an alias, whose version numbers continue if it is deployed again. */
 export const REMOVED_ALIASES = new RecordKind('removed-alias', RemovedAlias)
 
+/** By `OWNER:ALIAS:USER`. */
+export const SHARES = new RecordKind('share', ShareRecord)
+/** By the ID of the share. Separate from it, so that a revocation wins over a concurrent change. */
+export const REVOKED_SHARES = new RecordKind('revoked-share', ShareRecord)
 /** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
 export const RELEASES = new RecordKind('released', ReleaseRecord)
 

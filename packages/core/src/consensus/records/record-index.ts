@@ -6,7 +6,9 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../state/codec/index.ts'
 import { timeDigits, timeOfDigits } from '../../state/creation-time.ts'
-import { RELEASES, requestKey, REQUESTS, SIZES, TOKENS } from './kinds.ts'
+import { CLUSTER_OWNER, RELEASES, requestKey, REQUESTS, SIZES, TOKENS } from './kinds.ts'
+import { sharedBytes } from './shared-bytes.ts'
+import type { VersionCost } from './shared-bytes.ts'
 
 const EMPTY = new Uint8Array(0)
 const NO_USAGE: Usage = { bytes: 0, pins: 0, inProgress: 0, failed: 0 }
@@ -76,8 +78,11 @@ export class RecordIndex {
       ['usage', 'removals', 'leftovers'].map((name) => this.#key(name, owner))
     )
     const { bytes, pins } = lists.flatMap(readRemovals).reduce(addRemoved, { bytes: 0, pins: 0 })
+    const usage = readJson(counters, NO_USAGE)
     return {
-      ...readJson(counters, NO_USAGE),
+      ...usage,
+      // A version can arrive before its size.
+      bytes: Math.max(0, usage.bytes),
       ...(bytes > 0 && { removedBytes: bytes }),
       ...(pins > 0 && { removedPins: pins })
     }
@@ -231,6 +236,7 @@ export class RecordIndex {
     return [
       ...writes,
       ...(await this.#ownerWrites(cids, growth)),
+      ...(await this.#versionWrites(changes, growth)),
       ...(await this.#usageWrites(growth)),
       ...(areOld ? [] : await this.#removalWrites(growth)),
       ...(await this.#totalWrites(cids))
@@ -285,6 +291,38 @@ export class RecordIndex {
         toggle(this.#key('unsized', key), bytes === undefined ? owners.size : 0)
       ]
     })
+  }
+
+  /** Keeps the versions of each user, and subtracts the bytes that they share from the usage, and from what was removed. */
+  async #versionWrites(changes: readonly ValueChange[], growth: UsageGrowth): Promise<Write[]> {
+    const writes: Write[] = []
+    const versions = changes.flatMap(({ key, before, after }) => {
+      const [old, current] = [REQUESTS.decode(key, before), REQUESTS.decode(key, after)]
+      const version = current?.alias === undefined ? old : current
+      if (version?.alias === undefined || version.owner === CLUSTER_OWNER) return []
+      const { owner, id, cid, alias } = version
+      const isLive = version === current && current.failure === ''
+      return { owner, id, cost: isLive ? { id, key: pinKey(cid), base: alias.base } : undefined }
+    })
+    for (const [owner, changed] of Map.groupBy(versions, (version) => version.owner)) {
+      const costs = await this.#costs(owner)
+      const before = sharedBytes(costs.values())
+      for (const { id, cost } of changed) if (cost !== undefined) costs.set(id, cost)
+      const beforeRemovals = sharedBytes(costs.values())
+      for (const { id, cost } of changed) if (cost === undefined) costs.delete(id)
+      const after = sharedBytes(costs.values())
+      growth.add(owner, 'bytes', before - after)
+      growth.lowerRemoved(owner, beforeRemovals - after)
+      writes.push(...changed.map(({ id, cost }) => writeJson(this.#key('costs', owner, id), cost)))
+    }
+    return writes
+  }
+
+  async #costs(owner: string): Promise<Map<string, VersionCost>> {
+    const prefix = this.#key('costs', owner, '')
+    const values = await this.#datastore.getMany((await this.#below(prefix)).map((id) => prefix + id))
+    const costs = values.flatMap((value) => readJson<VersionCost | []>(value, []))
+    return new Map(costs.map((cost) => [cost.id, cost]))
   }
 
   async #totalWrites(cids: ReadonlyMap<string, CidChange>): Promise<Write[]> {
@@ -347,6 +385,12 @@ class UsageGrowth {
 
   addRemoved(owner: string, bytes: number): void {
     this.removed.set(owner, addRemoved(this.removed.get(owner) ?? { bytes: 0, pins: 0 }, { bytes, pins: 1 }))
+  }
+
+  /** @param bytes - the part of the removed content that other versions still have */
+  lowerRemoved(owner: string, bytes: number): void {
+    const removed = this.removed.get(owner)
+    if (removed !== undefined) this.removed.set(owner, { ...removed, bytes: Math.max(0, removed.bytes - bytes) })
   }
 
   add(owner: string, name: Counter, by: number): void {

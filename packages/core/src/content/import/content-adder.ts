@@ -11,6 +11,7 @@ import { ReplicatedTarget } from './replicated-target.ts'
 import { ShardedTarget } from './sharding/sharded-target.ts'
 import { whyReplicas } from '@ipfs-cluster/erasure'
 import type { AddEntry, Adder, AdderComponents, AddOptions, AddTarget, EntrySession } from './interface.ts'
+import { BlocksSession } from './car/blocks-session.ts'
 
 /** Adds files, directories and symlinks as UnixFS, and the blocks of CARs unchanged. */
 export class ContentAdder implements Adder {
@@ -87,7 +88,8 @@ class AddRun {
     if (session.roots[0] !== undefined) counter.endDag(session.roots[0])
     const { isConversion = false, isPolicyNamed = false, pinRoots } = this.#options
     await this.#options.beforePin?.(session.roots)
-    await target.complete(session.roots, { signal: this.#signal, isConversion, isPolicyNamed, pinRoots })
+    const onStored = (): Promise<void> => this.#checkOmitted(session, counter)
+    await target.complete(session.roots, { signal: this.#signal, isConversion, isPolicyNamed, pinRoots, onStored })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
     const details = [this.#redundancy, target.details].filter((text) => text !== undefined)
     const final = outputs.at(-1)
@@ -97,6 +99,13 @@ class AddRun {
 
   async abort(reason: unknown): Promise<void> {
     await this.#open?.target.abort(reason)
+  }
+
+  async #checkOmitted({ roots: [root] }: EntrySession, { count, allocations }: CountingTarget): Promise<void> {
+    const { checkStored, onSize } = this.#options
+    if (checkStored === undefined || root === undefined || count?.bytes !== undefined) return
+    const bytes = await checkStored(root, allocations)
+    onSize?.(root, bytes, count?.isAllLinked !== true)
   }
 
   /** Yields outputs of the target before those of entries that were built after them. */
@@ -133,8 +142,8 @@ class AddRun {
       signal: this.#signal,
       memory: this.#options.memory
     }
-    const session = format === 'car' ? new CarSession(init) : new UnixfsSession({ ...init, profile: this.#profile })
-    return { session, target, counter }
+    if (format === 'unixfs') return { session: new UnixfsSession({ ...init, profile: this.#profile }), target, counter }
+    return { session: format === 'car' ? new CarSession(init) : new BlocksSession(init), target, counter }
   }
 
   async #openTarget(): Promise<AddTarget> {

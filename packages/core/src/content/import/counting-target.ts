@@ -1,13 +1,16 @@
 import { sizeOf } from '@ipfs-cluster/dag'
 import { DagCounter } from '@ipfs-cluster/dag/read'
+import type { DagCount } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../../ipfs/interface.ts'
 import type { AddOptions, AddTarget } from './interface.ts'
 
-type Listeners = Pick<AddOptions, 'checkBlock' | 'onBlock' | 'onSize' | 'onRoot' | 'memory'>
+type Listeners = Pick<AddOptions, 'checkBlock' | 'onBlock' | 'onSize' | 'onRoot' | 'memory' | 'checkStored'>
 
 /** Passes the blocks of an add to its target, and reports their sizes. */
 export class CountingTarget {
+  /** The result for the last root. Undefined if the blocks are not counted. */
+  count: DagCount | undefined
   readonly #target: AddTarget
   readonly #listeners: Listeners
   #dag: DagCounter | undefined
@@ -34,14 +37,16 @@ export class CountingTarget {
 
   markRoot(root: CID): void {
     this.#listeners.onRoot?.()
-    this.#target.markRoot(root)
     this.endDag(root)
+    // An IPFS node must not pin a DAG that may be incomplete.
+    if (this.#listeners.checkStored === undefined || this.count?.bytes !== undefined) this.#target.markRoot(root)
   }
 
   /** Reports the size of the blocks since the previous root. */
   endDag(root: CID): void {
-    const bytes = this.#dag?.finish([root]).bytes
+    if (this.#dag === undefined) return
+    this.count = this.#dag.finish([root])
     this.#dag = undefined
-    if (bytes !== undefined) this.#listeners.onSize?.(root, bytes)
+    if (this.count.bytes !== undefined) this.#listeners.onSize?.(root, this.count.bytes, false)
   }
 }

@@ -32,7 +32,7 @@ export interface AddTarget extends Pick<BlockSink, 'allocations' | 'failed' | 'p
   /** Information for the user about how the content is stored. Final once {@link complete} has resolved. */
   readonly details?: string | undefined
   /** Resolves when all blocks are stored and the roots are pinned. */
-  complete(roots: readonly CID[], options: PinAddedOptions): Promise<void>
+  complete(roots: readonly CID[], options: CompleteOptions): Promise<void>
   /** Stops storing, and removes the pins made so far. Has no effect after `complete` has resolved. */
   abort(reason: unknown): Promise<void>
 }
@@ -94,6 +94,11 @@ export interface PinAddedOptions extends AbortOptions {
   pinRoots?: ((roots: readonly CID[], allocations: readonly PeerId[]) => Promise<void>) | undefined
 }
 
+export interface CompleteOptions extends PinAddedOptions {
+  /** Called between storing and pinning replicated content. An error fails the add. */
+  onStored?: (() => Promise<void>) | undefined
+}
+
 export interface AdderComponents {
   /** Allocates peers to the content, or to a shard of it, and opens a sink to them. */
   openSink(params: AddParams, options: SinkOptions): Promise<BlockSink>
@@ -121,8 +126,18 @@ export interface AddOptions extends PinAddedOptions {
   checkBlock?: ((cid: CID) => Promise<void> | undefined) | undefined
   /** Receives the bytes of each block before it is stored, including repeated blocks. An error fails the add. */
   onBlock?: ((bytes: number) => void) | undefined
-  /** Receives the size of a DAG in bytes before it is pinned. Not called if it has missing or unrelated blocks. */
-  onSize?: ((root: CID, bytes: number) => void) | undefined
+  /**
+   * Receives the size of a DAG in bytes before it is pinned. Not called if it has missing blocks. With unrelated blocks, it
+   * is called only for the format `blocks`.
+   */
+  onSize?: ((root: CID, bytes: number, hasUnrelated: boolean) => void) | undefined
+  /**
+   * Required for the format `blocks`. Called before a root is pinned, if the upload has omitted some of its blocks.
+   *
+   * @returns the size of the DAG in bytes
+   * @throws an error that fails the add unless one of these peers has all blocks, and protects them
+   */
+  checkStored?: ((root: CID, peers: readonly PeerId[]) => Promise<number>) | undefined
   /** Called for each root as soon as it is known. An error fails the add. */
   onRoot?: (() => void) | undefined
   /** Is charged for the bytes that grow with the number of entries and blocks. @default no limit */

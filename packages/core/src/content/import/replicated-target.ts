@@ -5,7 +5,7 @@ import { withPin } from '@ipfs-cluster/dag'
 import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../../ipfs/interface.ts'
-import type { AdderComponents, AddTarget, BlockSink, PinAddedOptions } from './interface.ts'
+import type { AdderComponents, AddTarget, BlockSink, CompleteOptions } from './interface.ts'
 
 /** Stores all blocks on the same peers, and pins the roots there. */
 export class ReplicatedTarget implements AddTarget {
@@ -43,12 +43,13 @@ export class ReplicatedTarget implements AddTarget {
     return []
   }
 
-  async complete(roots: readonly CID[], options: PinAddedOptions): Promise<void> {
+  async complete(roots: readonly CID[], { onStored, ...options }: CompleteOptions): Promise<void> {
     if (this.#last !== undefined) await this.#sink.put(this.#last)
     await this.#sink.close(options)
     const { partialFailure } = this.#sink
     // The old shards are removed next, so all new replicas must be complete.
     if (options.isConversion === true && partialFailure !== undefined) throw partialFailure
+    await onStored?.()
     if (this.#params.noPin) return
     const unique = [...new Map(roots.map((root) => [cidToText(root), root])).values()]
     for (let i = 0; i < unique.length; i += ROOTS_AT_ONCE) {

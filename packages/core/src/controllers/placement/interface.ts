@@ -86,7 +86,7 @@ export interface RepairComponents extends MemberCalls {
   allocator: Allocator
   policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
   sizes: PinSizes
-  space: Pick<SpaceGuard, 'reserve'>
+  space: Pick<SpaceGuard, 'reserve' | 'free'>
   schedulingStates: SchedulingStates
   holdings: Pick<
     ClusterHoldings,
@@ -98,6 +98,10 @@ export interface RepairComponents extends MemberCalls {
 export interface MemberCalls extends TagSource {
   peerId: PeerId
   isTrustedToStore: StorageTrust
+  /** See `PeerDirectory.isSupplementary`. */
+  isSupplementary: StorageTrust
+  /** Online followers with a storage budget that may get the content of this cluster. */
+  volunteers: () => readonly PeerId[]
   /** Name and ID of a peer, for log lines. */
   label: (peer: PeerId) => string
   /** Members that are online. */

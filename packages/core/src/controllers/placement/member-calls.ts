@@ -25,11 +25,13 @@ export interface MemberSources {
 
 /** Connects the placement of pins with the members of the cluster. */
 export function memberCalls({ peers, consensus, metrics, known, trust, finder }: MemberSources): MemberCalls {
-  const { peerId, member, canRebuild, isTrustedToStore } = peers
+  const { peerId, member, canRebuild, isTrustedToStore, isSupplementary } = peers
   return {
     peerId,
     canRebuild,
     isTrustedToStore,
+    isSupplementary,
+    volunteers: () => peers.volunteers().filter((peer) => !peers.isExposed(peer)),
     refusing: () => trust.refusing,
     latest: (name) => metrics.latest(name),
     names: () => metrics.names(),

@@ -173,6 +173,7 @@ export class Moves implements Controller {
           state,
           isPinned: state === 'online',
           lacksContent,
+          isSupplementary: this.#components.isSupplementary(peer, pin),
           isUntrusted: !this.#components.isTrustedToStore(peer, pin)
         }
       })

@@ -43,6 +43,7 @@ export class PlacementRules {
     return planPin(pin, {
       stateOf: (peer) => this.stateOf(pin, peer),
       isTrusted: (peer) => this.#components.isTrustedToStore(peer, pin),
+      isSupplementary: (peer) => this.#components.isSupplementary(peer, pin),
       hasLostSpread: () => this.spreadDeficit(pin) > 0,
       hasSparePeer: () => !isMoving(pin) && !isCodedShard(pin) && this.#hasSparePeer(pin, policyNameOf(pin)),
       repairs,
@@ -53,7 +54,7 @@ export class PlacementRules {
 
   /** Returns a test that is false for pins that need no step. These are nearly all, and a scan does not decode them. */
   filter(): (view: PinView) => boolean {
-    const { states, holdings, policies, isTrustedToStore: isTrusted } = this.#components
+    const { states, holdings, policies, isSupplementary, isTrustedToStore: isTrusted } = this.#components
     const isOverloaded = (peer: PeerId): boolean =>
       holdings.fullPeers().includes(peer) &&
       (holdings.lastMissing(peer).size > 0 || holdings.mergeFailedAt(peer) !== undefined)
@@ -63,7 +64,7 @@ export class PlacementRules {
         const repairs = forShards ? this.rebuildsShards : this.isRepinning
         // The policy of the pin is unknown here, so any may apply.
         const [hasLostSpread, hasSparePeer] = [() => policies.isEnabled, () => this.#hasSparePeer(placement)]
-        const rules = { stateOf, isTrusted, hasLostSpread, hasSparePeer, repairs, trims: repairs }
+        const rules = { stateOf, isTrusted, isSupplementary, hasLostSpread, hasSparePeer, repairs, trims: repairs }
         return (
           placement.allocations?.some(isOverloaded) === true ||
           planPin({ ...placement, type: 'pin' }, rules).action !== 'none'
@@ -96,7 +97,9 @@ export class PlacementRules {
   /** Number of replicas to keep while peers are leaving. */
   replicas(pin: Pin): number {
     // The successors of the leaving peers that the pin names are allocated already.
-    const current = stayingPeersOf(pin).filter((peer) => this.stateOf(pin, peer) !== 'down').length
+    const current = stayingPeersOf(pin).filter(
+      (peer) => this.stateOf(pin, peer) !== 'down' && !this.#components.isSupplementary(peer, pin)
+    ).length
     return replicasToKeep(pin, controlOf(pin).replicas ?? current)
   }
 

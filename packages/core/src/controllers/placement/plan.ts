@@ -34,6 +34,8 @@ export interface PlanRules {
   stateOf(peer: PeerId): PeerState
   /** True if the claim of a peer counts as a replica. Absent: that of every peer. */
   isTrusted?(peer: PeerId): boolean
+  /** True if the replica of a peer only fills a place that no other peer takes. Absent: that of no peer. */
+  isSupplementary?(peer: PeerId): boolean
   /** True if the peers that are not down have less spread than the policy of the pin requires. */
   hasLostSpread?(): boolean
   /** True if a peer that the pin is not allocated to could store it. */
@@ -53,8 +55,9 @@ export interface PlanRules {
  */
 export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
-  const allocations = pin.allocations ?? []
-  if (min < 1 || max < min || pin.type === 'meta-pin' || allocations.length === 0) return NONE
+  const all = pin.allocations ?? []
+  if (min < 1 || max < min || pin.type === 'meta-pin' || all.length === 0) return NONE
+  const allocations = all.filter((peer) => rules.isSupplementary?.(peer) !== true)
   const states = allocations.map((peer) => rules.stateOf(peer))
   const count = (state: PeerState): number => states.filter((each) => each === state).length
   const staying = count('online') + count('expected')
@@ -67,13 +70,13 @@ export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   if (isLastTrustedLost && (trusted.includes('leaving') || (rules.repairs && trusted.length > 0))) {
     return { action: 'allocate', needed: 1, wanted: 1 }
   }
-  if (leaving > 0) return { action: 'trim' }
+  if (all.some((peer) => rules.stateOf(peer) === 'leaving')) return { action: 'trim' }
   if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
     return { action: 'allocate', needed: 1, wanted: max - staying, isForSpread: true }
   // Too few peers were available when the pin was allocated. An absent one may soon need a replacement, which comes first.
   if (rules.repairs && allocations.length < max && count('expected') === 0 && rules.hasSparePeer?.() === true)
     return { action: 'allocate', needed: 0, wanted: max - allocations.length }
-  const hasSurplus = allocations.length > max && (rules.trims || (rules.repairs && count('down') > 0))
+  const hasSurplus = all.length > max && (rules.trims || (rules.repairs && count('down') > 0))
   return hasSurplus ? { action: 'trim' } : NONE
 }
 
@@ -92,12 +95,14 @@ export interface Holder {
   readonly lacksContent?: boolean
   /** True if its claim to have the content does not count as a replica. */
   readonly isUntrusted?: boolean
+  /** See {@link PlanRules.isSupplementary}. */
+  readonly isSupplementary?: boolean
 }
 
 /**
  * Removes the peers that are not needed any more, and returns the others: leaving peers once `replicas` others have the
  * content, or at once if they lack it themselves; and while there are more than the maximum, first peers that are down,
- * then those without the content, then those allocated last. At least the minimum of replicas on other peers remains
+ * then supplementary ones, then those without the content, then those allocated last. At least the minimum of replicas on other peers remains
  * after each removal. A trusted peer is removed only once another trusted one has the content.
  *
  * @param replicas - see {@link replicasToKeep}
@@ -106,14 +111,14 @@ export function trim(pin: PlannedPin, holders: readonly Holder[], replicas: numb
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   let kept = holders
   const pinnedWithout = (peer: PeerId): number =>
-    kept.filter((each) => each.isPinned && each.state !== 'leaving' && each.peer !== peer).length
+    kept.filter((each) => each.isPinned && isCounted(each) && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
   for (const { peer, state, lacksContent = false, isUntrusted = false } of [...holders]
     .reverse()
     .sort((a, b) => removalOrder(a) - removalOrder(b))) {
     const isRemovable =
       state === 'leaving'
-        ? (lacksContent ? staying() : pinnedWithout(peer)) >= replicas
+        ? (lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)) >= replicas
         : staying() > max && pinnedWithout(peer) >= min
     const isTrustedReplica = (each: Holder): boolean =>
       each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true
@@ -123,10 +128,15 @@ export function trim(pin: PlannedPin, holders: readonly Holder[], replicas: numb
   return kept.map(({ peer }) => peer)
 }
 
+function isCounted({ state, isSupplementary = false }: Holder): boolean {
+  return state !== 'leaving' && !isSupplementary
+}
+
 /** Peers with smaller numbers are removed first. Peers that are expected back are assumed to have the content. */
-function removalOrder({ state, isPinned }: Holder): number {
+function removalOrder({ state, isPinned, isSupplementary = false }: Holder): number {
   if (state === 'leaving') return 0
   if (state === 'down') return 1
-  if (state === 'expected') return 3
-  return isPinned ? 4 : 2
+  if (isSupplementary) return 2
+  if (state === 'expected') return 4
+  return isPinned ? 5 : 3
 }

@@ -112,6 +112,7 @@ export class Reallocator implements Controller {
       const plan = planPin(pin, {
         stateOf,
         isTrusted: (peer) => isTrustedToStore(peer, pin),
+        isSupplementary: (peer) => this.#components.isSupplementary(peer, pin),
         repairs: true,
         trims: false
       })

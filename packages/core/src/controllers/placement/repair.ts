@@ -41,6 +41,7 @@ import type { RebalancePlan } from './rebalance-planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { ShardSurvey } from './shard-survey.ts'
 import { Transfers } from './transfers.ts'
+import { supplementController } from './supplements.ts'
 
 /** Times in milliseconds. */
 export interface RepairTimes {
@@ -79,7 +80,7 @@ export class Repair implements ClusterRepair {
   readonly #survey: ShardSurvey
   readonly #moves: Moves
   readonly #rules: PlacementRules
-  readonly #queues: { repair: Queue; moves: Queue; shards?: Queue }
+  readonly #queues: { repair: Queue; moves: Queue; supplements: Queue; shards?: Queue }
   /** Milliseconds for which an IPFS node is down before its peer counts as offline. */
   readonly #nodeTimeout: number
   readonly #rebalancer: Rebalancer
@@ -133,6 +134,7 @@ export class Repair implements ClusterRepair {
     this.#survey = new ShardSurvey({ ...withStates, reallocator: this.#reallocator }, finder, this.#log)
     this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers, moves: this.#moves }, this.#log)
     this.#queues = {
+      supplements: runtime.add(supplementController({ ...withStates, rules }, interval)),
       repair: runtime.add(this.#reallocator),
       moves: runtime.add(this.#moves),
       ...(rules.rebuildsShards && { shards: runtime.add(this.#survey) })
@@ -372,6 +374,7 @@ export class Repair implements ClusterRepair {
     const needsAny = this.#queues.repair.failing > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
     const addsReplicas = (peer: PeerId): boolean => this.#rules.isRepinning && this.#components.isTrustedToStore(peer)
     if (allocatable.some((peer) => needsAny || this.#returned.has(peer) || addsReplicas(peer))) this.#resync()
+    if (allocatable.some((peer) => this.#components.isSupplementary(peer))) this.#queues.supplements.resync()
     this.#checkFullPeers()
     this.#logSummary()
     await this.#checkDownPeers(options)

@@ -8,7 +8,7 @@ import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
 import { joinReplyMsgpack } from './join-messages.ts'
-import type { Transfer, TransferState } from '../../ipfs/index.ts'
+import type { DagSizes, Transfer, TransferState, Versions } from '../../ipfs/index.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -41,6 +41,16 @@ const transferStateMsgpack: msgpack.MsgpackCodec<TransferState> = msgpack.struct
   stored: msgpack.optional('s', msgpack.absentable(msgpack.int))
 })
 
+const versionsMsgpack: msgpack.MsgpackCodec<Versions> = msgpack.struct<Versions>({
+  root: msgpack.field('r', msgpack.cid),
+  base: msgpack.optional('b', msgpack.absentable(msgpack.cid))
+})
+
+const dagSizesMsgpack: msgpack.MsgpackCodec<DagSizes> = msgpack.struct<DagSizes>({
+  bytes: msgpack.field('b', msgpack.int),
+  sharedBytes: msgpack.field('s', msgpack.int)
+})
+
 /** RPC methods that only peers of this implementation have. They have a protocol of their own. */
 export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
@@ -58,6 +68,10 @@ export const EXTENSIONS = {
   IPFSConnector: defineService('IPFSConnector', {
     /** There is one argument. The blocks stay protected until the caller closes its direction. */
     Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
+    /** The next three are the methods of `StoredBlocks`. */
+    Has: unary(msgpack.list(msgpack.cid), msgpack.list(msgpack.boolean), 'trusted'),
+    Measure: unary(versionsMsgpack, dagSizesMsgpack, 'trusted'),
+    Refs: streaming(msgpack.cid, msgpack.cid, 'trusted'),
     LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY }),
     /** Like `LocalBlock`, but the IPFS node fetches a block that it lacks. */
     FetchBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY })

@@ -16,7 +16,7 @@ import { EXTENSIONS } from './extensions.ts'
 import type { Member, MemberListOptions, MemberStatusOptions } from '../member.ts'
 import type { PeerReport } from '../peer-report.ts'
 import { listRemote } from './remote-listing.ts'
-import type { Transfer, TransferState } from '../../ipfs/index.ts'
+import type { StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 
 const { Cluster, PinTracker, IPFSConnector } = SERVICES
 
@@ -33,6 +33,14 @@ export interface Extensions {
  * {@link DeadPeerDetection}. Replies are attributed to the peer of the connection, whichever peer they name.
  */
 export class RemoteMember implements Member {
+  readonly stored: StoredBlocks = {
+    has: (cids, { signal }) =>
+      withDeadline(MEMBER_TIMEOUT, signal, (end) =>
+        this.#callExtension(EXTENSIONS.IPFSConnector.Has, [...cids], { signal: end })
+      ),
+    measure: (dag, options) => this.#callWithoutTimeout(EXTENSIONS.IPFSConnector.Measure, dag, options),
+    refs: (root, options) => endIfDead(this.#detection(options), (limited) => this.#refs(root, limited))
+  }
   readonly #rpc: RpcClient
   readonly #peer: PeerId
   readonly #extensions: Extensions | undefined
@@ -129,11 +137,7 @@ export class RemoteMember implements Member {
   }
 
   async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
-    // The call can take hours, so a short stall must not end it.
-    const tolerance = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
-    using detection = new DeadPeerDetection({ ...this.#detection(options), ...tolerance })
-    detection.resume()
-    return await this.#callExtension(EXTENSIONS.PinTracker.Verify, cid, { signal: detection.signal })
+    return this.#callWithoutTimeout(EXTENSIONS.PinTracker.Verify, cid, options)
   }
 
   async checkShard(shard: CID, options: AbortOptions = {}): Promise<ShardReading> {
@@ -203,13 +207,29 @@ export class RemoteMember implements Member {
     for await (const info of infos) yield { ...info, peer: this.#peer }
   }
 
-  async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
+  async *#refs(root: CID, options: AbortOptions): AsyncGenerator<CID, void, undefined> {
+    yield* (await this.#requireExtensions(options)).stream(this.#peer, EXTENSIONS.IPFSConnector.Refs, [root], options)
+  }
+
+  async #requireExtensions(options: AbortOptions): Promise<RpcClient> {
     const extensions = await this.#extensionRpc(options)
-    if (extensions !== undefined) return extensions.call(this.#peer, method, argument, options)
+    if (extensions !== undefined) return extensions
     throw new ClusterError(
       'ERR_RPC_SERVER',
       `${this.#peer} is unreachable or a Go peer, which does not support this call`
     )
+  }
+
+  async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
+    return (await this.#requireExtensions(options)).call(this.#peer, method, argument, options)
+  }
+
+  /** For a call that reads a whole DAG. It can take hours, so a short stall must not end it. */
+  async #callWithoutTimeout<A, R>(method: UnaryMethod<A, R>, argument: A, options?: AbortOptions): Promise<R> {
+    const tolerance = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
+    using detection = new DeadPeerDetection({ ...this.#detection(options), ...tolerance })
+    detection.resume()
+    return await this.#callExtension(method, argument, { signal: detection.signal })
   }
 
   async #callWithTimeout<A, R>(

@@ -32,6 +32,9 @@ const MAX_PARALLEL_EXCHANGES = 16
 /** Characters of JSON: enough for about 2,000 peers with tags. Only revocations can exceed it, up to twice that. */
 const MAX_SIZE = 256 * 1024
 
+/** Invited followers that can get additional replicas. A public cluster must not fill its facts with them. */
+const MAX_FOLLOWERS = 1000
+
 const MAX_TAGS = 16
 const TAG = /^[\w.-]{1,64}=[^=,\p{Cc}]{0,64}$/u
 
@@ -134,7 +137,10 @@ export class Facts implements Startable {
    * @param changes - an empty value removes a tag
    * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer, an invalid tag, or if there are too many facts
    */
-  async change(peer: PeerId, changes: { trust?: boolean; tags?: Readonly<Record<string, string>> }): Promise<void> {
+  async change(
+    peer: PeerId,
+    changes: { trust?: boolean; isFollower?: boolean; tags?: Readonly<Record<string, string>> }
+  ): Promise<void> {
     if (this.isRevoked(peer)) throw badRequest(`${peer} was revoked, which is permanent. Give the peer a new identity`)
     const hasTags = Object.keys(changes.tags ?? {}).length > 0
     const entries = Object.entries({ ...this.tagsOf(peer), ...changes.tags })
@@ -142,7 +148,9 @@ export class Facts implements Startable {
     const version = (this.#current.tags[peer]?.version ?? 0) + 1
     const tags = Object.fromEntries(entries.filter(([, value]) => value !== ''))
     const added = { trusted: changes.trust === true ? [peer] : [], tags: hasTags ? { [peer]: { version, tags } } : {} }
-    await this.#publish(added, MAX_SIZE)
+    const { requiresInvitation, followers } = this.#current
+    const isListed = changes.isFollower === true && requiresInvitation && followers.length < MAX_FOLLOWERS
+    await this.#publish({ ...added, followers: isListed ? [peer] : [] }, MAX_SIZE)
   }
 
   /** Ends the trust in a peer permanently. Same guarantee as {@link change}. */
@@ -254,8 +262,8 @@ export class Facts implements Startable {
 
   /** The part for the database. It lacks the requirements, so that an operator can remove them from the file. */
   #copyOf(facts: ClusterFacts): ClusterFacts {
-    const { trusted, revoked } = facts
-    return this.#init.path === undefined ? facts : { ...ClusterFacts.zero(), trusted, revoked }
+    const { trusted, followers, revoked } = facts
+    return this.#init.path === undefined ? facts : { ...ClusterFacts.zero(), trusted, followers, revoked }
   }
 
   #connectedSources(): PeerId[] {

@@ -13,6 +13,7 @@ export function mergeFacts(a: ClusterFacts, b: Partial<ClusterFacts>): ClusterFa
   }
   return {
     trusted: [...trusted].sort(),
+    followers: [...new Set([...a.followers, ...(b.followers ?? [])])].sort(),
     revoked: [...revoked].sort(),
     requiresInvitation: a.requiresInvitation || b.requiresInvitation === true,
     requiresCredentials: a.requiresCredentials || b.requiresCredentials === true,

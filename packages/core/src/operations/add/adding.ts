@@ -60,10 +60,18 @@ export async function openSink(
   params: AddParams,
   options: SinkOptions
 ): Promise<BlockSink> {
-  const { peerId } = components
+  const { allocations, recipients } = await allocateUpload(components, params, options)
+  return sinkTo(components, recipients, allocations)
+}
+
+/** The peers that the content of an add is allocated to, and those that receive its blocks. */
+export async function allocateUpload(
+  components: AddingComponents,
+  params: AddParams,
+  options: SinkOptions
+): Promise<Record<'allocations' | 'recipients', readonly PeerId[]>> {
   const allocations = await allocate(components, params, options)
-  const local = (params.local && !params.shard) || (allocations.length === 1 && allocations[0] === peerId)
-  return sinkTo(components, local ? [peerId] : allocations, allocations)
+  return { allocations, recipients: params.local && !params.shard ? [components.peerId] : allocations }
 }
 
 /**
@@ -205,10 +213,25 @@ async function allocate(
 ): Promise<readonly PeerId[]> {
   const { peerId } = components
   const hasPreference = (params.userAllocations ?? []).length > 0
-  const allocated = await allocateReplicas(components, params, options)
+  const allocated = await preferHolders(components, params, options)
   const peers = allocated.length > 0 ? allocated : peersWithoutBudget(components)
   if (params.shard) return peers
   return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
+}
+
+/** Prefers the peers that the user names, and then those that have blocks of the content. */
+async function preferHolders(
+  components: AddingComponents,
+  params: AddParams,
+  options: SinkOptions
+): Promise<readonly PeerId[]> {
+  const { holders = [], userAllocations } = params
+  const ranked = await allocateReplicas(components, params, options)
+  const named = ranked.filter((peer) => userAllocations?.includes(peer) === true)
+  const others = holders.filter((peer) => components.isTrustedToStore(peer) && !named.includes(peer))
+  const preferred = [...named, ...others].slice(0, ranked.length)
+  if (preferred.every((peer) => ranked.includes(peer))) return ranked
+  return allocateReplicas(components, { ...params, userAllocations: preferred }, options)
 }
 
 /** The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget. */

@@ -1,5 +1,14 @@
 import { ClusterError, defaultAddParams, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, PeerId, Pin, PinOptions, Policy, Redundancy } from '@ipfs-cluster/api'
+import type {
+  AddedOutput,
+  AddParams,
+  MissingBlocks,
+  PeerId,
+  Pin,
+  PinOptions,
+  Policy,
+  Redundancy
+} from '@ipfs-cluster/api'
 import { fewestPeers, planRedundancy } from '@ipfs-cluster/erasure'
 import type { ErasureCode, RedundancyPlan } from '@ipfs-cluster/erasure'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -18,11 +27,12 @@ import { livePeers } from '../../members/metrics.ts'
 import { policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
-import { allocateReplicas, findSites, openGroup, openSink, planAdd, relocate } from './adding.ts'
+import { allocateReplicas, allocateUpload, findSites, openGroup, openSink, planAdd, relocate } from './adding.ts'
 import type { AddingComponents } from './adding.ts'
 import { convert, openReader } from './converting.ts'
 import { ReservingSink } from './reserving-sink.ts'
 import { checkFits, shardBytes } from './size-hint.ts'
+import type { Holders, SelectOptions } from './holders.ts'
 
 /** First output of an add, which only reports its redundancy. */
 const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocations: [] }
@@ -35,6 +45,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   pinning: Pinning
   policies: Policies
   denials: Pick<Denials, 'check'>
+  holders: Holders
   childPins: ChildPins
   finder: ShardFinder
   space: SpaceGuard
@@ -111,7 +122,13 @@ export class ClusterAdder {
     options: AddOptions = {}
   ): AsyncIterable<AddedOutput> {
     this.#components.pinning.checkWritable()
-    const params = await this.#applyPolicy(requested, options)
+    const params = await this.#applyPolicy(requested, { ...options, isRequested: options.pinRoots !== undefined })
+    const isIncremental = params.format === 'blocks'
+    if (isIncremental && !isReplicated(params))
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        'sharded and erasure-coded content needs all blocks. Omit format=blocks'
+      )
     const redundancy = options.redundancy ?? (await this.#planWithHint(params, options))
     // The code may tolerate fewer losses than requested, if there are too few peers.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
@@ -121,8 +138,46 @@ export class ClusterAdder {
     const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
     const isPolicyNamed = policyNameOf(requested) !== undefined
     const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
-    yield* this.#adder.add(entries, params, { onSize, ...options, checkBlock, redundancy, isPolicyNamed })
+    const checkStored = isIncremental ? this.#storedCheck(params, options) : undefined
+    yield* this.#adder.add(entries, params, {
+      onSize,
+      ...options,
+      checkBlock,
+      checkStored,
+      redundancy,
+      isPolicyNamed
+    })
     for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
+  }
+
+  /**
+   * Selects the holders of an incremental upload. There are none if the content needs a regular upload.
+   *
+   * @param options - `isRequested` is set for the upload of a pin request. For `previous`, see `Holders.select`
+   */
+  async selectHolders(
+    sample: readonly CID[],
+    requested: AddParams,
+    { isRequested = false, ...options }: Omit<SelectOptions, 'allocate'> & { isRequested?: boolean }
+  ): Promise<MissingBlocks> {
+    const { pinning, holders } = this.#components
+    pinning.checkWritable()
+    const params = await this.#applyPolicy(requested, { isRequested, signal: options.signal })
+    if (!isReplicated(params)) return { missing: [...sample.keys()], holders: [], allocations: [] }
+    return holders.select(sample, params, {
+      ...options,
+      allocate: (each) => allocateUpload(this.#components, each, { signal: options.signal, size: each.sizeHint })
+    })
+  }
+
+  /** Only a peer that has received the upload protects the content. The best holders are asked first. */
+  #storedCheck({ local, noPin, holders: best = [] }: AddParams, { signal }: AbortOptions): AddOptions['checkStored'] {
+    const { peerId, holders } = this.#components
+    return (root, peers) =>
+      holders.secure(root, local ? [peerId] : [...best.filter((peer) => peers.includes(peer)), ...peers], {
+        noPin,
+        signal
+      })
   }
 
   /** @param options - `policy` replaces the policy of the pin */
@@ -178,14 +233,17 @@ export class ClusterAdder {
     return (await this.#plan(withPolicyName({ ...defaultAddParams(), redundancy }, name), options))?.code
   }
 
-  async #applyPolicy(requested: AddParams, { pinRoots, signal }: AddOptions): Promise<AddParams> {
+  async #applyPolicy(
+    requested: AddParams,
+    { isRequested, signal }: AbortOptions & { isRequested: boolean }
+  ): Promise<AddParams> {
     const { policies, pinning, peerId } = this.#components
     const params = await policies.select(requested, undefined, { signal })
     const policy = policies.find(policyNameOf(params))
     if (policy === undefined) return params
     const exclusion = params.local ? exclusionOf(policy, policies.peers().get(peerId)) : undefined
     // Scripts with `local` keep working when a default policy is set, and users cannot tell which peers are eligible.
-    if (exclusion !== undefined && policyNameOf(requested) !== undefined && pinRoots === undefined) {
+    if (exclusion !== undefined && policyNameOf(requested) !== undefined && !isRequested) {
       throw new ClusterError(
         'ERR_POLICY_CONFLICT',
         `the policy ${quote(policy.name)} excludes this peer (${exclusion}). Omit --local, or send the request to an eligible peer`
@@ -194,7 +252,7 @@ export class ClusterAdder {
     // Fails before the upload, and names the setting.
     await pinning.allocate(params, UNDEFINED_CID, { signal })
     // Only replicas can be pinned for a pin request. They are converted later.
-    const { redundancy = 'none' } = pinRoots === undefined ? policy : {}
+    const { redundancy = 'none' } = isRequested ? {} : policy
     const local = params.local && exclusion === undefined && redundancy === 'none'
     // As a preference, this peer cannot displace a peer that the spread requires.
     return {
@@ -209,4 +267,8 @@ export class ClusterAdder {
   #plan(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
     return planAdd(this.#components, params, options)
   }
+}
+
+function isReplicated({ shard, redundancy }: AddParams): boolean {
+  return !shard && redundancy === 'none'
 }

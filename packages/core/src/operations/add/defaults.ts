@@ -29,3 +29,15 @@ export const TRANSFER_END_TIMEOUT = 5 * 60_000
 
 /** Time for a holder to report why a transfer has broken. */
 export const TRANSFER_ERROR_DELAY = 1000
+
+/** Holders of an upload that are asked for its blocks. */
+export const MAX_HOLDERS = 8
+
+/** CIDs of a sample for which all peers are asked. */
+export const SAMPLE_SIZE = 64
+
+/** Time for a peer to reply to a sample. */
+export const SAMPLE_TIMEOUT = 5000
+
+/** Time for a holder to pin a complete DAG, as a multiple of the time that it took to measure it. */
+export const PIN_TIME_FACTOR = 10

@@ -8,6 +8,7 @@ import type { ClusterEvents } from '../../members/events.ts'
 import { History, isVersion, versionId } from './history.ts'
 import type { Version } from './history.ts'
 import { fullName } from './names.ts'
+import { Shares } from './shares.ts'
 
 /** Milliseconds between two checks whether the missing records have arrived. */
 const RECHECK_INTERVAL = 100
@@ -16,6 +17,7 @@ const RECHECK_INTERVAL = 100
 export class AliasTable {
   /** Emits the name of an alias after its versions have changed. */
   readonly changes = new EventBus<{ change: string }>()
+  readonly shares: Shares
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
@@ -28,6 +30,7 @@ export class AliasTable {
   #recheck: NodeJS.Timeout | undefined
 
   constructor(records: Records, events: EventBus<ClusterEvents>) {
+    this.shares = new Shares(records)
     this.#records = records
     this.#events = events
     records.events.on('change', ({ key, before, after }) => {
@@ -45,6 +48,7 @@ export class AliasTable {
   }
 
   async start(): Promise<void> {
+    await this.shares.start()
     for (const request of await this.#records.getMany(REQUESTS, await this.#records.index.aliasVersions()))
       if (isVersion(request) && this.#early?.has(requestKey(request)) !== true) this.#store(request, request)
     for (const [name, { current }] of this.#histories) if (current !== undefined) this.#published.set(name, current)
@@ -75,6 +79,12 @@ export class AliasTable {
     return this.#published.get(name)?.cid
   }
 
+  /** True if a CID is a live version of an alias that is shared with a user. */
+  isShared(cid: CID, user: string): boolean {
+    const hasCid = (version: Version): boolean => version.failure === '' && version.cid.equals(cid)
+    return this.shares.aliasesOf(user).some((name) => this.history(name).versions.some(hasCid))
+  }
+
   /** Describes aliases, sorted by name. Skips those that do not exist. */
   async describe(names?: readonly string[]): Promise<Alias[]> {
     await this.#loaded.promise
@@ -84,7 +94,7 @@ export class AliasTable {
       const [history, failure] = [this.history(name), failures[i]]
       if (history.newest === undefined) return []
       const followError = failure?.version === versionId(history.newest) ? failure.error : ''
-      return { name, ...history.describe(), followError }
+      return { name, ...history.describe(), ...this.shares.describe(name), followError }
     })
   }
 

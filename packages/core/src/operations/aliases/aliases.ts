@@ -1,5 +1,5 @@
 import { cidToText, ClusterError, defaultPinOptions, MAX_KEEP, quote, Time } from '@ipfs-cluster/api'
-import type { Alias, FollowedName, PeerId, PinOptions } from '@ipfs-cluster/api'
+import type { Alias, AliasAccess, FollowedName, PeerId, PinOptions, VersionBase } from '@ipfs-cluster/api'
 import { KeyedQueue, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -21,6 +21,8 @@ import { versionId } from './history.ts'
 import type { History, Version } from './history.ts'
 import { fullName } from './names.ts'
 import type { AliasName } from './names.ts'
+import type { Holders } from '../add/holders.ts'
+import type { Users } from '../../access/users.ts'
 
 /** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
 const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
@@ -31,11 +33,17 @@ const MAX_INTERVAL = 7 * 86_400
 /** Bytes of the name, metadata and origins of a version. */
 const MAX_LABELS_SIZE = 1024
 
+/** Other users who can access one alias. */
+const MAX_SHARES = 100
+
 /** Milliseconds for which a request waits for confirmations. */
 const CONFIRM_TIMEOUT = 2000
 
 export interface AliasesComponents {
   peerId: PeerId
+  livePeers: () => readonly PeerId[]
+  holders: Pick<Holders, 'measure'>
+  users: Pick<Users, 'get'>
   records: Records
   table: AliasTable
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
@@ -108,7 +116,7 @@ export class Aliases {
     if (keepsVersions && history.newest !== undefined && keep < history.keep)
       throw new ClusterError(
         'ERR_FORBIDDEN',
-        `this token cannot lower the number of kept versions from ${history.keep} to ${keep}. Omit it, or use a token with the scope "full"`
+        `this token cannot lower the number of kept versions from ${history.keep} to ${keep}. Omit it, or use a token of the owner with the scope "full"`
       )
     if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
       throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
@@ -127,6 +135,7 @@ export class Aliases {
     put: Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
   ): Promise<void> {
     const { peerId: peer, table, requests, records } = this.#components
+    const { base, bytes = put.bytes } = await this.#compare(alias, cid, put)
     await this.#changes.run(alias.owner, async () => {
       const options = await this.prepare(alias, deployment, put)
       const { name, metadata, origins, replicationFactorMin, replicationFactorMax } = options
@@ -137,6 +146,7 @@ export class Aliases {
       const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
       await requests.put(alias.owner, cid, () => labels, {
         ...put,
+        bytes,
         isSeparate: true,
         isReplacement: history.newest !== undefined,
         alias: {
@@ -145,6 +155,7 @@ export class Aliases {
           peer,
           keep,
           follow,
+          base: history.versions.some(({ id, failure }) => id === base?.id && failure === '') ? base : undefined,
           replicationFactorMin,
           replicationFactorMax,
           readyAt: Time.ZERO
@@ -155,6 +166,56 @@ export class Aliases {
     await withDeadline(CONFIRM_TIMEOUT, put.signal, (signal) => this.reconcile(fullName(alias), { signal })).catch(
       () => {}
     )
+  }
+
+  /** Measures the blocks that a new version shares with the previous one. Without a result, it costs its full size. */
+  async #compare(
+    alias: AliasName,
+    root: CID,
+    { allocations, signal }: Pick<PutRequestOptions, 'allocations' | 'signal'>
+  ): Promise<{ base?: VersionBase; bytes?: number }> {
+    const { table, state, holders, livePeers } = this.#components
+    const previous = table.history(fullName(alias)).intended
+    if (previous === undefined || alias.owner === CLUSTER_OWNER) return {}
+    const [pin, previousPin] = await Promise.all([state.get(root, { signal }), state.get(previous.cid, { signal })])
+    if (allocations === undefined && pin === undefined) return {}
+    const holding = (peers: readonly PeerId[] | null | undefined): readonly PeerId[] =>
+      peers?.length ? peers : livePeers()
+    const peers = holding(allocations ?? pin?.allocations).filter((peer) =>
+      holding(previousPin?.allocations).includes(peer)
+    )
+    const sizes = await holders.measure({ root, base: previous.cid }, peers, { signal }).catch(() => undefined)
+    if (sizes === undefined) return {}
+    const { bytes, sharedBytes } = sizes
+    return {
+      bytes,
+      ...(sharedBytes > 0 && { base: { id: previous.id, sharedBytes, addedBytes: bytes - sharedBytes } })
+    }
+  }
+
+  /**
+   * Gives another user access to the alias of a user, or withdraws it.
+   *
+   * @param access - undefined to withdraw it
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER`, `ERR_BAD_REQUEST`, `ERR_QUOTA`
+   */
+  share(alias: AliasName, user: string, access: AliasAccess | undefined, abort: AbortOptions): Promise<void> {
+    const { records, table, users } = this.#components
+    const name = fullName(alias)
+    return this.#changes.run(alias.owner, async () => {
+      if ((await this.#latest(alias, abort)).newest === undefined) throw unknownAlias(alias)
+      if (alias.owner === CLUSTER_OWNER || alias.owner === user)
+        throw new ClusterError('ERR_BAD_REQUEST', 'only the alias of a user can be shared, and only with another user')
+      const isNew = table.shares.accessOf(name, user) === undefined
+      if (isNew) await users.get(user)
+      if (access === undefined) return records.change([table.shares.revoke(name, user)])
+      if (isNew && Object.values(table.shares.describe(name)).flat().length >= MAX_SHARES)
+        throw new ClusterError(
+          'ERR_QUOTA',
+          `the alias is shared with the maximum of ${MAX_SHARES} users. Unshare it with one`
+        )
+      await records.change([table.shares.grant(name, user, access)])
+    })
   }
 
   /** The deployment that returns to an earlier version. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT` */
@@ -173,11 +234,13 @@ export class Aliases {
 
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS` */
   remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {
-    const { records, requests } = this.#components
+    const { records, requests, table } = this.#components
     return this.#changes.run(alias.owner, async () => {
       const { versions, current, newest } = await this.#latest(alias, abort)
       if (newest === undefined) throw unknownAlias(alias)
+      const { readers, writers } = table.shares.describe(fullName(alias))
       await records.change([
+        ...[...readers, ...writers].map((user) => table.shares.revoke(fullName(alias), user)),
         REMOVED_ALIASES.put(fullName(alias), { number: newest.alias.number, current: current?.id ?? '' })
       ])
       // The current version goes last, so that an interruption cannot publish an older one.
@@ -199,7 +262,23 @@ export class Aliases {
     if (table.history(name).obsolete.length === 0 || !(await this.#components.removalGate.allows(options))) return
     for (const version of table.history(name).obsolete) {
       const isObsolete = (): boolean => table.history(name).obsolete.some(({ id }) => id === version.id)
+      if (isObsolete()) await this.#rebase(table.history(name), version.id)
       await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
+    }
+  }
+
+  /** Passes the base of a version that is pruned early on to its successors, which would otherwise cost their full size. */
+  async #rebase({ versions }: History, pruned: string): Promise<void> {
+    const base = versions.find(({ id }) => id === pruned)?.alias.base
+    if (base === undefined || !versions.some(({ id }) => id === base.id)) return
+    for (const successor of versions.filter(({ alias }) => alias.base?.id === pruned)) {
+      await this.#components.requests.update(successor, (stored) => {
+        const own = stored.alias?.base
+        if (stored.alias === undefined || own?.id !== pruned) return stored
+        const sharedBytes = Math.max(0, own.sharedBytes - base.addedBytes)
+        const addedBytes = own.addedBytes + own.sharedBytes - sharedBytes
+        return { ...stored, alias: { ...stored.alias, base: { id: base.id, sharedBytes, addedBytes } } }
+      })
     }
   }
 

@@ -68,7 +68,13 @@ export class History {
     )
     const changes = versions.filter(isReady).filter(({ cid }, i, all) => !cid.equals(all[i - 1]?.cid))
     const kept = new Set([published, later[0], ...unfinished.slice(0, MAX_UNFINISHED), ...changes.slice(0, this.keep)])
-    return versions.filter((version) => !kept.has(version))
+    // Peers that deploy concurrently assign the same number, and neither version supersedes the other.
+    const isConcurrent = ({ alias, failure, cid }: Version): boolean =>
+      failure === '' &&
+      [...kept].some(
+        (each) => each?.alias.number === alias.number && each.alias.peer !== alias.peer && !each.cid.equals(cid)
+      )
+    return versions.filter((version) => !kept.has(version) && !isConcurrent(version))
   }
 
   /** Adds, replaces or removes the version with a request ID. */
@@ -80,10 +86,15 @@ export class History {
   rollbackTarget(to: string | undefined): Version | undefined {
     const ready = this.versions.filter(isReady)
     if (to === undefined) return ready.find(({ cid }) => !cid.equals(this.current?.cid))
-    return ready.find((version) => to === versionId(version) || to === String(version.alias.number))
+    return ready.find((version) => isNamed(version, to))
   }
 
-  describe(): Omit<Alias, 'name' | 'followError'> {
+  /** A version that has not failed, by its ID or its number. */
+  find(text: string): Version | undefined {
+    return this.versions.find((version) => version.failure === '' && isNamed(version, text))
+  }
+
+  describe(): Omit<Alias, 'name' | 'followError' | 'readers' | 'writers'> {
     const { current, keep, newest } = this
     const versions = this.versions.map((version): AliasVersion => {
       const { cid, created, name, metadata, failure: reason } = version
@@ -100,4 +111,8 @@ export class History {
 
 function isReady({ failure, alias }: Version): boolean {
   return failure === '' && !alias.readyAt.isZero
+}
+
+function isNamed(version: Version, text: string): boolean {
+  return text === versionId(version) || text === String(version.alias.number)
 }

@@ -1,13 +1,13 @@
-import type { Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import type { Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
 /**
- * The aliases of a cluster. A name has the form `NAME` or `USER:NAME`. Callers with the role `user` can access only their
- * own aliases, and can omit their user name. Methods throw `ERR_BAD_REQUEST` for an invalid name.
+ * The aliases of a cluster. A name has the form `NAME` or `USER:NAME`. Callers with the role `user` can access their own
+ * aliases, for which they can omit their user name, and those that are shared with them. Methods throw `ERR_BAD_REQUEST` for an invalid name.
  */
 export interface ClusterAliases {
-  /** Returns the CID of the current version from memory, or undefined if there is none. */
+  /** Returns the CID of the current version from memory, or with `NAME@VERSION` that of another. Undefined if there is none. */
   resolve(name: string): Promise<CID | undefined>
   /** All aliases, sorted by name. Does not explain pending versions. */
   list(): Promise<Alias[]>
@@ -25,6 +25,14 @@ export interface ClusterAliases {
    * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT`
    */
   rollback(name: string, options?: AbortOptions & AliasRollback): Promise<Alias>
+  /**
+   * Gives another user access to the alias of a user, or changes it.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER`, `ERR_QUOTA`
+   */
+  share(name: string, user: string, options?: AbortOptions & Partial<AliasAccess>): Promise<Alias>
+  /** Withdraws that access. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
+  unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>
   /**
    * Removes all versions. Content without other requests is unpinned after the grace period.
    *

@@ -48,6 +48,8 @@ export interface ConfirmationsComponents extends MetaPinSources {
   volunteers(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
+  /** See `PeerDirectory.isSupplementary`. @default false for all peers */
+  isSupplementary?: StorageTrust
   member(peer: PeerId): Pick<Member, 'status'>
   /** Name of a peer for messages. */
   nameOf(peer: PeerId): string
@@ -90,16 +92,20 @@ export class Confirmations {
       const volunteers = this.#components.volunteers()
       return holders.some((peer) => this.#components.isTrusted(peer) && !volunteers.includes(peer))
     }
-    const allocated = [...new Set(pin.allocations)].filter((peer) => holders.includes(peer))
+    const allocated = this.#countedPeers(pin).filter((peer) => holders.includes(peer))
     return (
       allocated.length >= pin.replicationFactorMin &&
       allocated.some((peer) => this.#components.isTrustedToStore(peer, pin))
     )
   }
 
+  #countedPeers(pin: Pin): PeerId[] {
+    return [...new Set(pin.allocations)].filter((peer) => this.#components.isSupplementary?.(peer, pin) !== true)
+  }
+
   async #confirmAllocated(pin: Pin, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
     const needed = Math.max(1, pin.replicationFactorMin)
-    const peers = [...new Set(pin.allocations)]
+    const peers = this.#countedPeers(pin)
     const live = new Set(this.#components.livePeers())
     const down = peers.filter((peer) => !live.has(peer)).map((peer) => this.#obstacle(peer, 'down'))
     const asked = peers.length - down.length < needed ? [] : peers.filter((peer) => live.has(peer))

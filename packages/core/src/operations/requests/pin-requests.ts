@@ -186,12 +186,13 @@ export class PinRequests {
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
+        const cost = alias?.base?.addedBytes ?? recorded?.bytes ?? bytes
         if (owner !== CLUSTER_OWNER)
           checkQuotas(await this.#components.users.get(owner), {
             isNewRequest: previous === undefined,
             isReplacement,
             isNewContent: existing.every(({ failure }) => failure !== ''),
-            bytes: recorded?.bytes ?? bytes
+            bytes: cost
           })
         const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
         await this.#records.change([...size, REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])

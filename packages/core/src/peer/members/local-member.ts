@@ -29,7 +29,7 @@ import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
 import type { HealthRegistry, OpenApi } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
-import type { Capacity, Transfer, TransferState } from '../../ipfs/index.ts'
+import type { Capacity, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
@@ -93,6 +93,10 @@ export class LocalMember implements Member, LocalPeer {
 
   constructor(components: LocalMemberComponents) {
     this.#components = components
+  }
+
+  get stored(): StoredBlocks | undefined {
+    return this.#components.ipfs.stored
   }
 
   version(): string {

@@ -24,6 +24,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       role,
       permissions: (Object.keys(PERMISSIONS) as Permission[]).filter(can),
       user: token !== undefined && can('account:read') ? await users.get(token.user) : undefined,
+      encrypt: token && (await users.find(token.user))?.encrypt,
       token
     }),
     async *users(options) {

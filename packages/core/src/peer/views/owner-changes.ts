@@ -8,7 +8,7 @@ import {
   tryParseCid,
   withPinChanges
 } from '@ipfs-cluster/api'
-import type { PinOptions, PinRequest } from '@ipfs-cluster/api'
+import type { AddParams, PinOptions, PinRequest } from '@ipfs-cluster/api'
 import { resolve as resolvePath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { refusalOf } from '../../access/admission/gate.ts'
@@ -25,13 +25,14 @@ import type { UseCases } from '../use-cases.ts'
 import { withAliases } from './aliases-view.ts'
 import { callUnpin } from './removal-views.ts'
 import { uploadRequested } from './requested-upload.ts'
+import { missingBlocks } from './blocks-view.ts'
 
 /** Segments of a path that a user can resolve. */
 const MAX_SEGMENTS = 32
 
 type OwnerChanges = Pick<
   Cluster,
-  'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'resolve'
+  'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'missingBlocks' | 'resolve'
 > & {
   readonly byId: Pick<OwnedRequests, 'add' | 'remove' | 'reserve'>
   /** Like `resolve`, for a path whose content is to be pinned. */
@@ -135,11 +136,16 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
 
   const reserve: OwnedRequests['reserve'] = () => reservations.reserve(owner, caller.token?.maxBytes)
 
+  const place = async (params: AddParams): Promise<AddParams> => ({
+    ...params,
+    ...(await placementFor(labelsOfAdd(params))),
+    shardSize: params.shardSize
+  })
+
   const upload: Cluster['add'] = async function* (entries, params, { signal, beforePin, memory } = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
-    const placed = { ...params, ...(await placementFor(labels)), shardSize: params.shardSize }
-    yield* uploadRequested(useCases, entries, placed, {
+    yield* uploadRequested(useCases, entries, await place(params), {
       signal,
       beforePin,
       memory,
@@ -216,6 +222,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
         () => withAliases(useCases, gate, upload)(entries, params, options),
         ({ cid }) => cid?.toString()
       ),
+    missingBlocks: missingBlocks(useCases, gate, place),
     byId: {
       reserve,
       async add(cid, labels, { replaces, signal } = {}) {

@@ -77,7 +77,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     // The Pinning Service API reports the addresses of the IPFS nodes.
     metrics: only(reads(shared.metrics, 'latest')),
     content: only({
-      open: (root, options) => ownedContent(useCases, state, shared, root, options)
+      open: (root, options) => ownedContent(useCases, { state, owner }, shared, root, options)
     }),
     erasure: only({
       async status(cid, options) {
@@ -103,16 +103,19 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
   }
 }
 
-/** The content below a pin of the user. A read can make the IPFS node fetch blocks, so it ends when the request fails. */
+/**
+ * The content below a pin of the user, or a version of an alias that is shared with them. A read can make the IPFS node fetch
+ * blocks, so it ends when the request fails.
+ */
 function ownedContent(
-  { denials }: UseCases,
-  state: OwnedState,
+  { denials, aliasTable }: UseCases,
+  { state, owner }: { state: OwnedState; owner: string },
   shared: Cluster,
   root: CID,
   options: OpenOptions | undefined
 ): ContentSource {
   const findOwned = async (): Promise<CID> => {
-    const owned = await state.ownedVersion(root)
+    const owned = (await state.ownedVersion(root)) ?? (aliasTable.isShared(root, owner) ? root : undefined)
     if (owned === undefined)
       throw new ClusterError('ERR_NO_FILE', `${cidToText(root)} is not one of your pins. Pin it first`)
     return owned

@@ -26,7 +26,7 @@ export async function* uploadRequested(
   await using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes)
   const counted = new Map<string, number>()
   const pinned: CID[] = []
-  let [rootCount, expected] = [0, 0]
+  let [rootCount, expected, hasUnrelated] = [0, 0, false]
   const outputs = adder.add(entries, params, {
     signal,
     async beforePin(roots) {
@@ -38,7 +38,10 @@ export async function* uploadRequested(
     memory,
     onRoot: () => reservation?.countRoots(++rootCount),
     onBlock: (bytes) => reservation?.grow(bytes),
-    onSize: (root, bytes) => void counted.set(pinKey(root), bytes),
+    onSize(root, bytes, isUnrelated) {
+      counted.set(pinKey(root), bytes)
+      hasUnrelated ||= isUnrelated
+    },
     async pinRoots(roots, allocations) {
       if (user !== undefined) await rates.consume('requests', user, roots.length * changesFor(params), { signal })
       // From here on, the requests count toward the quota.
@@ -48,11 +51,12 @@ export async function* uploadRequested(
         await request(root, { allocations, bytes: counted.get(pinKey(root)), signal }, roots.length)
       // A root without a count has missing or unrelated blocks.
       pinned.push(...roots.filter((root) => counted.has(pinKey(root))))
-      if (pinned.length === expected) await reservation?.keep(pinned)
+      if (pinned.length === expected && !hasUnrelated) await reservation?.keep(pinned)
     }
   })
   for await (const output of outputs) {
-    if (user !== undefined && output.cid !== null && token?.scope === 'deploy') recentUploads.add(user, output.cid)
+    if (user !== undefined && output.cid !== null && token?.scope === 'deploy')
+      recentUploads.add(token.user, output.cid)
     yield output
   }
 }

@@ -255,3 +255,31 @@ function holders(text: string): Holder[] {
     return { peer, state, isPinned: responds && peer === peer.toUpperCase() }
   })
 }
+
+describe('the supplementary replica of a follower', () => {
+  const isSupplementary = (peer: string): boolean => peer === 'f'
+  const holders = (peers: string, lacking = ''): Holder[] =>
+    [...peers].map((peer) => ({
+      peer,
+      state: 'online',
+      isPinned: !lacking.includes(peer),
+      isSupplementary: isSupplementary(peer)
+    }))
+
+  it.each([
+    ['does not count toward the minimum', { a: 'down' }, allocate(1, 2)],
+    ['is not replaced when it is down', { f: 'down' }, { action: 'none' }],
+    ['is dropped when it leaves', { f: 'leaving' }, { action: 'trim' }]
+  ] as const)('%s', (_, states, plan) => {
+    expect(planPin(pin('abf'), { ...rules(states), isSupplementary })).toEqual(plan)
+  })
+
+  it('yields its place to a trusted peer', () => {
+    expect(planPin(pin('abf'), { ...rules(), isSupplementary, hasSparePeer: () => true })).toEqual(allocate(0, 1))
+    expect(trim(pin('afbc'), holders('afbc', 'c'), 2)).toEqual(['a', 'b', 'c'])
+  })
+
+  it('stays while the trusted peers lack the minimum', () => {
+    expect(trim(pin('abfc'), holders('abfc', 'bc'), 2)).toHaveLength(4)
+  })
+})

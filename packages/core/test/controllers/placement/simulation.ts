@@ -20,6 +20,7 @@ import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
 import { testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { scratchDatastore } from '../../helpers/datastore.ts'
 import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
+import { FreeSpace } from '../../../src/allocation/allocator/free-space.ts'
 
 /** Peer IDs in the order in which the allocator selects them. */
 export const PEERS = [
@@ -338,7 +339,12 @@ export class Simulation {
       livePeers: async () => [...this.online],
       isKnownMember: () => false,
       sizes: testSizes(this.sizes),
-      space: { reserve: async () => {} },
+      space: {
+        reserve: async () => {},
+        free: new FreeSpace({ metrics: { latest: () => [] }, isMissing: () => false })
+      },
+      isSupplementary: () => false,
+      volunteers: () => [],
       allocator: {
         allocate: async ({ pin, exclude = [] }) => {
           const skipped = [...exclude, ...this.#fullPeers(), ...this.withoutMetrics]

@@ -275,7 +275,10 @@ it('reports the changes of an alias that a crash has hidden', async () => {
   const [peer] = await cluster(1)
   for (const version of ['1-a', '2-b', '2-b', '1-a', undefined]) {
     await peer.kill()
-    aliases = version === undefined ? [] : [{ name: 'www', version, keep: 5, followError: '', versions: [] }]
+    aliases =
+      version === undefined
+        ? []
+        : [{ name: 'www', version, keep: 5, followError: '', readers: [], writers: [], versions: [] }]
     await peer.start()
     await pass(3000)
   }

@@ -62,3 +62,13 @@ it('keeps the latest deployment although an outdated peer has given it a low num
   ])
   expect(pruned(history).map(({ id }) => id)).toEqual(['6b', '9'])
 })
+
+it.each(['2b', '2b?'])('keeps the version %s that another peer has deployed concurrently', (text) => {
+  const other = version(text, 1)
+  const history = new History([
+    version('1a', 1),
+    { ...other, alias: { ...other.alias, peer: 'other' } },
+    version('2c', 1)
+  ])
+  expect(pruned(history).map(({ id }) => id)).toEqual(['2c', text])
+})

@@ -1,9 +1,9 @@
 import { arg, duration, ExitError, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
-import { aliasArg, keepFlag, readAliasName, waitFlags } from '../../alias/arguments.ts'
+import { aliasArg, ifFlag, keepFlag, readAliasName, readVersionFlags, waitFlags } from '../../alias/arguments.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationMaxFlag, replicationMinFlag } from '../../arguments/flags.ts'
-import { readCid, readMetadata } from '../../arguments/parse.ts'
+import { readMetadata } from '../../arguments/parse.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
 
@@ -30,7 +30,7 @@ Content that is already pinned keeps its placement.
   }
   static override flags = {
     keep: keepFlag,
-    if: string({ summary: 'fail unless the alias points to this CID, and no other content is pending' }),
+    if: ifFlag,
     follow: duration({ summary: 'interval between lookups of an /ipns/ target, such as 10m' }),
     name: string({ char: 'n', summary: 'description of the version, such as a commit hash' }),
     metadata: strings({ summary: 'metadata of the version as key=value (repeatable)' }),
@@ -46,8 +46,7 @@ Content that is already pinned keeps its placement.
     if (!args.target) throw new ExitError('error : specify the CID or the path of the content')
     const version = {
       target: args.target,
-      keep: given.has('keep') ? flags.keep : undefined,
-      ifCid: given.has('if') ? readCid(flags.if, 'parsing --if') : undefined,
+      ...readVersionFlags(flags, given),
       follow: given.has('follow') ? Math.floor(flags.follow / 1000) : undefined,
       name: flags.name,
       metadata: readMetadata(flags.metadata),

@@ -36,8 +36,9 @@ export async function addReply(
   const entries = await peek(toEntries(parts))
   if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
   const added = cluster.add(entries, params, { signal: request.signal, memory: request.memory })
-  // The Go release has no aliases, so a mistake in their parameters keeps its status instead of 500.
-  const outputs = mapStream((params.alias === undefined ? undefined : await awaitFirst(added)) ?? added, encode)
+  // The Go release has neither of these, so an early error keeps its status instead of 500.
+  const isExtension = params.alias !== undefined || params.format === 'blocks'
+  const outputs = mapStream((isExtension ? await awaitFirst(added) : undefined) ?? added, encode)
   if (!params.streamChannels) return listReply(outputs, request)
   return {
     kind: 'lines',

@@ -1,7 +1,15 @@
-import { ACTIONS, AddedOutput, ClusterError, REDUNDANCIES } from '@ipfs-cluster/api'
+import {
+  ACTIONS,
+  AddedOutput,
+  BlockQuery,
+  ClusterError,
+  MAX_QUERIED_BLOCKS,
+  MissingBlocks,
+  REDUNDANCIES
+} from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
-import { empty, lines } from '../../reply/reply.ts'
+import { document, empty, lines } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
 import { addReply } from '../add/add-reply.ts'
 import { withExpiryWarning } from '../add/expiry-warning.ts'
@@ -9,6 +17,10 @@ import { awaitFirst } from '../add/peek.ts'
 import { addParams, cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, OWNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
+import { parseStrict, readText } from '../../routing/body.ts'
+
+/** Enough for CIDs with the longest digests. */
+const MAX_QUERY_BYTES = 256 * MAX_QUERIED_BLOCKS
 
 const redundancyLevel: QueryGroup<Redundancy> = {
   parameters: [
@@ -59,10 +71,35 @@ export const addRoutes: readonly Route<Cluster>[] = [
       400: BAD_ARGUMENT,
       409: OWNED,
       410: DENIED,
+      422: 'With `format=blocks`, no holder has all blocks that the upload omits',
       500: `${FAILED}. Errors that occur after the stream has started are reported in an HTTP trailer instead`
     },
     handle: (cluster, { params }, request) =>
       addReply(params.expireAt.isZero ? cluster : withExpiryWarning(cluster), params, request, AddedOutput.toLine)
+  }),
+  clusterRoute({
+    name: 'missingBlocks',
+    method: 'POST',
+    path: '/add/missing',
+    access: ACTIONS.add,
+    isExtension: true,
+    summary:
+      'Finds the blocks that an upload with `format=blocks` has to include. Without `holders`, it selects the peers ' +
+      'for the upload first. Also requires the permission `content:read`',
+    query: { params: addParams },
+    body: { contentType: 'application/json', doc: 'The blocks of the upload', type: BlockQuery },
+    responses: [{ status: 200, doc: 'The missing blocks', type: MissingBlocks }],
+    errors: {
+      400: BAD_ARGUMENT,
+      404: 'The user does not exist',
+      409: 'The alias does not match `if-cid`',
+      410: DENIED,
+      500: FAILED
+    },
+    async handle(cluster, { params }, request) {
+      const { cids } = parseStrict((await readText(request, MAX_QUERY_BYTES)) || '{}', BlockQuery, 'the request body')
+      return document(MissingBlocks.toText(await cluster.missingBlocks(cids, params, { signal: request.signal })))
+    }
   }),
   clusterRoute({
     name: 'convert',

@@ -1,4 +1,4 @@
-import { ACTIONS, Alias, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import { ACTIONS, Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
@@ -7,6 +7,11 @@ import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
   name: { type: 'string', doc: 'Name of the alias. Use `USER:NAME` for the alias of a user', read: (text) => text }
+}
+
+const shareParams = {
+  ...params,
+  user: { type: 'string', doc: 'Name of the other user', read: (text) => text } satisfies PathParameter<string>
 }
 
 const responses = [{ status: 200, doc: 'The alias and its versions', type: Alias }]
@@ -20,7 +25,8 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     path: '/aliases',
     access: 'aliases:read',
     isExtension: true,
-    summary: 'Lists the aliases with their versions. The role `user` sees only its own',
+    summary:
+      'Lists the aliases with their versions. The role `user` sees only its own, and those that are shared with it',
     responses: [{ status: 200, doc: 'The aliases, sorted by name', type: Alias, form: 'list' }],
     errors: { 500: FAILED },
     handle: async ({ aliases }) => document(`[${(await aliases.list()).map((each) => Alias.toText(each)).join()}]`)
@@ -71,6 +77,35 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       document(
         Alias.toText(await aliases.rollback(name, { ...(await readStrict({ raw, signal }, AliasRollback)), signal }))
       )
+  }),
+  clusterRoute({
+    name: 'aliasShare',
+    method: 'PUT',
+    path: '/aliases/{name}/shares/{user}',
+    access: ACTIONS['share-alias'],
+    isExtension: true,
+    summary: 'Lets another user read the alias of a user, or also add versions',
+    params: shareParams,
+    body: { contentType: 'application/json', doc: 'The access of the user', type: AliasAccess },
+    responses,
+    errors: { ...errors, 404: 'The alias or the user does not exist' },
+    handle: async ({ aliases }, { name, user }, { raw, signal }) =>
+      document(
+        Alias.toText(await aliases.share(name, user, { ...(await readStrict({ raw, signal }, AliasAccess)), signal }))
+      )
+  }),
+  clusterRoute({
+    name: 'aliasUnshare',
+    method: 'DELETE',
+    path: '/aliases/{name}/shares/{user}',
+    access: ACTIONS['unshare-alias'],
+    isExtension: true,
+    summary: 'Withdraws the access of another user to an alias',
+    params: shareParams,
+    responses,
+    errors: { ...errors, 404: 'The alias or the user does not exist' },
+    handle: async ({ aliases }, { name, user }, { signal }) =>
+      document(Alias.toText(await aliases.unshare(name, user, { signal })))
   }),
   clusterRoute({
     name: 'aliasRemove',

@@ -1,10 +1,10 @@
-import { ClusterError, ContentEntry, quote, splitIpfsPath } from '@ipfs-cluster/api'
+import { ClusterError, ContentEntry, FileInfo, quote, splitIpfsPath } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { ContentPath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { HeaderList, Reply } from '../../reply/reply.ts'
 import type { PathParameter, QueryGroup, Route } from '../../routing/route.ts'
-import { contentReply } from '../content.ts'
+import { CONTENT_FORMATS, contentReply } from '../content.ts'
 import type { ContentForm } from '../content.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { cidParameter } from '../parameters.ts'
@@ -21,8 +21,8 @@ interface NamedPath {
 const contentPath: PathParameter<ContentPath | NamedPath> = {
   type: 'string',
   doc:
-    'A CID with an optional path, such as `bafy.../photos/cat.jpg`. The forms `@<alias>/...`, `ipfs/<cid>/...` and ' +
-    '`ipns/<name>/...` are also accepted',
+    'A CID with an optional path, such as `bafy.../photos/cat.jpg`. The forms `@<alias>/...`, ' +
+    '`@<alias>@<version>/...`, `ipfs/<cid>/...` and `ipns/<name>/...` are also accepted',
   read: (text) => {
     const [namespace, root = '', ...segments] = splitIpfsPath(text)
     if (namespace === 'ipns') return { namespace, name: root, segments }
@@ -36,11 +36,12 @@ const contentForm: QueryGroup<ContentForm> = {
     {
       name: 'format',
       type: 'string',
-      choices: ['tar', 'list'],
+      choices: CONTENT_FORMATS,
       doc:
         'By default, the response is the content of a file or the listing of a directory. Use `tar` to download ' +
         'an archive instead. Use `list` to accept only a directory, so that the request fails if the path is a ' +
-        'file'
+        'file. Use `stat` for the type, size, mode and time of the path, and `details` for those of the entries of ' +
+        'a directory'
     },
     {
       name: 'filename',
@@ -58,8 +59,9 @@ const contentForm: QueryGroup<ContentForm> = {
 
 function readFormat(text: string): ContentForm['format'] {
   if (text === '') return undefined
-  if (text === 'tar' || text === 'list') return text
-  throw new ClusterError('ERR_BAD_REQUEST', `unknown format ${quote(text)}: use tar or list`)
+  const format = CONTENT_FORMATS.find((each) => each === text)
+  if (format !== undefined) return format
+  throw new ClusterError('ERR_BAD_REQUEST', `unknown format ${quote(text)}: use one of ${CONTENT_FORMATS.join(', ')}`)
 }
 
 /** Stored pages may come from anyone, and must not act as pages of this API. */
@@ -102,6 +104,13 @@ export const contentRoute: Route<Cluster> = clusterRoute({
       form: 'lines',
       contentType: 'application/x-ndjson',
       doc: 'For a directory, the response is a stream of entries'
+    },
+    {
+      status: 200,
+      type: FileInfo,
+      form: 'lines',
+      contentType: 'application/json',
+      doc: 'With `format=stat`, one object. With `format=details`, a stream with one for each entry'
     },
     { status: 204, doc: 'The directory is empty' },
     {

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { parseCid } from '@ipfs-cluster/api'
 import { KuboError } from '../../errors.ts'
 import type { Command, RpcContext } from '../context.ts'
 import { importCars } from './dag.ts'
@@ -15,6 +16,16 @@ export const clusterMembers: Command = {
   async run({ node, args, options, reply }) {
     for (const id of args.map(canonicalId)) node.swarm?.addMember(id, options.bool('trusted') === true)
     await reply.end()
+  }
+}
+
+/** `cluster/missing`, which Kubo does not have: responds with those of some CIDs that the node lacks, without reading blocks. */
+export const clusterMissing: Command = {
+  args: { name: 'cid', min: 1 },
+  async run({ node, args, reply }) {
+    const Missing: string[] = []
+    for (const text of args) if (!(await node.blocks.has(parseCid(text)))) Missing.push(text)
+    await reply.once({ Missing })
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from '../context.ts'
 import { add } from './add.ts'
 import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
-import { clusterMembers, clusterNetwork, clusterReceive, clusterSend } from './cluster.ts'
+import { clusterMembers, clusterMissing, clusterNetwork, clusterReceive, clusterSend } from './cluster.ts'
 import { dagExport, dagGet, dagImport, dagPut, dagResolve, dagStat } from './dag.ts'
 import { cat, filesStat, get, ls } from './files.ts'
 import {
@@ -33,6 +33,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'block/stat': withDenied(blockStat),
   cat,
   'cluster/members': clusterMembers,
+  'cluster/missing': clusterMissing,
   'cluster/network': clusterNetwork,
   'cluster/receive': clusterReceive,
   'cluster/send': clusterSend,

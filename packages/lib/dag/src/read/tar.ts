@@ -43,12 +43,19 @@ function headerOf(node: UnixfsNode, name: string): TarHeader {
     name,
     size: 0,
     mode: (node.mode ?? mode) & 0o7777,
-    mtime: new Date(seconds * 1000)
+    mtime: new Date(seconds * 1000),
+    // Tells a stored time from that of the request, and has its fraction.
+    ...(node.mtime !== undefined && { pax: { mtime: paxTime(node.mtime) } })
   })
   // Without the customary trailing slash, which `ipfs get` rejects.
   if (node.type === 'directory') return { ...header(0o755), type: 'directory' }
   if (node.type === 'symlink') return { ...header(0o777), type: 'symlink', linkname: node.target }
   return { ...header(0o644), type: 'file', size: node.size }
+}
+
+/** Decimal seconds. Before 1970, the fraction would have to count backwards, so it is dropped. */
+function paxTime({ secs, nsecs = 0 }: NonNullable<UnixfsNode['mtime']>): string {
+  return secs < 0n || nsecs === 0 ? String(secs) : `${secs}.${String(nsecs).padStart(9, '0')}`
 }
 
 /** Waits for the first bytes. */

@@ -20,6 +20,12 @@ export interface TreeOptions extends ReadOptions {
    * @default false
    */
   allowRelativeNames?: boolean
+  /**
+   * Omits the entries of subdirectories.
+   *
+   * @default false
+   */
+  isShallow?: boolean
   /** Called with the path of each entry before it is yielded. */
   onEntry?(path: string): void
 }
@@ -66,7 +72,7 @@ export async function* walkTree(
     const bytes = await block.bytes
     const node = await decoding(entry.cid, bytes, parseNode, options)
     yield { path, node }
-    enter(path, node)
+    if (options.isShallow !== true) enter(path, node)
   }
 }
 

@@ -15,7 +15,8 @@ export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8A
   return { roots, blocks: verified(blocks) }
 }
 
-async function* verified(blocks: Car['blocks']): Car['blocks'] {
+/** Passes on blocks that match their CIDs and can be pinned. @throws ClusterError `ERR_BAD_CAR` */
+export async function* verified(blocks: Car['blocks']): Car['blocks'] {
   for await (const block of blocks) {
     verifyBlock(block)
     if (block.cid.code !== RAW) await decoding(block.cid, block.data, assertPinnable).catch(refuse)

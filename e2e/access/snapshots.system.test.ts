@@ -1,0 +1,99 @@
+/** Snapshots of users: quotas, encryption by default, and shared aliases. */
+import { randomBytes } from 'node:crypto'
+import type { UserSettings } from '@ipfs-cluster/api'
+import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { needs } from '../../scripts/jest/needs.ts'
+import { shell } from '../cli/encryption.shared.ts'
+import { clientOf, MIB, uploadBlocks } from '../cluster/incremental.shared.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { Link } from '../harness/link.ts'
+import type { Peer } from '../harness/peer.ts'
+import { until } from '../harness/until.ts'
+
+needs('bash').describe('the snapshots of a user', () => {
+  const cluster = new TestCluster()
+  let peer: Peer
+  let link: Link
+
+  async function addUser(user: string, settings: UserSettings = {}) {
+    const { access } = clientOf(peer)
+    await access.addUser(user, { encrypt: true, ...settings })
+    const { token } = await access.createToken({ user })
+    const env = { CLUSTER_TOKEN: token, CLUSTER_KEY_FILE: `${user}.txt`, CTL: `ipfs-cluster-ctl --host ${link.host}` }
+    const run = (script: string): Promise<string> =>
+      shell(peer, script, { ...env, XDG_CONFIG_HOME: `${peer.directory}/${user}` })
+    await run('$CTL key new; $CTL key publish')
+    const client = clientOf(peer, token)
+    return { run, client, usage: async () => (await client.access.whoami()).user!.usage }
+  }
+
+  beforeAll(async () => {
+    peer = await cluster.add(undefined, { ipfsPort: undefined })
+    link = await Link.open(peer.restPort)
+  })
+
+  afterAll(async () => {
+    link[Symbol.dispose]()
+    await cluster[Symbol.asyncDispose]()
+  })
+
+  it('cost only their changes, also after the oldest ones are pruned', async () => {
+    const size = 4 * MIB
+    const { run, usage, client } = await addUser('ann', { maxBytes: 1.5 * size })
+    const add = '$CTL add --archive --alias home --keep 30 --wait -Q home'
+    await run(
+      `mkdir home; for i in $(seq 40); do head -c ${Math.floor(size / 40)} /dev/urandom > home/$i; done; ${add}`
+    )
+    for (let night = 2; night <= 32; night++)
+      expect((await link.count(() => run(`echo ${night} > home/notes; ${add}`))).up).toBeLessThan(0.02 * size)
+    const { cid } = await client.aliases.get('home')
+    expect(await run(add)).toBe(String(cid))
+    await until(async () => (await client.aliases.get('home')).versions.length === 30)
+    const { bytes, removedBytes } = await usage()
+    expect(bytes).toBeGreaterThan(size)
+    expect(bytes).toBeLessThan(1.2 * size)
+    expect(removedBytes).toBeLessThan(0.1 * size)
+    expect(await run('$CTL get -o - @home@3/notes; $CTL get -o home2 @home; diff -r home home2')).toBe('3')
+    await client.aliases.remove('home')
+    expect((await usage()).bytes).toBe(0)
+  })
+
+  it('cannot get content past the quota or the scope by omitting its blocks', async () => {
+    const { client, usage } = await addUser('mallory', { maxBytes: 1000 })
+    const leaf = rawBlock(randomBytes(2000))
+    await uploadBlocks(clientOf(peer), [leaf])
+    await expect(uploadBlocks(client, [cborBlock([leaf.cid])])).rejects.toThrow('quota exceeded')
+    expect(await usage()).toMatchObject({ bytes: 0, pins: 0 })
+    const deployer = clientOf(peer, (await client.access.createToken({ scope: 'deploy' })).token)
+    for (const request of [() => deployer.missingBlocks([leaf.cid], {}), () => uploadBlocks(deployer, [leaf])])
+      await expect(request()).rejects.toMatchObject({ status: 403 })
+  })
+
+  it('are shared only as far as the owner allows', async () => {
+    const [bob, carol] = [await addUser('bob'), await addUser('carol')]
+    const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
+    await bob.run(`mkdir docs; ${add('docs')}`)
+    await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('Code: 403')
+    await bob.run(`$CTL alias share docs --with carol; ${add('docs')}`)
+    expect(await carol.run('$CTL alias ls; $CTL get -o - @bob:docs/file | cmp - docs/file')).toMatch(
+      /bob:docs .*readers: carol/
+    )
+    await expect(carol.run(add('bob:docs'))).rejects.toThrow('only for reading')
+
+    await bob.run('$CTL alias share docs --with carol --write')
+    const { cid: before } = await bob.client.aliases.get('docs')
+    const cid = await carol.run(add('bob:docs'))
+    await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
+    expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
+    await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
+    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs --with ann'])
+      await expect(carol.run(command)).rejects.toThrow('Code: 403')
+    await expect(shell(peer, add('bob:docs'))).rejects.toThrow('is encrypted')
+
+    await bob.run('$CTL alias unshare docs --with carol')
+    await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')
+    await bob.run(`$CTL alias share docs --with carol; $CTL alias rm docs; ${add('docs')}`)
+    expect(await carol.client.aliases.list()).toEqual([])
+  })
+})

@@ -1,0 +1,71 @@
+import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
+import { PARALLEL_CALLS } from './defaults.ts'
+import { invalidResponse, parseResponseCid } from './kubo-error.ts'
+import type { KuboRpc } from './kubo-rpc.ts'
+import { dagSize, dagStat } from './dag-size.ts'
+import type { DagSizes, Versions } from './interface.ts'
+
+/** CIDs in one call. With them the URL has 6 KiB, which proxies allow. */
+const BATCH_SIZE = 100
+
+interface RefObject {
+  Ref?: string
+  Err?: string
+}
+
+/** See `StoredBlocks.has`. */
+export async function hasBlocks(
+  rpc: KuboRpc,
+  cids: readonly CID[],
+  { isEmbedded, ...options }: AbortOptions & { isEmbedded: boolean }
+): Promise<boolean[]> {
+  const starts = Array.from({ length: Math.ceil(cids.length / BATCH_SIZE) }, (_, i) => i * BATCH_SIZE)
+  const ask = (start: number): Promise<boolean[]> =>
+    (isEmbedded ? askEmbedded : askKubo)(rpc, cids.slice(start, start + BATCH_SIZE), options)
+  return (await pMap(starts, ask, { concurrency: PARALLEL_CALLS })).flat()
+}
+
+async function askEmbedded(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
+  const { Missing } = await rpc.json<{ Missing?: string[] }>(`cluster/missing?${argumentsOf(cids)}`, options)
+  if (Missing === undefined) throw invalidResponse('cluster/missing', 'no list')
+  const missing = new Set(Missing)
+  return cids.map((cid) => !missing.has(cidToText(cid)))
+}
+
+/**
+ * `block/stat` takes one CID. `refs` takes many, lists no links at depth 0, and reports each missing root in an error
+ * that ends with its CID. After any other error, all blocks count as missing.
+ */
+async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
+  const path = `refs?offline=true&recursive=true&max-depth=0&${argumentsOf(cids)}`
+  const errors = (await Array.fromAsync(rpc.objects<RefObject>(path, options))).flatMap(({ Err }) => Err || [])
+  const missing = errors.flatMap((error) => tryParseCid(/could not find (\w+)$/.exec(error)?.[1] ?? '') ?? [])
+  const keys = new Set(missing.map(blockKey))
+  return cids.map((cid) => missing.length === errors.length && !keys.has(blockKey(cid)))
+}
+
+/** See `StoredBlocks.measure`. */
+export async function measure(rpc: KuboRpc, { root, base }: Versions, options: AbortOptions): Promise<DagSizes> {
+  const both = base && (await dagStat(rpc, [root, base], options).catch(() => undefined))
+  const [bytes, baseBytes] = both?.sizes ?? []
+  if (both === undefined || bytes === undefined || baseBytes === undefined)
+    return { bytes: await dagSize(rpc, root, options), sharedBytes: 0 }
+  return { bytes, sharedBytes: Math.min(bytes, Math.max(0, bytes + baseBytes - both.total)) }
+}
+
+/** See `StoredBlocks.refs`. */
+export async function* refs(rpc: KuboRpc, root: CID, options: AbortOptions): AsyncGenerator<CID, void, undefined> {
+  const path = `refs?offline=true&recursive=true&unique=true&arg=${cidToText(root)}`
+  for await (const { Ref, Err } of rpc.objects<RefObject>(path, { ...options, timeout: { kind: 'idle' } })) {
+    if (Err) throw invalidResponse(path, Err)
+    yield parseResponseCid(path, Ref)
+  }
+}
+
+function argumentsOf(cids: readonly CID[]): string {
+  return cids.map((cid) => `arg=${cidToText(cid)}`).join('&')
+}

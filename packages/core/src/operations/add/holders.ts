@@ -1,0 +1,156 @@
+/**
+ * Incremental uploads, which omit the blocks that their holders have (docs/spec/rest.md#incremental-uploads).
+ *
+ * 1. The client sends a sample of its CIDs. The peer *selects* the eligible peers that have most of them.
+ * 2. During the upload, the client *queries* each batch of CIDs, and sends the blocks that none of these holders has.
+ * 3. The peer *secures* the DAG on one holder that has all blocks. The others fetch what they lack when they pin it.
+ *
+ * The peer keeps no state between these requests, and relies on no result of a query.
+ */
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { AddParams, MissingBlocks, PeerId } from '@ipfs-cluster/api'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Denials } from '../../access/denylist/index.ts'
+import type { DagSizes, StoredBlocks, Versions } from '../../ipfs/index.ts'
+import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
+import type { PeerDirectory } from '../../members/directory.ts'
+import { MAX_HOLDERS, PIN_TIME_FACTOR, SAMPLE_SIZE, SAMPLE_TIMEOUT } from './defaults.ts'
+
+export interface HoldersComponents extends Pick<PeerDirectory, 'member' | 'livePeers' | 'isTrusted' | 'isExposed'> {
+  denials: Pick<Denials, 'check'>
+}
+
+/** Asks trusted peers about the blocks in their IPFS nodes. */
+export class Holders {
+  readonly #components: HoldersComponents
+
+  constructor(components: HoldersComponents) {
+    this.#components = components
+  }
+
+  /**
+   * Allocates content to the peers that have most of a sample, as far as they are eligible.
+   *
+   * @param options - `previous` are the peers of an earlier version, which win a tie
+   * @throws ClusterError `ERR_DENIED`, and the errors of `allocate`
+   */
+  async select(
+    sample: readonly CID[],
+    params: AddParams,
+    { allocate, previous = [], ...options }: SelectOptions
+  ): Promise<MissingBlocks> {
+    const cids = sample.slice(0, SAMPLE_SIZE)
+    await this.#checkAllowed(cids)
+    const replies = await this.#sample(cids, options)
+    const score = (peer: PeerId): number =>
+      (replies.get(peer)?.filter(Boolean).length ?? 0) + (previous.includes(peer) ? 0.5 : 0)
+    const ranked = [...replies.keys()].sort((a, b) => score(b) - score(a))
+    const missingOn = (peers: readonly PeerId[]): number[] =>
+      [...sample.keys()].filter((i) => !peers.some((peer) => replies.get(peer)?.[i] === true))
+    const part = missingOn(ranked).length / sample.length
+    const sizeHint = params.sizeHint && (part < 1 ? Math.ceil(params.sizeHint * part) : params.sizeHint)
+    const { allocations, recipients } = await allocate({
+      ...params,
+      sizeHint,
+      holders: ranked.filter((peer) => score(peer) > 0)
+    })
+    const holders = ranked.filter((peer) => recipients.includes(peer)).slice(0, MAX_HOLDERS)
+    return { missing: missingOn(holders), holders, allocations: [...allocations] }
+  }
+
+  /** Finds the blocks that none of some peers has. Omits peers that fail. @throws ClusterError `ERR_DENIED` */
+  async query(cids: readonly CID[], peers: readonly PeerId[], options: AbortOptions): Promise<MissingBlocks> {
+    await this.#checkAllowed(cids)
+    let missing = [...cids.entries()]
+    const holders: PeerId[] = []
+    // One after the other, because the first usually has all.
+    for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
+      const asked = missing.map(([, cid]) => cid)
+      const has = asked.length === 0 ? [] : await stored.has(asked, options).catch(() => undefined)
+      if (has === undefined) continue
+      missing = missing.filter((_, i) => has[i] !== true)
+      holders.push(peer)
+    }
+    return { missing: missing.map(([i]) => i), holders, allocations: [] }
+  }
+
+  /**
+   * Checks that one of some peers has a complete DAG without a denied block, and pins it there provisionally. That pin cannot be
+   * part of the upload: Kubo would search the network for a missing block, without a limit.
+   *
+   * @returns its size in bytes
+   * @throws ClusterError `ERR_BLOCKS_MISSING`, `ERR_DENIED`
+   */
+  async secure(
+    root: CID,
+    peers: readonly PeerId[],
+    { noPin, signal }: AbortOptions & { noPin: boolean }
+  ): Promise<number> {
+    const { denials, member } = this.#components
+    const start = performance.now()
+    const { bytes, peer } = await this.measure({ root }, peers, { signal })
+    const timeout = MEMBER_TIMEOUT + PIN_TIME_FACTOR * (performance.now() - start)
+    const holder = member(peer)
+    // Undefined if no denylist has an entry.
+    const rootCheck = denials.check(root)
+    await rootCheck
+    for await (const cid of (rootCheck && holder.stored?.refs(root, { signal })) ?? []) await denials.check(cid)
+    if (noPin) return bytes
+    // A garbage collection may have come in between.
+    await withDeadline(timeout, signal, async (end) => {
+      const data = await holder.getBlock(root, { signal: end })
+      await holder.putBlocks([{ cid: root, data, pin: true }], { signal: end })
+    }).catch((cause: unknown) => Promise.reject(blocksMissing(root, cause)))
+    return bytes
+  }
+
+  /** Measures a DAG on the first of some peers that has all of its blocks. @throws ClusterError `ERR_BLOCKS_MISSING` */
+  async measure(dag: Versions, peers: readonly PeerId[], options: AbortOptions): Promise<DagSizes & { peer: PeerId }> {
+    let cause: unknown = 'no trusted peer can list its blocks'
+    for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
+      try {
+        return { ...(await stored.measure(dag, options)), peer }
+      } catch (err) {
+        options.signal?.throwIfAborted()
+        cause = err
+      }
+    }
+    throw blocksMissing(dag.root, cause)
+  }
+
+  /** The replies of the peers that respond in time. */
+  async #sample(cids: readonly CID[], { signal }: AbortOptions): Promise<Map<PeerId, boolean[]>> {
+    const ask = async ([peer, stored]: [PeerId, StoredBlocks]): Promise<[PeerId, boolean[]]> => [
+      peer,
+      await withDeadline(SAMPLE_TIMEOUT, signal, (end) => stored.has(cids, { signal: end }))
+    ]
+    const results = await Promise.allSettled(this.#storesOf(this.#components.livePeers()).map(ask))
+    return new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])))
+  }
+
+  /** Clients name these peers, so they can be any. */
+  *#storesOf(peers: readonly PeerId[]): Generator<[PeerId, StoredBlocks], undefined> {
+    const { member, livePeers, isTrusted, isExposed } = this.#components
+    const live = new Set(livePeers())
+    for (const peer of new Set(peers)) {
+      const stored = live.has(peer) && isTrusted(peer) && !isExposed(peer) ? member(peer).stored : undefined
+      if (stored !== undefined) yield [peer, stored]
+    }
+  }
+
+  async #checkAllowed(cids: readonly CID[]): Promise<void> {
+    for (const cid of cids) await this.#components.denials.check(cid)
+  }
+}
+
+export interface SelectOptions extends AbortOptions {
+  allocate: (params: AddParams) => Promise<Record<'allocations' | 'recipients', readonly PeerId[]>>
+  previous?: readonly PeerId[] | undefined
+}
+
+function blocksMissing(root: CID, cause: unknown): ClusterError {
+  const message = `no holder has all blocks of ${cidToText(root)}: ${messageOf(cause)}`
+  return new ClusterError('ERR_BLOCKS_MISSING', message, { cause })
+}

@@ -1,0 +1,35 @@
+import { ClusterError, MAX_QUERIED_BLOCKS } from '@ipfs-cluster/api'
+import type { AddParams } from '@ipfs-cluster/api'
+import type { Gate } from '../../access/admission/gate.ts'
+import { fullName } from '../../operations/aliases/index.ts'
+import type { Cluster } from '../interface.ts'
+import type { UseCases } from '../use-cases.ts'
+import { prepareUpload } from './aliases-view.ts'
+
+/**
+ * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would.
+ *
+ * @param place - returns the parameters with which an upload of that caller is allocated
+ */
+export function missingBlocks(
+  useCases: UseCases,
+  gate: Gate,
+  place?: (params: AddParams) => Promise<AddParams>
+): Cluster['missingBlocks'] {
+  const { holders, adder, aliasTable, consensus } = useCases
+  return async (cids, params, options = {}) => {
+    if (cids.length > MAX_QUERIED_BLOCKS)
+      throw new ClusterError('ERR_BAD_REQUEST', `too many CIDs. Send at most ${MAX_QUERIED_BLOCKS} in each request`)
+    await gate.admit({ kind: 'add', params: { ...params, format: 'blocks' } }, options)
+    if (params.holders !== undefined) return holders.query(cids, params.holders, options)
+    if (params.alias === undefined)
+      return adder.selectHolders(cids, (await place?.(params)) ?? params, {
+        ...options,
+        isRequested: place !== undefined
+      })
+    const { alias, placed } = await prepareUpload(useCases, gate, params.alias, params, options)
+    const { intended } = aliasTable.history(fullName(alias))
+    const previous = (intended && (await consensus.state.get(intended.cid, options)))?.allocations ?? undefined
+    return adder.selectHolders(cids, placed, { ...options, previous, isRequested: true })
+  }
+}

@@ -1,0 +1,50 @@
+import { cidToText, FileInfo } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { keyFileFlag } from '../arguments/flags.ts'
+import { readContentPath } from '../arguments/parse.ts'
+import { CtlCommand } from '../command.ts'
+import { locate, pathArg } from '../get/locate.ts'
+import type { Columns, Printer } from '../output/printer.ts'
+import { shortTime, sizeOf } from '../output/text/humanize.ts'
+
+const COLUMNS: Columns = { MODE: 'fixed', SIZE: 'fixed', MODIFIED: 'optional', NAME: 'id', CID: 'wide' }
+
+const TYPE_LETTERS = { file: '-', directory: 'd', symlink: 'l' }
+
+const filePrinter: Printer<FileInfo> = {
+  json: FileInfo.toJSON,
+  view({ name, cid, type, size, mode, mtime, target }) {
+    const permissions = 'rwxrwxrwx'.replace(/./g, (letter, i: number) => ((mode & (0o400 >> i)) === 0 ? '-' : letter))
+    const label = { file: name, directory: `${name}/`, symlink: `${name} -> ${target}` }[type]
+    const row = [TYPE_LETTERS[type] + permissions, type === 'file' ? sizeOf(size) : '', shortTime(mtime), label]
+    return [{ columns: COLUMNS, rows: [[...row, cid === undefined ? '' : cidToText(cid)]] }]
+  }
+}
+
+export class LsCommand extends CtlCommand {
+  static override summary = 'List the files of a directory in the cluster'
+  static override description = `
+Lists the entries of a directory with their modes, sizes and times, or describes
+a single file. It decrypts the names in an encrypted directory with your key.
+To include CIDs, use "--enc wide". To list pins, use "pin ls".
+`
+  static override usage = '<CID>[/path]'
+  static override flags = { 'key-file': keyFileFlag }
+  static override args = { path: pathArg }
+
+  async run(): Promise<number> {
+    const { args, flags } = this.input(LsCommand)
+    if (args.path === undefined) throw new ExitError('error : specify a CID or path')
+    const path = readContentPath(args.path)
+    return this.ask(async (client, output) => {
+      const location = await locate(client, path, { decrypts: true })
+      if (location.isEncrypted) {
+        const { EncryptedPath } = await import('../encryption/index.ts')
+        const opened = await EncryptedPath.open(client, this.context, { ...location, keyFile: flags['key-file'] })
+        for (const entry of opened.list()) output.print(filePrinter, entry)
+      } else if (location.info.type === 'directory')
+        await output.printEach(filePrinter, client.contentDetails(location.path))
+      else output.print(filePrinter, location.info)
+    })
+  }
+}

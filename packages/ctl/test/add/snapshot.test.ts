@@ -1,0 +1,60 @@
+import { appendFileSync, mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { readContent } from '@ipfs-cluster/client'
+import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { collectEntries } from '../../src/add/entries.ts'
+import { ignoreRules } from '../../src/add/ignore.ts'
+import { Snapshot } from '../../src/add/snapshot.ts'
+
+const MIB = 1 << 20
+
+let directory = ''
+const at = (path: string): string => join(directory, 'tree', path)
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'ctl-snapshot-'))
+  mkdirSync(at('c'), { recursive: true })
+  for (const name of ['a', 'b', 'c/d']) writeFileSync(at(name), Buffer.alloc(MIB))
+})
+
+afterEach(() => rm(directory, { recursive: true }))
+
+/** @param change - is called between opening and reading the first file */
+async function read(change = (): void => {}, rules: string[] = []) {
+  const [warnings, sizes]: [string[], Record<string, number>] = [[], {}]
+  const snapshot = new Snapshot((text) => warnings.push(text))
+  const options = { recursive: true, hidden: true, noCopy: false, snapshot, ignores: await ignoreRules(rules, '') }
+  for await (const entry of await collectEntries([at('')], options)) {
+    if (entry.name === 'tree/a') change()
+    if (entry.type === 'file') sizes[entry.name] = (await buffer(readContent(entry.content))).length
+  }
+  return { sizes, warnings }
+}
+
+it.each([
+  ['grows', () => appendFileSync(at('a'), 'more'), MIB],
+  ['shrinks', () => truncateSync(at('a'), 5), 5]
+])('adds a file that %s, with a warning', async (_, change, size) => {
+  expect(await read(change)).toMatchObject({
+    sizes: { 'tree/a': size },
+    warnings: [`${at('a')} changed while it was read`]
+  })
+})
+
+it('skips files and directories that vanish', async () => {
+  const { sizes, warnings } = await read(() => ['b', 'c'].forEach((name) => rmSync(at(name), { recursive: true })))
+  expect(sizes).toEqual({ 'tree/a': MIB })
+  expect(warnings).toEqual(['b', 'c'].map((name) => `skipping ${at(name)}: it has vanished`))
+})
+
+it('fails if the directory itself vanishes', async () => {
+  await expect(read(() => renameSync(at(''), join(directory, 'moved')))).rejects.toThrow('nothing was pinned')
+})
+
+it('applies rules in the format of .gitignore', async () => {
+  expect(Object.keys((await read(undefined, ['c/', 'A'])).sizes)).toEqual(['tree/a', 'tree/b'])
+  expect(Object.keys((await read(undefined, ['/d', '[ab]', '!b'])).sizes)).toEqual(['tree/b', 'tree/c/d'])
+})
