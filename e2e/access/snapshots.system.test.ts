@@ -11,7 +11,7 @@ import { Link } from '../harness/link.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
-needs('bash').describe('the snapshots of a user', () => {
+needs('bash', 'tar').describe('the snapshots of a user', () => {
   const cluster = new TestCluster()
   let peer: Peer
   let link: Link
@@ -89,7 +89,13 @@ needs('bash').describe('the snapshots of a user', () => {
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
     for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs --with ann'])
       await expect(carol.run(command)).rejects.toThrow('Code: 403')
-    await expect(shell(peer, add('bob:docs'))).rejects.toThrow('is encrypted')
+    await clientOf(peer).access.changeUser('carol', { encrypt: false })
+    await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
+    // The default of the owner applies to an administrator too.
+    await shell(peer, add('bob:imported'), { CLUSTER_KEY_FILE: '' })
+    expect(
+      await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - -a @imported | tar t')
+    ).toContain('manifest.age')
 
     await bob.run('$CTL alias unshare docs --with carol')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')

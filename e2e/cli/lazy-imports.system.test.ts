@@ -218,6 +218,16 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   await ctl(`get --output copy ${cid}`)
   expect(readFileSync(join(peer.directory, 'copy'), 'utf8')).toBe('content')
 
+  mkdirSync(join(peer.directory, 'tree'))
+  for (const name of ['kept', 'ignored']) writeFileSync(join(peer.directory, 'tree', name), Buffer.alloc(2 << 20))
+  await ctl('add --archive --ignore ignored --alias alice:tree --wait tree')
+  expect(await ctl('ls @alice:tree')).toMatch(/^MODE.*\n.* kept\n$/)
+  await ctl('add -r --encrypt --alias alice:secret --wait tree')
+  await ctl('user add bob')
+  for (const command of ['share', 'unshare']) await ctl(`alias ${command} alice:secret --with bob`)
+  expect(await ctl('ls @alice:secret')).toContain('ignored')
+  await ctl('get --output secret @alice:secret')
+
   const watch = start(stack, CTL, ['status', '--watch'], withEnv())
   expect(await ctl(`pin add --wait ${cid}`)).toContain('PINNED')
   expect(await ctl(`status --why ${cid}`)).toContain(cid)

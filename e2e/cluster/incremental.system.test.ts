@@ -16,8 +16,8 @@ import { clientOf, MIB, skipsStoredBlocks } from './incremental.shared.ts'
 
 /** Has every kind of entry that a snapshot keeps. */
 const TREE = `
-  mkdir -p home/.config home/empty home/shared && cd home
-  head -c 5M /dev/urandom > large; echo secret > .config/token; echo '#!' > 'run me+%20'; : > nothing; echo x > $'a\\nb'
+  mkdir -p home/.config home/empty home/shared && ln -s home link && cd home
+  head -c 5M /dev/urandom > large; echo secret > .config/token; echo '#!' > 'run me+%20'; : > nothing; echo plain > encrypted-manifest.age; echo x > $'a\\nb'
   ln -s .config/token link; ln -s /nowhere dangling
   chmod 600 .config/token; chmod 777 shared; chmod 775 'run me+%20'; chmod 444 large; chmod 750 .
   touch -d @1577923200.999999999 large .config shared .; touch -d @-86400 nothing; cd ..`
@@ -122,7 +122,7 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
     const script = `
       [ -e key.txt ] || { $CTL key new > /dev/null; ${TREE}; }
       umask 0
-      $CTL get -o restored${flag} $($CTL add --archive -Q ${flag} home)
+      $CTL get -o restored${flag} $($CTL add --archive -Q ${flag} link/)
       rsync -nic -rlpt --omit-link-times --delete home/ restored${flag}/
       $CTL get -o one${flag} $($CTL add --archive -Q ${flag} home)/large
       rsync -nic -pt home/large one${flag}`

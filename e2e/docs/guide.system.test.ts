@@ -170,10 +170,8 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
   [DEPLOYMENT_GUIDE]: checkHealth,
   'how-to/raft': checkHealth,
-  'how-to/home-directories': async () => {
-    await until(async () => !(await machines.run('node1', 'ipfs-cluster-ctl peers ls')).includes('node4'))
-    await checkHealth()
-  },
+  'how-to/home-directories': () =>
+    until(async () => /^(\d+) pins: \1 healthy$/m.test(await machines.run('node1', 'ipfs-cluster-ctl overview'))),
   'how-to/replace-a-peer': checkHealth,
   'how-to/backup': checkRecovery
 }
@@ -253,6 +251,8 @@ async function checkHealth(): Promise<void> {
 
 /** Neither a third user, a former writer, the gateway nor the disk of a workstation has the plaintext of Bob. */
 async function checkPrivacy(): Promise<void> {
+  await checkHealth()
+  expect(await machines.run('node1', 'ipfs-cluster-ctl overview')).not.toContain('reduced')
   const cid = (await machines.run('node4', 'ipfs-cluster-ctl --enc json alias log notes | jq -r .cid')).trim()
   const attempts = `
     ipfs-cluster-ctl get -o - @bob:notes/todo.txt || true

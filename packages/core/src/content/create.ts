@@ -22,7 +22,7 @@ import { Sampler } from './verify/sampler.ts'
 /** What this directory needs from the members of the cluster. */
 export type ContentPeers = Pick<
   HoldingsWatchComponents,
-  'peerId' | 'volunteers' | 'isTrusted' | 'isTrustedToStore' | 'member' | 'nodeOf'
+  'peerId' | 'volunteers' | 'supplementary' | 'isTrusted' | 'isTrustedToStore' | 'member' | 'nodeOf'
 > &
   Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
   Pick<VerifyComponents, 'everyPeer' | 'holder'> &

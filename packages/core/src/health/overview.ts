@@ -96,7 +96,8 @@ export async function readState(
   const { trustOf } = components.peers
   const isKnownWriter = (peer: PeerId): boolean => (peer === peerId ? !isFollower : trustOf(peer) === 'untrusted')
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isKnownWriter })
-  const shares = reportedShares(metrics)
+  // A share is one of the pins for every peer.
+  const shares = pins.total > 0 && pins.allocatedEverywhere === 0 ? new Map<PeerId, number>() : reportedShares(metrics)
   const facts = components.facts.current
   const needsCredentials = components.records.hasUsers || facts.requiresCredentials
   const deservesTrust = (peer: PeerId): boolean =>

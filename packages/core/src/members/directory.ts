@@ -27,6 +27,8 @@ export interface PeerDirectory {
   readonly isTrustedToStore: StorageTrust
   /** True for an invited follower of a production cluster. Its replicas never count toward the minimum of a pin. */
   readonly isSupplementary: StorageTrust
+  /** All such followers, whether they are online or not. */
+  readonly supplementary: () => PeerId[]
   /** How this peer regards another one, or itself. */
   readonly trustOf: (peer: PeerId) => PeerTrust
   /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
@@ -84,6 +86,7 @@ export function peerDirectory(
     volunteers: () => [...reportedShares(metrics).keys()],
     isTrusted,
     isTrustedToStore,
+    supplementary: () => facts.current.followers.filter((peer) => !isTrustedToStore(peer)),
     isSupplementary: (peer, pin) => facts.current.followers.includes(peer) && !isTrustedToStore(peer, pin),
     canRebuild: (peer) => peer === peerId || schedulingStates.subscribers().includes(peer),
     nameOf: (peer) => plainLine(peernameOf(metrics, peer, known.down())) || peer,

@@ -1,6 +1,6 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { AddEntry } from '@ipfs-cluster/client'
-import { localEntries } from './local.ts'
+import { isDirectoryPath, localEntries } from './local.ts'
 import type { WalkOptions } from './local.ts'
 import { isWebUrl, webEntries } from './web.ts'
 import type { UploadSource } from './interface.ts'
@@ -25,6 +25,7 @@ export async function collectEntries(
     if (isWebUrl(path)) sources.push(webEntries(path))
     else if (options.noCopy) throw new ExitError('error : nocopy option is only valid for URLs')
     else sources.push(await localEntries(path, options))
+    if (options.snapshot !== undefined && paths.length === 1 && !isWebUrl(path)) await isDirectoryPath(path)
   }
   return concatenate(sources, options)
 }

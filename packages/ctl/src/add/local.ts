@@ -46,6 +46,23 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
   return options.snapshot?.ofRoot(cleaned, stats, entries) ?? entries
 }
 
+/** As in rsync, `link/` and `link/.` name the directory behind a symbolic link. */
+export async function followedPath(path: string): Promise<string> {
+  const stats = /\/\.?$/.test(path) ? await lstat(clean(path)).catch(() => undefined) : undefined
+  return stats?.isSymbolicLink() === true ? realpath(path).catch(() => path) : path
+}
+
+/**
+ * Checks the only argument of a snapshot. One of a symbolic link would look like a backup of its target.
+ *
+ * @throws ExitError if it is neither a file nor a directory
+ */
+export async function isDirectoryPath(path: string): Promise<boolean> {
+  const stats = await lstat(clean(path))
+  if (stats.isDirectory() || stats.isFile()) return stats.isDirectory()
+  throw new ExitError(`error : ${path} is not a file or directory. If it is a symbolic link, add its target.`)
+}
+
 /** True if an entry of a directory below `root` is left out. */
 export function isExcluded(
   { hidden, ignores }: Pick<WalkOptions, 'hidden' | 'ignores'>,

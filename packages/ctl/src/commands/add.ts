@@ -16,6 +16,7 @@ import { plainSource } from '../add/entries.ts'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import type { UploadSource } from '../add/interface.ts'
+import { followedPath } from '../add/local.ts'
 import type { WalkOptions } from '../add/local.ts'
 import { AddReport } from '../add/report.ts'
 import { Snapshot } from '../add/snapshot.ts'
@@ -155,11 +156,16 @@ metadata of the pin are not encrypted.
   static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
 
   async run(): Promise<number> {
-    const { argv: paths, flags: typed, given } = this.input(AddCommand)
+    const { argv, flags: typed, given } = this.input(AddCommand)
     return this.ask(async (client, output) => {
-      if (paths.length === 0) throw new ExitError('error : need at least one path')
+      if (argv.length === 0) throw new ExitError('error : need at least one path')
       const caller = client.hasUserToken ? await client.access.whoami() : undefined
-      const flags = withImplied(typed, given, caller)
+      const flags = withImplied(
+        typed,
+        given,
+        !given.has('encrypt') && (await encryptsByDefault(client, typed.alias, caller))
+      )
+      const paths = flags.archive || flags.encrypt ? await Promise.all(argv.map(followedPath)) : argv
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
       if (params.alias !== undefined) await requireExtended(client, 'deploy to an alias')
@@ -265,15 +271,15 @@ metadata of the pin are not encrypted.
 }
 
 /** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
-function withImplied(typed: Flags, given: ReadonlySet<string>, caller: WhoAmI | undefined): Flags {
+function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolean): Flags {
   const { archive, nocopy, format } = typed
-  const encrypt = given.has('encrypt') ? typed.encrypt : caller?.encrypt === true
+  const encrypt = typed.encrypt || isDefault
   // Ignoring these flags would publish content that the user meant to encrypt.
   if (!encrypt && (given.has('to') || given.has('key-file'))) {
     throw new ExitError('error : --to and --key-file need --encrypt')
   }
   if ((encrypt || archive) && (nocopy || format === 'car')) {
-    const hints = encrypt && !typed.encrypt ? ['Your uploads are encrypted by default. Add --encrypt=false.'] : []
+    const hints = isDefault ? ['Your uploads are encrypted by default. Add --encrypt=false.'] : []
     throw new ExitError(
       `error : ${archive ? '--archive' : '--encrypt'} cannot be combined with --nocopy or "--format car"`,
       1,
@@ -285,6 +291,15 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, caller: WhoAmI | 
     encrypt,
     ...(archive && { recursive: true, hidden: true, 'preserve-mode': true, 'preserve-mtime': true })
   }
+}
+
+/** The setting of the caller. An administrator who imports a directory also gets that of its owner. */
+async function encryptsByDefault(client: ClusterClient, alias: string, caller: WhoAmI | undefined): Promise<boolean> {
+  const owner = /^(\w.*):/.exec(alias)?.[1]
+  if (caller?.encrypt === true || owner === undefined || caller?.permissions.includes('admin:read') === false)
+    return caller?.encrypt === true
+  await requireExtended(client, 'deploy to an alias')
+  return (await client.access.user(owner)).encrypt === true
 }
 
 /** A forgotten flag must not publish the next version of a private directory. */

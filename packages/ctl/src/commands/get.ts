@@ -3,7 +3,7 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { FileInfo } from '@ipfs-cluster/api'
 import { CtlCommand } from '../command.ts'
-import { isEncrypted, peek, SIGNATURE_SIZE } from '../encryption/format.ts'
+import { isAgeFile, isEncrypted, peek } from '../encryption/format.ts'
 import { EXIT } from '../exit-status.ts'
 import { readArchive } from '../get/archive.ts'
 import type { Archive } from '../get/archive.ts'
@@ -43,13 +43,13 @@ download fails, the partial result is removed, except for a large unencrypted
 file: run the command again to resume it.
 
 The command restores stored modes and times, but not owners. For safety, it
-applies your umask, and removes setuid, setgid and sticky bits. It creates
-symbolic links without checking their targets. However, it never writes files
-through a symbolic link, except for a link that you pass as --output.
+applies your umask, removes setuid, setgid and sticky bits, and keeps directories
+writable. It creates symbolic links without checking their targets. However, it
+never writes through a symbolic link, except for one that you pass as --output.
 
 Use a peer and a connection that you trust. The command does not verify that
 the content matches its CID, because it leaves that check to the peer. The
-command also does not limit the download size.
+command also does not limit the download size, or check the part that it resumes.
 
 The command decrypts an age file, an encrypted directory or a path inside it
 with your key. Only you can read the result, unless the directory was added
@@ -116,8 +116,7 @@ download. "ecget" is an alias for this command.
   ): Promise<boolean> {
     const { size, mode, mtime } = info
     if (size < MIN_RESUMABLE || output === STDOUT) return false
-    const head = Buffer.concat(await Array.fromAsync(client.content(path, { length: SIGNATURE_SIZE, signal })))
-    if (isEncrypted({ head: head.toString('latin1') }) && !flags['no-decrypt']) return false
+    if (!flags['no-decrypt'] && (await isAgeFile(client, path, signal))) return false
     return resumeFile(output, name, {
       cid: String(info.cid),
       size,

@@ -10,7 +10,7 @@ const AGE_VERSION_LINE = 'age-encryption.org/v1\n'
 export const MANIFEST_NAME = 'encrypted-manifest.age'
 
 /** Bytes that identify an age file. */
-export const SIGNATURE_SIZE = AGE_VERSION_LINE.length
+const SIGNATURE_SIZE = AGE_VERSION_LINE.length
 
 /** A complete stream whose first bytes are known. */
 export interface PeekedStream extends AsyncIterable<Uint8Array> {
@@ -41,6 +41,17 @@ export function isEncrypted({ head }: Pick<PeekedStream, 'head'>): boolean {
   return head.startsWith(AGE_VERSION_LINE)
 }
 
+/** Reads the first bytes of a path. */
+export async function isAgeFile(client: ClusterClient, path: string, signal?: AbortSignal): Promise<boolean> {
+  let head = ''
+  for await (const bytes of client.content(path, { length: SIGNATURE_SIZE, signal })) {
+    head += Buffer.from(bytes).toString('latin1')
+    // A directory has no ranges.
+    if (head.length > SIGNATURE_SIZE) break
+  }
+  return isEncrypted({ head })
+}
+
 /**
  * True if a directory is encrypted.
  *
@@ -48,9 +59,9 @@ export function isEncrypted({ head }: Pick<PeekedStream, 'head'>): boolean {
  */
 export async function hasManifest(client: ClusterClient, root: string, signal?: AbortSignal): Promise<boolean> {
   try {
-    return (await client.contentStat(`${root}/${MANIFEST_NAME}`, { signal })).type === 'file'
+    return await isAgeFile(client, `${root}/${MANIFEST_NAME}`, signal)
   } catch (error) {
-    if (error instanceof ApiError && [400, 404].includes(error.status)) return false
+    if (error instanceof ApiError && [400, 404, 416].includes(error.status)) return false
     throw error
   }
 }

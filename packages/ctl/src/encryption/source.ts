@@ -1,4 +1,3 @@
-import { lstat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { cidToText, escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
@@ -8,7 +7,7 @@ import { readContent } from '@ipfs-cluster/client'
 import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { IncrementalSource, LocalEntry, StoredEntry, UploadSource } from '../add/interface.ts'
-import { localEntries } from '../add/local.ts'
+import { isDirectoryPath, localEntries } from '../add/local.ts'
 import type { WalkOptions } from '../add/local.ts'
 import { SAMPLE_SIZE } from '../add/survey.ts'
 import { isWebUrl, readUrl } from '../add/web.ts'
@@ -111,12 +110,6 @@ async function readPrevious(
     objects.set(entry.name, { type: 'stored', ...entry })
   }
   return { manifest, objects }
-}
-
-async function isDirectoryPath(path: string): Promise<boolean> {
-  const stats = await lstat(resolve(path))
-  if (stats.isDirectory() || stats.isFile()) return stats.isDirectory()
-  throw new ExitError(`error : ${path} is not a file or directory. If it is a symbolic link, add its target.`)
 }
 
 /** The entries of all arguments below one root. Checks every argument before anything is read. */

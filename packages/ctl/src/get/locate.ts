@@ -35,6 +35,8 @@ export async function locate(
   const root = top?.cid === undefined ? name : cidToText(top.cid)
   if (decrypts && top?.type === 'directory' && (await hasManifest(client, root, signal)))
     return { isEncrypted: true, root, path: steps.join('/') }
+  // A denylist can have the path below the name.
+  if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal })
   const resolved = [root, ...steps].join('/')
   const info = (steps.length === 0 ? top : undefined) ?? (await client.contentStat(resolved, { signal }))
   return { isEncrypted: false, path: resolved, info }

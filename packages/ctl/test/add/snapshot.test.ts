@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -57,4 +57,10 @@ it('fails if the directory itself vanishes', async () => {
 it('applies rules in the format of .gitignore', async () => {
   expect(Object.keys((await read(undefined, ['c/', 'A'])).sizes)).toEqual(['tree/a', 'tree/b'])
   expect(Object.keys((await read(undefined, ['/d', '[ab]', '!b'])).sizes)).toEqual(['tree/b', 'tree/c/d'])
+})
+
+it('refuses a symbolic link in place of the directory', async () => {
+  renameSync(at(''), join(directory, 'moved'))
+  symlinkSync('moved', at(''))
+  await expect(read()).rejects.toThrow('add its target')
 })

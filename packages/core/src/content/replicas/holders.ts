@@ -50,6 +50,8 @@ export interface HoldersInit {
    * @default none
    */
   readonly lost?: ReadonlySet<PeerId>
+  /** Peers whose allocations do not count, by their full and their short IDs. See `PeerDirectory.isSupplementary`. */
+  readonly supplementary?: ReadonlySet<string>
   /** Absent: all peers are trusted. */
   readonly untrusted?: UntrustedHolders | undefined
 }
@@ -65,16 +67,15 @@ export interface UntrustedHolders {
 export class Holders {
   readonly peers: ReadonlyMap<PeerId, HolderState>
   readonly untrusted: UntrustedHolders | undefined
-  readonly #everywhere: readonly PeerId[]
-  readonly #lost: ReadonlySet<PeerId>
+  readonly #init: HoldersInit
   /** Peers that hold some pins that are not allocated to them, or may. */
   readonly #retaining: readonly PeerId[]
 
-  constructor({ peers, everywhere, lost = new Set(), untrusted }: HoldersInit) {
+  constructor(init: HoldersInit) {
+    const { peers, lost = new Set(), untrusted } = init
     this.untrusted = untrusted
     this.peers = lost.size === 0 ? peers : new Map([...peers].filter(([peer]) => !lost.has(peer)))
-    this.#everywhere = everywhere
-    this.#lost = lost
+    this.#init = init
     this.#retaining = [...this.peers]
       .filter(([, state]) => state.node === 'up' && state.retained.size + state.unverified.size > 0)
       .map(([peer]) => peer)
@@ -83,8 +84,7 @@ export class Holders {
   /** The snapshot after the loss of further peers. */
   without(peers: readonly PeerId[]): Holders {
     if (peers.length === 0) return this
-    const lost = this.#lost.union(new Set(peers))
-    return new Holders({ peers: this.peers, everywhere: this.#everywhere, lost, untrusted: this.untrusted })
+    return new Holders({ ...this.#init, lost: new Set([...(this.#init.lost ?? []), ...peers]) })
   }
 
   /**
@@ -95,7 +95,7 @@ export class Holders {
     const peers = new Map(this.peers)
     for (const [peer, state] of peers)
       if (peer !== own && state.node === 'up') peers.set(peer, { ...state, unlisted: size })
-    return new Holders({ peers, everywhere: this.#everywhere, lost: this.#lost, untrusted: this.untrusted })
+    return new Holders({ ...this.#init, peers })
   }
 
   /** The peers whose reports count as evidence. */
@@ -115,7 +115,10 @@ export class Holders {
 
   /** @param key - undefined for a pin that is none of the {@link exceptions} */
   replicasOf(pin: Placement | Pin, key?: string): Replicas {
-    const allocated = isPinnedEverywhere(pin) ? this.#everywhere : [...new Set(pin.allocations)]
+    const { everywhere, supplementary } = this.#init
+    const isCounted = (peer: PeerId): boolean =>
+      supplementary?.has(peer) !== true || ('cid' in pin && this.untrusted?.isTrustedToStore(peer, pin) === true)
+    const allocated = isPinnedEverywhere(pin) ? everywhere : [...new Set(pin.allocations)].filter(isCounted)
     const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
     const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
     const claimed: PeerId[] = []

@@ -5,7 +5,7 @@ import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster
 import type { CID } from 'multiformats/cid'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinKey, pinKey } from '../../state/codec/index.ts'
-import { Ledger } from '../../state/index.ts'
+import { Ledger, shortIdOfPeer } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import { MAX_CHANGES, MAX_KEYS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
@@ -29,6 +29,8 @@ export interface HoldingsWatchComponents {
   livePeers(): readonly PeerId[]
   /** Peers whose replicas of pins for every peer never count, even if they are trusted. */
   volunteers(): readonly PeerId[]
+  /** See `PeerDirectory.supplementary`. @default none */
+  supplementary?: () => readonly PeerId[]
   isTrusted(peer: PeerId): boolean
   isTrustedToStore: StorageTrust
   member(peer: PeerId): HoldingsSource
@@ -314,6 +316,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     return new Holders({
       untrusted: { peers: untrusted, areCounted, isTrustedToStore: this.#components.isTrustedToStore },
       peers: new Map(candidates.map((peer) => [peer, stateOn(peer)])),
+      supplementary: new Set(this.#components.supplementary?.().flatMap((peer) => [peer, shortIdOfPeer(peer)])),
       everywhere: candidates
         .filter((peer) => !volunteers.has(peer))
         .filter((peer) => peer === peerId || (live.has(peer) && this.#components.isTrusted(peer)))

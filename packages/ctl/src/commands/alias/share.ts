@@ -11,7 +11,8 @@ they can also add versions, which count toward your quota. Writers can use --if
 to avoid overwriting each other.
 
 From now on, "add --encrypt" on this machine also encrypts the alias for that
-user. They cannot decrypt earlier versions, so add a new one.
+user. They cannot decrypt earlier versions, so add a new one. A change of
+recipients uploads all files again, which needs quota for their full size.
 `
   static override args = { alias: aliasArg }
   static override flags = { with: memberFlag, write: bool({ summary: 'also let the user add versions' }) }

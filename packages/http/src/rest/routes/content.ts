@@ -180,7 +180,7 @@ async function resolveName(cluster: Cluster, { namespace, name }: NamedPath, sig
     if (cid !== undefined) return cid
     throw new ClusterError(
       'ERR_UNKNOWN_ALIAS',
-      `the alias ${quote(name)} does not exist, or has no replicated version yet`
+      `the alias ${quote(name)} does not exist, or has no ${/@[^:]+$/.test(name) ? 'such version' : 'replicated version yet'}`
     )
   }
   try {
