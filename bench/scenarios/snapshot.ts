@@ -64,12 +64,11 @@ class Client {
     for (let i = 0; i < 3; i++) await stack.add()
     await stack.cluster.settled()
     using link = await Link.open(stack.cluster.at(0).restPort, CLIENT_RATE)
+    if (isMultipart) link.onRequest = hideIncrementalUploads
     const traffic = async (): Promise<number> => link.bytes.up + link.bytes.down + (await stack.bytesBetweenHosts())
     for (const name of names) {
       this.#change()
       const [before, sent, start] = [await traffic(), link.bytes.up, performance.now()]
-      // The refusal of its first request makes the client fall back.
-      if (isMultipart) link.refuseNext()
       const { stdout, peak } = await this.ctl('--host', link.host, 'add', '-r', '-H', '-Q', ...flags, this.#tree)
       for (const peer of stack.cluster.peers) await untilPinned(peer, stdout.trim())
       this.#report(name, start, link.bytes.up - sent, peak)
@@ -111,6 +110,11 @@ class Client {
     if (code !== 0) throw new Error(`${program} exited with ${code}: ${stdout}${stderr}`)
     return { stdout, peak: Number(stderr.trim().split('\n').at(-1)) / 1024 }
   }
+}
+
+/** The peer then responds like a Go peer, and the client falls back. */
+function hideIncrementalUploads(chunk: Buffer): void {
+  if (chunk.toString('latin1', 0, 17) === 'POST /add/missing') chunk.write('POST /add/unknown')
 }
 
 function filesBelow(directory: string): { path: string; size: number }[] {

@@ -9,11 +9,12 @@ const BURST = 50
 /** A TCP relay between a client and a port on loopback, which counts bytes, and can be slow or stall. */
 export class Link implements Disposable {
   readonly bytes = { up: 0, down: 0 }
+  /** Can change the bytes of the client in place. */
+  onRequest: (chunk: Buffer) => void = () => {}
   readonly #sockets = new Set<Socket>()
   readonly #server = createServer((client) => this.#relay(client))
   readonly #target: number
   readonly #rate: number
-  #refusesNext = false
   /** When each direction has passed its bytes so far, on the clock `performance.now()`. */
   readonly #busyUntil = { up: 0, down: 0 }
   #stall:
@@ -48,11 +49,6 @@ export class Link implements Disposable {
     return { up: this.bytes.up - up, down: this.bytes.down - down }
   }
 
-  /** Answers the next connection with the status 404, as a Go peer answers an unknown route. */
-  refuseNext(): void {
-    this.#refusesNext = true
-  }
-
   /** Drops all connections, with the bytes in their buffers. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy()
@@ -64,11 +60,6 @@ export class Link implements Disposable {
   }
 
   #relay(client: Socket): void {
-    if (this.#refusesNext) {
-      this.#refusesNext = false
-      client.resume().end('HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n')
-      return
-    }
     const server = connect(this.#target, '127.0.0.1')
     void this.#forward(client, server, 'up')
     void this.#forward(server, client, 'down')
@@ -82,6 +73,7 @@ export class Link implements Disposable {
         const stall = this.#stall
         if (stall?.direction === direction && this.bytes[direction] >= stall.after)
           await (stall.resume ??= Promise.resolve(stall.action()))
+        if (direction === 'up') this.onRequest(chunk)
         this.bytes[direction] += chunk.length
         const now = performance.now()
         const end = (this.#busyUntil[direction] =
