@@ -5,6 +5,7 @@ import { root } from './project.ts'
 
 const RESULTS = 'bench/results/go.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
+const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
 
 /** A row of the file that `npm run bench -- --json` writes. */
 interface Row {
@@ -107,6 +108,28 @@ function contentTable(): string {
   ].join('\n')
 }
 
+const snapshot = JSON.parse(readFileSync(join(root, SNAPSHOT_RESULTS), 'utf8')) as { rows: Row[] }
+
+function snapshotFigure(name: string, side: 'ours' | 'theirs' = 'ours'): string {
+  const row = snapshot.rows.find(({ ours }) => ours.name === name)
+  return `${format(row?.[side]?.value ?? NaN)} ${row?.ours.unit ?? ''}`
+}
+
+function snapshotTable(): string {
+  const line = (label: string, step: string, side?: 'theirs'): string => {
+    const names = ['first', 'second'].flatMap((run) => [`${run} ${step}`, `${run} ${step}: sent by the client`])
+    return `| ${[label, ...names.map((name) => snapshotFigure(name, side))].join(' | ')} |`
+  }
+  return [
+    '| Client | First run | Sent | Second run | Sent |',
+    '|---|--:|--:|--:|--:|',
+    line('This project', 'add'),
+    line('This project, with `--encrypt`', 'encrypted add'),
+    line('Go and Kubo', 'add', 'theirs'),
+    line('restic, to one local repository', 'restic backup')
+  ].join('\n')
+}
+
 export function performancePage(): string {
   return `# Performance
 
@@ -146,6 +169,16 @@ on, and no node announced content. A TCP relay between the nodes added the 80 ms
 Small adds are slower because each takes three HTTP calls on every holder, which cost more in Node.js than in Go. A large pin is
 slower because the source hashes each block for every replica. Two Node.js processes take about 250 MiB even when idle.
 
+## Snapshots
+
+A client at 100 Mbit/s adds a tree of ${snapshotFigure('tree')} in ${snapshotFigure('tree: files')} with three replicas, and again after one small file has
+changed. The figures are from a single run.
+
+${snapshotTable()}
+
+restic compresses, keeps one replica, and skips files by their size and time. \`ipfs-cluster-ctl\` reads and hashes every file, and the
+holders check the whole tree.
+
 ## Targets
 
 The first two tables have the only performance targets. [Decision 29](decisions/0029-dependency-policy.md) explains when speed justifies our own
@@ -164,6 +197,7 @@ npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
 npm run bench -- --against DIR --json ${CONTENT_RESULTS} \\
   --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
   --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms content
+npm run bench -- --against DIR --json ${SNAPSHOT_RESULTS} snapshot
 npm run docs
 \`\`\`
 
