@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { truncate, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readableSize } from '@ipfs-cluster/api'
 import { clusterClient, endpointOf } from '@ipfs-cluster/client'
@@ -20,12 +20,13 @@ function clientOf(peer: Peer, username = 'root', password = 'secret'): ClusterCl
   return clusterClient({ auth: { username, password } })({ transport })
 }
 
+function* distinctChunks(bytes: number): Generator<Uint8Array> {
+  for (let left = bytes; left > 0; left -= CHUNK_SIZE) yield Buffer.alloc(Math.min(left, CHUNK_SIZE), randomBytes(16))
+}
+
 async function add(client: ClusterClient, bytes: number, noPin = false): Promise<CID> {
-  async function* content(): AsyncGenerator<Uint8Array> {
-    for (let left = bytes; left > 0; left -= CHUNK_SIZE) yield Buffer.alloc(Math.min(left, CHUNK_SIZE), randomBytes(16))
-  }
   const outputs = await Array.fromAsync(
-    client.add([{ type: 'file', name: 'file', content: content() }], { local: true, noPin })
+    client.add([{ type: 'file', name: 'file', content: distinctChunks(bytes) }], { local: true, noPin })
   )
   return outputs.at(-1)!.cid!
 }
@@ -59,8 +60,8 @@ export function quotaSuite(maxBytes: number): void {
   it('cuts off an add of twice the quota, and ctl prints the reason', async () => {
     const { token } = await addUser('large')
     const path = join(cluster.at(0).directory, 'upload')
-    await writeFile(path, '')
-    await truncate(path, 2 * maxBytes)
+    // A repeated block would be sent and charged once.
+    await writeFile(path, distinctChunks(2 * maxBytes))
     const { code, stdout, stderr } = await cluster
       .at(0)
       .ctl('--force-http', '--basic-auth', `large:${token}`, 'add', '--local', path)
