@@ -43,7 +43,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const { run, usage, client } = await addUser('ann', { maxBytes: 1.5 * size })
     const add = '$CTL add --archive --alias home --keep 30 --wait -Q home'
     await run(
-      `mkdir home; for i in $(seq 40); do head -c ${Math.floor(size / 40)} /dev/urandom > home/$i; done; ${add}`
+      `mkdir home; for i in $(seq 40); do head -c ${Math.floor(size / 40)} /dev/urandom > home/$i; done; mkdir home/d; cp home/1 home/d; ${add}`
     )
     for (let night = 2; night <= 32; night++)
       expect((await link.count(() => run(`echo ${night} > home/notes; ${add}`))).up).toBeLessThan(0.02 * size)

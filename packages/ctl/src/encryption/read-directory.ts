@@ -1,3 +1,4 @@
+import { basename } from 'node:path'
 import { Time } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -5,6 +6,7 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { pMapIterable } from 'p-map'
+import { readArchive } from '../get/archive.ts'
 import type { Archive, ArchiveEntry } from '../get/archive.ts'
 import { decrypt } from './cipher.ts'
 import { requireKeyFile } from './key-file.ts'
@@ -16,6 +18,9 @@ import { EXIT } from '../exit-status.ts'
 
 /** Files of up to this many bytes are downloaded ahead, several at a time. */
 const READ_AHEAD = { size: 1 << 20, files: 8 }
+
+/** Entries from which a whole directory is downloaded as one archive. A request for each file takes longer than the file. */
+const MIN_BULK_ENTRIES = 32
 
 /** The last second of the year 9999. */
 const MAX_SECONDS = 253_402_300_799
@@ -79,18 +84,28 @@ export class EncryptedPath {
   archive(track: (bytes: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>): Archive {
     const isPrivate = ((this.#entries[0]?.mode ?? 0) & 0o077) === 0
     const root = { ...this.#entry, mode: this.#entry.mode & (isPrivate ? 0o700 : 0o777) }
-    const tracked = (entry: ManifestEntry): ArchiveEntry => ({
+    const open: Open = (entry, ciphertext) => ({
       header: this.#headerOf(entry),
-      body: track(this.#read(entry))
+      body: track(this.#read(entry, ciphertext))
     })
-    const read = async (entry: ManifestEntry): Promise<ArchiveEntry> => {
-      const { header, body } = tracked(entry)
-      return { header, body: entry.size > READ_AHEAD.size ? body : readContent(await Array.fromAsync(body)) }
+    const all = this.#descendants()
+    const isBulk = this.#entry === this.#entries[0] && all.length >= MIN_BULK_ENTRIES
+    return { root: open(root), descendants: isBulk ? this.#inOneDownload(all, open) : oneByOne(all, open) }
+  }
+
+  /** The age files arrive in the order of their random names, so the directories come first. */
+  async *#inOneDownload(entries: readonly ManifestEntry[], open: Open): AsyncGenerator<ArchiveEntry, void, void> {
+    const { root, signal } = this.#init
+    const byObject = Map.groupBy(entries, ({ content }) => content?.object)
+    for (const entry of byObject.get(undefined)?.splice(0) ?? []) yield open(entry)
+    const { descendants } = await readArchive(this.#client.contentArchive(root, { signal }))
+    for await (const { header, body } of descendants) {
+      const entry = byObject.get(basename(header.name))?.shift()
+      if (entry !== undefined) yield open(entry, body)
+      else for await (const _ of body);
     }
-    return {
-      root: tracked(root),
-      descendants: pMapIterable(this.#descendants(), read, { concurrency: READ_AHEAD.files })
-    }
+    // Further files with the same content, and any whose age file is missing.
+    yield* oneByOne([...byObject.values()].flat(), open)
   }
 
   #descendants(): ManifestEntry[] {
@@ -103,13 +118,15 @@ export class EncryptedPath {
   }
 
   /** The names of the age files are not authenticated, so only the hash ties one to its entry. */
-  async *#read({ path, size, content }: ManifestEntry): AsyncGenerator<Uint8Array, void, void> {
+  async *#read(
+    { path, size, content }: ManifestEntry,
+    ciphertext?: AsyncIterable<Uint8Array>
+  ): AsyncGenerator<Uint8Array, void, void> {
     if (content === undefined) return
     const { root, signal } = this.#init
+    const file = ciphertext ?? this.#client.content(`${root}/${content.object}`, { signal })
     const digest = new Digest()
-    for await (const chunk of digest.of(
-      decrypt(this.#client.content(`${root}/${content.object}`, { signal }), this.#keyFile)
-    )) {
+    for await (const chunk of digest.of(decrypt(file, this.#keyFile))) {
       if (digest.size > size) break
       yield chunk
     }
@@ -118,6 +135,17 @@ export class EncryptedPath {
         `error decrypting: ${JSON.stringify(path)} does not match the manifest. Try an earlier version.`
       )
   }
+}
+
+/** Without `ciphertext`, the body downloads its age file. */
+type Open = (entry: ManifestEntry, ciphertext?: AsyncIterable<Uint8Array>) => ArchiveEntry
+
+function oneByOne(entries: readonly ManifestEntry[], open: Open): AsyncIterable<ArchiveEntry> {
+  const read = async (entry: ManifestEntry): Promise<ArchiveEntry> => {
+    const { header, body } = open(entry)
+    return { header, body: entry.size > READ_AHEAD.size ? body : readContent(await Array.fromAsync(body)) }
+  }
+  return pMapIterable(entries, read, { concurrency: READ_AHEAD.files })
 }
 
 function infoOf({ path, type, size, mode, mtime, target = '' }: ManifestEntry): FileInfo {
