@@ -62,6 +62,8 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
         using directory = temporaryDirectory()
         let [received, peak] = [0, Infinity]
         await using server = await serve(async (request, response) => {
+          // Like a Go peer, which gets a multipart upload.
+          if (request.url?.startsWith('/add/missing') === true) return void response.writeHead(404).end()
           response.write(`${JSON.stringify(ADDED)}\n`)
           await add.waitFor(/added/)
           for await (const chunk of request) received += (chunk as Buffer).length
