@@ -99,6 +99,11 @@ it('unpins every form of a CID, fails its requests, and allows it again after th
   expect((await user.rest(`POST /pins/${cid}`)).status).toBe(200)
 })
 
+it('refuses to deny the empty directory', async () => {
+  const result = await served.root.rest('PUT /denylist/QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn')
+  expect([result.status, result.text]).toEqual([400, expect.stringContaining('unrelated content')])
+})
+
 it('applies the paths and names of a .deny file, and reports its malformed lines', async () => {
   const user = await served.user()
   const root = await add(user, 'behind a path', 'wrap-with-directory=true')

@@ -6,6 +6,7 @@ import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DenyFile } from './deny-file.ts'
+import { EMPTY_BLOCKS, isEmptyBlock } from './empty-blocks.ts'
 import type { Denylist, DenylistFilesInit } from './interface.ts'
 import { normalizePath, rootOfCid, rootOfMultihash, rootOfName } from './subject.ts'
 import type { Root } from './subject.ts'
@@ -63,16 +64,16 @@ export class DenylistFiles implements Denylist, Startable {
   }
 
   denies(cid: CID, path = ''): boolean {
-    return this.size > 0 && this.#denies(rootOfCid(cid), normalizePath(path))
+    return this.size > 0 && this.#denies(rootOfCid(cid), normalizePath(path)) && !isEmptyBlock(cid.multihash.bytes)
   }
 
   deniesMultihash(multihash: Uint8Array): boolean {
-    return this.size > 0 && this.#denies(rootOfMultihash(multihash), '')
+    return this.size > 0 && this.#denies(rootOfMultihash(multihash), '') && !isEmptyBlock(multihash)
   }
 
   /** Like {@link deniesMultihash}, without the independent file. */
   deniesLocally(multihash: Uint8Array): boolean {
-    return this.#files.size > 0 && this.#filesDeny(rootOfMultihash(multihash), '')
+    return this.#files.size > 0 && this.#filesDeny(rootOfMultihash(multihash), '') && !isEmptyBlock(multihash)
   }
 
   deniesName(name: string, path = ''): boolean {
@@ -108,7 +109,13 @@ export class DenylistFiles implements Denylist, Startable {
     this.#files = files
     for (const problem of problems) if (!this.#problems.includes(problem)) onProblem?.(problem)
     this.#problems = problems
-    if (isChanged) onChange?.()
+    if (!isChanged) return
+    for (const cid of EMPTY_BLOCKS.filter((each) => this.#filesDeny(rootOfCid(each), ''))) {
+      this.#init.onIgnored?.(
+        `ignoring the denylist rule for ${cid.toString()}: unrelated content shares this empty block`
+      )
+    }
+    onChange?.()
   }
 
   async #findFiles(): Promise<{ paths: string[]; problems: string[] }> {

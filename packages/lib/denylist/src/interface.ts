@@ -26,6 +26,8 @@ export interface DenylistFilesInit {
   interval?: number
   /** Receives each problem when it appears or changes. */
   onProblem?: (problem: string) => void
+  /** Receives a message for each rule that names a well-known empty block, after the rules have changed. */
+  onIgnored?: (message: string) => void
   /** Called after the rules have changed. */
   onChange?: () => void
 }

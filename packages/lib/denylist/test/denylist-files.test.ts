@@ -1,9 +1,10 @@
 import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { CID } from 'multiformats/cid'
 import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 import { until } from '../../runtime/test/helpers/until.ts'
-import { denylistDirectories, DenylistFiles, formatHeader } from '../src/index.ts'
+import { denylistDirectories, DenylistFiles, formatHeader, formatRule } from '../src/index.ts'
 
 let directory: string
 let lists: DenylistFiles
@@ -36,6 +37,17 @@ it('lets later files and directories override earlier ones', async () => {
   await lists.start()
   expect([denied(), lists.problems]).toEqual(['a,c', []])
   expect(lists.deniesName('a', 'any/path')).toBe(true)
+})
+
+it.each([false, true])('ignores and reports a rule for an empty block (hashed: %s)', async (hashed) => {
+  const empty = CID.parse('QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn')
+  const ignored: string[] = []
+  lists = new DenylistFiles({ directories: [at('etc')], onIgnored: (message) => ignored.push(message) })
+  await put('etc/1.deny', formatRule(empty.toV1(), { hashed }))
+  await lists.start()
+  const { bytes } = empty.multihash
+  expect([lists.denies(empty), lists.deniesMultihash(bytes), lists.deniesLocally(bytes)]).toEqual([false, false, false])
+  expect([ignored, lists.problems]).toEqual([[expect.stringContaining(empty.toString())], []])
 })
 
 it('applies no negation between the independent file and the others', async () => {

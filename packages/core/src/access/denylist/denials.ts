@@ -1,7 +1,14 @@
 import { cidToText, ClusterError, splitIpfsPath, Time, tryParseCid } from '@ipfs-cluster/api'
 import type { Denial } from '@ipfs-cluster/api'
 import { DAG_PB } from '@ipfs-cluster/dag'
-import { COMMON_CODECS, DeniedError, DenylistFiles, formatHeader, formatRule } from '@ipfs-cluster/denylist'
+import {
+  COMMON_CODECS,
+  DeniedError,
+  DenylistFiles,
+  formatHeader,
+  formatRule,
+  isEmptyBlock
+} from '@ipfs-cluster/denylist'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
@@ -28,6 +35,7 @@ export class Denials implements Startable {
     this.#files = new DenylistFiles({
       directories,
       onProblem: (problem) => log.error(problem),
+      onIgnored: (message) => log.warn(message),
       onChange: () => log.info(`loaded the denylist files (rules: ${this.#files.size})`)
     })
     this.#mirror = mirror === undefined ? undefined : new Mirror({ records, log }, mirror)
@@ -96,6 +104,11 @@ export class Denials implements Startable {
       throw new ClusterError('ERR_BAD_REQUEST', `the reason has more than ${MAX_REASON_LENGTH} characters. Shorten it`)
     if (cid.multihash.size > MAX_DIGEST_BYTES)
       throw new ClusterError('ERR_BAD_REQUEST', `the digest has more than ${MAX_DIGEST_BYTES} bytes. Check the CID`)
+    if (isEmptyBlock(cid.multihash.bytes))
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        `cannot deny ${cidToText(cid)}: it is an empty block, which unrelated content shares. Check the CID`
+      )
     const id = denialId(cid)
     const existing = (await this.#records.get(DENIALS, id)) ?? { cid, reason: '', created: Time.now() }
     const denial = { ...existing, reason: reason ?? existing.reason }
