@@ -1,33 +1,47 @@
 import { Resolver } from 'node:dns/promises'
 import type { AbortOptions } from '@libp2p/interface'
+import { parsePath } from '@ipfs-cluster/dag/read'
 import { codeOf, messageOf } from '../errors.ts'
 import { NameError } from './errors.ts'
 
 /** Reads the TXT records of a domain; none if it does not exist. */
 export type ResolveTxt = (domain: string, options: AbortOptions) => Promise<string[]>
 
-const DNSLINK = /^dnslink=(\/(?:ipfs|ipns)\/[^/]+(?:\/.*)?)$/
-
 /**
- * Resolves a domain by its [DNSLink](https://dnslink.dev/), a TXT record of `_dnslink.DOMAIN` or of the domain itself.
+ * Resolves a domain by its [DNSLink](https://dnslink.dev/), a TXT record of `_dnslink.DOMAIN`.
  *
- * @throws NameError with Kubo's message if there is none
+ * @throws NameError with Kubo's message if there is none, or more than one
  */
 export async function resolveDnslink(
   domain: string,
   resolveTxt: ResolveTxt,
   options: AbortOptions = {}
 ): Promise<string> {
-  const name = domain.replace(/\.$/, '')
-  for (const candidate of [`_dnslink.${name}`, name]) {
-    const records = await resolveTxt(candidate, options)
-    const path = records.map((record) => DNSLINK.exec(record)?.[1]).find((found) => found !== undefined)
-    if (path !== undefined) return path
+  const name = `_dnslink.${domain.replace(/\.$/, '')}`
+  const [path, ...others] = (await resolveTxt(name, options)).flatMap(parseRecord)
+  const failure = `DNSLink lookup for "${name}." failed: could not resolve name: DNSLink lookup`
+  if (path === undefined)
+    throw new NameError('missing', `${failure} could not find a TXT record (https://docs.ipfs.tech/concepts/dnslink/)`)
+  // DNS returns records in any order, so the name would alternate between them.
+  if (others.length > 0)
+    throw new NameError(
+      'failed',
+      `${failure} returned more than one IPFS content path. Remove the duplicate TXT records`
+    )
+  return path
+}
+
+/** As in Kubo, `dnslink=` and `/ipfs/` are optional. @returns no path for an unrelated or malformed record */
+function parseRecord(record: string): string[] {
+  const value = record.replace(/^dnslink=/, '')
+  if (/^\/ipns\/[^/]/.test(value)) return [value]
+  const path = value.includes('/') ? value : `/ipfs/${value}`
+  try {
+    parsePath(path)
+    return path.startsWith('/ipfs/') ? [path] : []
+  } catch {
+    return []
   }
-  throw new NameError(
-    'missing',
-    `could not resolve name: ${JSON.stringify(domain)} is missing a DNSLink record (https://docs.ipfs.tech/concepts/dnslink/)`
-  )
 }
 
 /** Codes of DNS errors that mean that there are no records. */

@@ -30,8 +30,8 @@ describe('names', () => {
     const names = namesOf(
       {
         '_dnslink.a.example': ['something else', `dnslink=/ipfs/${CID}/in`],
-        'b.example': ['dnslink=/ipns/a.example/deeper/'],
-        'c.example': [`dnslink=/ipns/${KEY}`]
+        '_dnslink.b.example': ['dnslink=/ipns/a.example/deeper/'],
+        '_dnslink.c.example': [`dnslink=/ipns/${KEY}`]
       },
       { [KEY]: '/ipns/b.example' }
     )
@@ -41,15 +41,26 @@ describe('names', () => {
     expect(await names.resolve(`/ipfs/${CID}/a`)).toBe(`/ipfs/${CID}/a`)
   })
 
-  it('prefer the record of _dnslink', async () => {
-    const names = namesOf({ '_dnslink.a.b': [`dnslink=/ipfs/${CID}`], 'a.b': ['dnslink=/ipns/elsewhere.example'] })
+  it('have exactly one valid record, which is below _dnslink', async () => {
+    const record = `dnslink=/ipfs/${CID}`
+    const names = namesOf({
+      '_dnslink.a.b': ['dnslink=/ipfs/TODO', record],
+      '_dnslink.c.d': [record, 'dnslink=/ipns/a.b'],
+      'e.f': [record]
+    })
     expect(await names.resolve('/ipns/a.b.')).toBe(`/ipfs/${CID}`)
+    await expect(names.resolve('/ipns/c.d')).rejects.toThrow('Remove the duplicate TXT records')
+    await expect(names.resolve('/ipns/e.f')).rejects.toMatchObject({ reason: 'missing' })
   })
 
   it('fail without a record, and on loops', async () => {
-    const names = namesOf({ 'a.b': ['dnslink=/ipns/b.a'], 'b.a': ['dnslink=/ipns/a.b'], 'c.d': ['dnslink=http://a'] })
+    const names = namesOf({
+      '_dnslink.a.b': ['dnslink=/ipns/b.a'],
+      '_dnslink.b.a': ['dnslink=/ipns/a.b'],
+      '_dnslink.c.d': ['dnslink=http://a']
+    })
     await expect(names.resolve('/ipns/a.b')).rejects.toThrow('recursion limit exceeded')
-    await expect(names.resolve('/ipns/c.d')).rejects.toThrow('"c.d" is missing a DNSLink record')
+    await expect(names.resolve('/ipns/c.d')).rejects.toThrow('could not find a TXT record')
     const aborted = { signal: AbortSignal.abort(new Error('the client has disconnected')) }
     await expect(names.resolve('/ipns/a.b', aborted)).rejects.toThrow('the client has disconnected')
   })
@@ -65,7 +76,7 @@ describe('the name cache', () => {
     await names.resolve('/ipns/a.b')
     expect(resolveTxt).toHaveBeenCalledTimes(2)
     for (let i = 0; i < 3; i++) await expect(names.get('c.d')).rejects.toMatchObject({ reason: 'missing' })
-    expect(resolveTxt).toHaveBeenCalledTimes(4)
+    expect(resolveTxt).toHaveBeenCalledTimes(3)
   })
 
   it('limits the number of running lookups', async () => {
@@ -147,7 +158,7 @@ describe('a node with the profile online', () => {
     const missing = await fetch(`${gateway}/ipns/other.example`)
     expect([missing.status, await missing.text()]).toEqual([
       404,
-      expect.stringContaining('is missing a DNSLink record')
+      expect.stringContaining('could not find a TXT record')
     ])
     const path = { Path: `/ipfs/${cid.toString()}` }
     expect(await (await post('resolve?arg=/ipns/hello.example')).json()).toEqual(path)
