@@ -165,6 +165,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   if (bucket === undefined) scrubber.start()
   watermark.start()
   watchRestore({ ...init, log }, { repo, store, pins, bucket }, cleanups)
+  const provider = { id: identity.peerId, addresses: init.announce ?? [] }
   return {
     repo,
     identity,
@@ -173,7 +174,11 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     pins,
     pinLookup: new PinLookup({ pins, blocks }),
     leases,
-    hosting: new Hosting({ blocks, pins, swarm, log }, init.gateway ?? repo.config.Addresses.Gateway, init.hosting),
+    hosting: new Hosting(
+      { blocks, pins, swarm, denylist, provider, log },
+      init.gateway ?? repo.config.Addresses.Gateway,
+      init.hosting
+    ),
     collector,
     bucket,
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),

@@ -169,7 +169,7 @@ async function fileReply(
   return bytesReply({
     status: range === undefined ? 200 : 206,
     headers: [...headers, 'Accept-Ranges', 'bytes', ...part],
-    contentType: contentType(shownAs, await readStart(opening, node, { signal, memory })),
+    contentType: await contentType(shownAs, await readStart(opening, node, { signal, memory }), size),
     bytes: await withFirstChunk(readFile(blocks, node, { signal, memory, offset: first, length }), request),
     length
   })

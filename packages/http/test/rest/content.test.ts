@@ -72,7 +72,7 @@ describe('GET /content', () => {
   it('sends a file with its content type, sandboxed', async () => {
     const response = await get(`${root}/page.html`)
     expect(response).toMatchObject({ status: 200, body: PAGE, framing: 'content-length' })
-    expect(header(response, 'Content-Type')).toBe('text/html; charset=utf-8')
+    expect(header(response, 'Content-Type')).toBe('text/html')
     expect(header(response, 'Content-Security-Policy')).toBe('sandbox')
     expect(header(response, 'X-Content-Type-Options')).toBe('nosniff')
     expect(await get(`${root}/none`)).toMatchObject({ status: 200, body: '' })

@@ -1,8 +1,8 @@
+import { isUtf8 } from 'node:buffer'
+import { fileTypeFromBuffer } from 'file-type'
 import mime from 'mime'
 
-const TEXT = '; charset=utf-8'
-/** Bytes that decide the content type of a file without a known extension. */
-const SNIFF_SIZE = 512
+const UNKNOWN = 'application/octet-stream'
 
 /** Content types by file name extension, where `mime` has none or a less common one. */
 const OVERRIDES: ReadonlyMap<string, string> = new Map([
@@ -12,44 +12,75 @@ const OVERRIDES: ReadonlyMap<string, string> = new Map([
   ['xml', 'text/xml']
 ])
 
-/** Signatures of file formats, in hexadecimal, with their content types. */
-const MAGIC: [string, string][] = [
-  ['89504e470d0a1a0a', 'image/png'],
-  ['ffd8ff', 'image/jpeg'],
-  ['47494638', 'image/gif'],
-  ['25504446', 'application/pdf'],
-  ['504b0304', 'application/zip'],
-  ['1f8b08', 'application/gzip'],
-  ['0061736d', 'application/wasm']
+/** Kubo's names of formats that `file-type` names differently. Browsers play media only under the names that they know. */
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ['application/rtf', 'text/rtf'],
+  ['audio/ogg; codecs=opus', 'audio/ogg'],
+  ['video/matroska', 'video/x-matroska'],
+  ['video/vnd.avi', 'video/x-msvideo']
+])
+
+/** Detected formats that can start as text. Prose matches the short signatures of others by chance, such as `BM`. */
+const TEXTUAL = /^text\/|^application\/(pdf|postscript|eps|rtf)$/
+
+/** Control characters that text does not have (https://mimesniff.spec.whatwg.org/#binary-data-byte). */
+const BINARY = /[\u0000-\u0008\u000b\u000e-\u001a\u001c-\u001f]/
+
+/** Text formats, which `file-type` does not cover, by their start after white space and comments. The first match applies. */
+const TEXT_FORMATS: readonly (readonly [RegExp, string])[] = [
+  [/^<svg\s[^>]*xmlns\s*=\s*["']http:\/\/www\.w3\.org\/2000\/svg["']/, 'image/svg+xml'],
+  [/^<\?xml.*(<!doctype\s+html|<html\s)/is, 'application/xhtml+xml'],
+  [/^<(\?xml|!DOCTYPE svg).*<svg[\s>]/s, 'image/svg+xml'],
+  [/^<\?xml.*<rss[\s>]/s, 'application/rss+xml'],
+  [/^<\?xml.*<feed\s[^>]*www\.w3\.org\/2005\/Atom/s, 'application/atom+xml'],
+  [/^<\?xml\s/i, 'text/xml'],
+  // https://mimesniff.spec.whatwg.org/#rules-for-identifying-an-unknown-mime-type
+  [/^<(!doctype html|html|head|script|iframe|h1|div|font|table|a|style|title|b|body|br|p)[\s>]/i, 'text/html'],
+  [/^#EXTM3U\s/, 'application/vnd.apple.mpegurl']
 ]
 
-/** Content type of a file, from the extension of its name or, if that is unknown, its first bytes. */
-export function contentType(name: string, start: Uint8Array): string {
-  return typeByName(name) ?? sniff(start)
+/**
+ * Content type of a file, from the extension of its name or, if that is unknown, its first bytes.
+ *
+ * @param size - bytes of the whole file
+ */
+export async function contentType(name: string, start: Uint8Array, size: number): Promise<string> {
+  return typeByName(name) ?? sniff(start, start.length === size)
 }
 
 /** Content type of a file, undefined if the extension of its name is unknown. */
 export function typeByName(name: string): string | undefined {
   const extension = /\.([a-z0-9]+)$/i.exec(name)?.[1]?.toLowerCase() ?? ''
   const type = OVERRIDES.get(extension) ?? mime.getType(extension)
-  if (type === null) return undefined
-  return type.startsWith('text/') ? type + TEXT : type
+  return type === null ? undefined : withCharset(type, 'utf-8')
 }
 
-function sniff(start: Uint8Array): string {
-  const head = Buffer.from(start.buffer, start.byteOffset, Math.min(start.byteLength, SNIFF_SIZE))
-  const hex = head.toString('hex')
-  const magic = MAGIC.find(([prefix]) => hex.startsWith(prefix))
-  if (magic !== undefined) return magic[1]
+async function sniff(start: Uint8Array, isComplete: boolean): Promise<string> {
+  const charset = charsetOf(start, isComplete)
+  const text = new TextDecoder(charset).decode(start)
+  // A malformed container is still a file to download.
+  const detected = (await fileTypeFromBuffer(start).catch(() => undefined))?.mime ?? UNKNOWN
+  if (BINARY.test(text) || TEXTUAL.test(detected)) return SYNONYMS.get(detected) ?? detected
+  if (isJson(text, isComplete)) return 'application/json'
+  const body = text.replace(/^(\s|<!--.*?-->)*/s, '')
+  return withCharset(TEXT_FORMATS.find(([pattern]) => pattern.test(body))?.[1] ?? 'text/plain', charset)
+}
+
+function charsetOf(start: Uint8Array, isComplete: boolean): string {
+  if (start[0] === 0xff && start[1] === 0xfe) return 'utf-16le'
+  if (start[0] === 0xfe && start[1] === 0xff) return 'utf-16be'
   // The last character may be incomplete.
-  const text = head.toString('utf8').replace(/\ufffd{1,3}$/, '')
-  if (/[\u0000-\u0008\u000b\u000e-\u001a\ufffd]/.test(text)) return 'application/octet-stream'
-  if (isJson(text, head.length < SNIFF_SIZE)) return 'application/json'
-  return /^\s*<(!doctype html|html|head|body)/i.test(text) ? `text/html${TEXT}` : `text/plain${TEXT}`
+  const ends = isComplete ? [0] : [0, 1, 2, 3]
+  return ends.some((cut) => isUtf8(start.subarray(0, start.length - cut))) ? 'utf-8' : 'iso-8859-1'
+}
+
+/** HTML gets none, because the header would override the `<meta charset>` of the page. */
+function withCharset(type: string, charset: string): string {
+  return type.startsWith('text/') && type !== 'text/html' ? `${type}; charset=${charset}` : type
 }
 
 function isJson(text: string, isComplete: boolean): boolean {
-  if (!isComplete) return /^[\s[]*\{\s*"[^"]*"\s*:/.test(text)
+  if (!isComplete) return /^[\s[]*\{\s*"[^"]*"\s*:|^\s*\[[\s[]*("[^"]*"|-?[\d.]+)\s*,/.test(text)
   try {
     return /^\s*[[{]/.test(text) && JSON.parse(text) !== undefined
   } catch {

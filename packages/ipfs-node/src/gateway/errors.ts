@@ -11,3 +11,10 @@ export class GatewayError extends Error {
     this.headers = options.headers ?? {}
   }
 }
+
+/** The operator does not publish the content. To a client, that is the same as content that is not stored. */
+export class NotServedError extends GatewayError {
+  constructor(problem: string) {
+    super(404, `${problem}: this gateway serves only pinned content`)
+  }
+}

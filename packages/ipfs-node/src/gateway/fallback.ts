@@ -1,9 +1,8 @@
-import { text } from 'node:stream/consumers'
-import { readFile } from '@ipfs-cluster/dag/read'
+import { readRedirects, REDIRECTS_FILE } from '@ipfs-cluster/dag/read'
+import type { RedirectRule } from '@ipfs-cluster/dag/read'
 import { LRUCache } from 'lru-cache'
 import type { Content } from './content.ts'
-import { applyRules, invalidRedirects, isRedirect, MAX_REDIRECTS_SIZE, parseRedirects } from './redirects.ts'
-import type { Rule } from './redirects.ts'
+import { applyRules, isRedirect } from './redirects.ts'
 import { redirect } from './reply.ts'
 import type { Reply } from './reply.ts'
 import { decodePath } from './request.ts'
@@ -11,7 +10,7 @@ import type { GatewayRequest } from './request.ts'
 import { nodeOf, unixfsReply } from './unixfs.ts'
 
 /** Rules by the CID of their file. A single-page application needs them for each page. */
-const parsed = new LRUCache<string, Rule[]>({ max: 16 })
+const parsed = new LRUCache<string, RedirectRule[]>({ max: 16 })
 
 /**
  * Reply that the `_redirects` file of a site defines for a path that does not exist. Rules never apply to the target of
@@ -31,16 +30,12 @@ export async function fallbackReply(request: GatewayRequest, content: Content): 
   return status === 200 ? reply : { ...reply, status }
 }
 
-async function readRules(content: Content): Promise<Rule[]> {
-  const entry = await content.find(['_redirects'])
+async function readRules(content: Content): Promise<RedirectRule[]> {
+  const entry = await content.find([REDIRECTS_FILE])
   if (entry === undefined) return []
   const cached = parsed.get(entry.cid.toString())
   if (cached !== undefined) return cached
-  const file = await nodeOf(entry, content)
-  if (file.type !== 'file') throw invalidRedirects(`it is a ${file.type}, not a file`)
-  if (file.size > MAX_REDIRECTS_SIZE)
-    throw invalidRedirects(`redirects file size cannot exceed ${MAX_REDIRECTS_SIZE} bytes`)
-  const rules = parseRedirects(await text(readFile(content.blocks, file, content.read)))
+  const rules = await readRedirects(content.blocks, await nodeOf(entry, content), content.read)
   parsed.set(entry.cid.toString(), rules)
   return rules
 }

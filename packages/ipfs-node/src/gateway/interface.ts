@@ -69,6 +69,14 @@ export interface Admission {
   blocks?: BlockReader
 }
 
+/** The node of a gateway. */
+export interface Provider {
+  /** Peer ID. */
+  id: string
+  /** Announced multiaddrs. Only those of HTTP servers are published. */
+  addresses: readonly string[]
+}
+
 /** Decisions of the gateway's operator. To refuse a request, a hook throws a `GatewayError`. */
 export interface GatewayHooks {
   /**
@@ -84,6 +92,8 @@ export interface GatewayHooks {
    * refuses the name of a `Host` (`via: 'dnslink'`), there is no DNS query, and the host acts as a path gateway.
    */
   admit?(request: AdmissionRequest, options: AbortOptions): Admission | Promise<Admission>
+  /** Answers `/routing/v1/providers`. @returns undefined if the gateway does not advertise the CID */
+  providerOf?(cid: CID): Promise<Provider | undefined>
 }
 
 export interface GatewayInit extends GatewayOptions, GatewayHooks {}

@@ -53,8 +53,13 @@ export function isOnlyIfCached(headers: IncomingHttpHeaders): boolean {
   return headers['cache-control']?.includes('only-if-cached') === true
 }
 
+/** Scheme that the client has used, according to a reverse proxy. */
+export function schemeOf({ headers }: GatewayRequest): 'http' | 'https' {
+  return firstValue(headers['x-forwarded-proto']) === 'https' ? 'https' : 'http'
+}
+
 /** First value of a header to which each proxy appends one. */
-export function firstValue(header: string | string[] | undefined): string | undefined {
+function firstValue(header: string | string[] | undefined): string | undefined {
   return header?.toString().split(',', 1)[0]?.trim()
 }
 

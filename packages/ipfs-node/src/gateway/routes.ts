@@ -8,9 +8,10 @@ import { GatewayError } from './errors.ts'
 import { assertKnownFormat } from './formats.ts'
 import type { ContentRoot } from './interface.ts'
 import { HTML_HEADERS, WELCOME } from './pages.ts'
+import { routingReply } from './providers.ts'
 import { redirect } from './reply.ts'
 import type { Reply } from './reply.ts'
-import { firstValue } from './request.ts'
+import { schemeOf } from './request.ts'
 import type { GatewayRequest, Host } from './request.ts'
 import { labelOf, parseRoot, parseSubdomain } from './subdomains.ts'
 import type { Subdomain } from './subdomains.ts'
@@ -18,7 +19,7 @@ import type { Subdomain } from './subdomains.ts'
 /** Milliseconds to wait for the DNSLink of a `Host`. Without DNS, the path gateway must remain usable. */
 const HOST_LOOKUP_TIMEOUT = 5000
 
-/** Finds the content for the host and path of a request. @returns a reply for redirects and the welcome page */
+/** Finds the content for the host and path of a request. @returns a reply for redirects, routing and the welcome page */
 export async function findRoute(context: RequestContext): Promise<Route | Reply> {
   const { request } = context
   // `X-Forwarded-Host` can be forged, so it only selects among configured hosts, and never overrides one.
@@ -26,14 +27,12 @@ export async function findRoute(context: RequestContext): Promise<Route | Reply>
     (await routeConfigured(context, request.host)) ??
     (request.forwardedHost && (await routeConfigured(context, request.forwardedHost))) ??
     (await routeDnslink(context)) ??
-    routePath(request)
+    routePath(context)
   )
 }
 
-async function routeConfigured(
-  { init, request, signal }: RequestContext,
-  host: Host
-): Promise<Route | Reply | undefined> {
+async function routeConfigured(context: RequestContext, host: Host): Promise<Route | Reply | undefined> {
+  const { init, request, signal } = context
   const site = await init.site?.(host.name, { signal })
   if (site !== undefined) {
     const prefix = splitIpfsPath(site)
@@ -41,7 +40,7 @@ async function routeConfigured(
     return { via: 'site', root, prefix, segments: request.segments, authority: host.name + host.port }
   }
   const { subdomainHosts = [] } = init
-  if (subdomainHosts.includes(host.name)) return routePath(request, host.name + host.port)
+  if (subdomainHosts.includes(host.name)) return routePath(context, host.name + host.port)
   const subdomain = parseSubdomain(host.name, subdomainHosts)
   return subdomain && routeSubdomain(request, subdomain, subdomain.gateway + host.port)
 }
@@ -73,8 +72,10 @@ async function routeDnslink({ init, node: { names }, request, signal }: RequestC
 }
 
 /** @param subdomainGateway - host and port, if the request is for such a gateway */
-function routePath(request: GatewayRequest, subdomainGateway?: string): Route | Reply {
+async function routePath(context: RequestContext, subdomainGateway?: string): Promise<Route | Reply> {
+  const { request } = context
   const [namespace, text = '', ...segments] = request.segments
+  if (namespace === 'routing' && text === 'v1') return routingReply(context)
   if (namespace === undefined && request.wantsHtml) return { status: 200, headers: HTML_HEADERS, body: WELCOME }
   if (namespace !== 'ipfs' && namespace !== 'ipns') throw new GatewayError(404, '404 page not found')
   const uri = request.query.get('uri')
@@ -93,9 +94,8 @@ function routePath(request: GatewayRequest, subdomainGateway?: string): Route | 
   return { via: 'path', root, prefix: [namespace, text], segments, authority: '' }
 }
 
-function toSubdomain({ headers, search }: GatewayRequest, root: ContentRoot, authority: string, path: string): Reply {
-  const scheme = firstValue(headers['x-forwarded-proto']) === 'https' ? 'https' : 'http'
-  return redirect(301, `${scheme}://${labelOf(root)}.${root.namespace}.${authority}${path}${search}`)
+function toSubdomain(request: GatewayRequest, root: ContentRoot, authority: string, path: string): Reply {
+  return redirect(301, `${schemeOf(request)}://${labelOf(root)}.${root.namespace}.${authority}${path}${request.search}`)
 }
 
 /** Redirects `/ipfs/?uri=ipfs://CID`, which browsers request for a registered protocol handler. */

@@ -7,7 +7,7 @@ import { BlockNotFoundError, BucketError, DeniedError, KuboError, messageOf, NoL
 import { httpServer } from '../http/server.ts'
 import { NameError } from '../names/errors.ts'
 import type { GatewayComponents } from './context.ts'
-import { GatewayError } from './errors.ts'
+import { GatewayError, NotServedError } from './errors.ts'
 import { handleRequest } from './handler.ts'
 import type { GatewayInit } from './interface.ts'
 import { sendReply } from './reply.ts'
@@ -93,6 +93,7 @@ function acceptTunnels(server: Server): void {
 function errorReply(request: IncomingMessage, err: unknown): Reply {
   const headers = {
     'Content-Type': 'text/plain; charset=utf-8',
+    // Caches store a 404 by default, which would hide content that is pinned a moment later.
     'Cache-Control': 'no-store',
     ...(err instanceof GatewayError && err.headers),
     ...(isOverBudget(err) && RETRY_LATER)
@@ -103,11 +104,11 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
 }
 
 function statusOf({ headers }: IncomingMessage, err: unknown): number {
+  if (err instanceof BlockNotFoundError || err instanceof NotServedError) return isOnlyIfCached(headers) ? 412 : 404
   if (err instanceof GatewayError || isOverBudget(err)) return err.status
   if (err instanceof DeniedError) return 410
   if (err instanceof BucketError) return 503
   if (err instanceof NameError) return NAME_STATUSES[err.reason]
-  if (err instanceof BlockNotFoundError) return isOnlyIfCached(headers) ? 412 : 404
   if (err instanceof NoLinkError) return 404
   return err instanceof KuboError ? 400 : 500
 }

@@ -75,10 +75,11 @@ async function fileReply(request: GatewayRequest, content: Content, { node, name
   return { status, headers, body }
 }
 
-async function detectType({ blocks, read }: Content, file: UnixfsNode, offset: number): Promise<string> {
+async function detectType({ blocks, read }: Content, file: File['node'], offset: number): Promise<string> {
   try {
     // A range must not wait for a block outside of it.
-    return contentType('', await readStart(blocks, file, offset === 0 ? read : { ...read, offline: true }))
+    const start = await readStart(blocks, file, offset === 0 ? read : { ...read, offline: true })
+    return await contentType('', start, file.size)
   } catch (err) {
     if (offset > 0 && err instanceof BlockNotFoundError) return 'application/octet-stream'
     throw err

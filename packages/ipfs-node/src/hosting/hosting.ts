@@ -4,15 +4,21 @@ import { parsePath } from '@ipfs-cluster/dag/read'
 import type { BlockReader } from '@ipfs-cluster/dag/read'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import type { Admission, AdmissionRequest, GatewayInit } from '../gateway/interface.ts'
+import { NotServedError } from '../gateway/errors.ts'
+import type { Admission, AdmissionRequest, GatewayInit, Provider } from '../gateway/interface.ts'
 import type { Pins } from '../pins/pins.ts'
 import { localCatalog, scopeOf } from './catalog.ts'
-import { failLookup, notServed } from './errors.ts'
+import { failLookup } from './errors.ts'
 import type { Catalog, HostingInit, HostingProblems } from './interface.ts'
+import { PinnedLinks } from './pinned-links.ts'
+import type { PinnedLinksComponents } from './pinned-links.ts'
 import { SingleBlocks } from './single-blocks.ts'
 import type { SingleBlocksComponents } from './single-blocks.ts'
 
-export interface HostingComponents extends Omit<SingleBlocksComponents, 'catalog'> {
+export interface HostingComponents extends SingleBlocksComponents, Omit<PinnedLinksComponents, 'catalog'> {
+  blocks: SingleBlocksComponents['blocks'] & PinnedLinksComponents['blocks']
+  /** The identity that routing responses have. */
+  provider: Provider
   pins: Pick<Pins, 'find'>
   log: (message: string) => void
 }
@@ -26,6 +32,7 @@ export class Hosting {
   readonly #catalog: Catalog
   readonly #hosts: ReadonlyMap<string, string>
   readonly #isPublic: boolean
+  readonly #links: PinnedLinks
   readonly #singleBlocks: SingleBlocks
   /**
    * CIDs that aliases resolved to a moment ago. Aliases and pins replicate separately, so a lookup in the pinset could
@@ -41,12 +48,18 @@ export class Hosting {
     this.#catalog = init.catalog ?? localCatalog(components.pins)
     this.#hosts = new Map(Object.entries(init.hosts ?? {}))
     this.#isPublic = address !== '' && (this.#hosts.size > 0 || !isLoopbackOnly(address))
-    this.#singleBlocks = new SingleBlocks({ ...components, catalog: this.#catalog })
+    this.#links = new PinnedLinks({ ...components, catalog: this.#catalog })
+    this.#singleBlocks = new SingleBlocks(components)
   }
 
   /** Options and hooks for the HTTP server. */
   get gatewayInit(): GatewayInit {
-    return { ...this.#init, site: (host) => this.#site(host), admit: (request) => this.#admit(request) }
+    return {
+      ...this.#init,
+      site: (host) => this.#site(host),
+      admit: (request) => this.#admit(request),
+      providerOf: (cid) => this.#providerOf(cid)
+    }
   }
 
   /** Also logs the hosts without content when they change, because health checks name only the peer. */
@@ -77,7 +90,7 @@ export class Hosting {
     const target = this.#hosts.get(host)
     if (target?.startsWith(ALIAS) !== true) return target
     const cid = await this.#catalog.resolveAlias(target.slice(ALIAS.length)).catch(failLookup)
-    if (cid === undefined) throw notServed(`no site has been deployed for ${host}`)
+    if (cid === undefined) throw new NotServedError(`no site has been deployed for ${host}`)
     this.#aliased.set(cid.toString(), true)
     return `/ipfs/${cid.toString()}`
   }
@@ -87,21 +100,31 @@ export class Hosting {
     const { root, via, format, segments } = request
     if (root.namespace === 'ipns') {
       // Otherwise, clients could cause any number of DNS queries and DHT lookups.
-      if (via !== 'site') throw notServed('names are not resolved')
+      if (via !== 'site') throw new NotServedError('names are not resolved')
       return {}
     }
     const { cid } = root
-    if (via === 'site') return this.#aliased.has(cid.toString()) ? {} : this.#admitPinned(cid)
+    if (via === 'site' && this.#aliased.has(cid.toString())) return { blocks: this.#links.below(cid) }
     // The probe of the trustless gateway specification. Other inline CIDs could contain any page or link.
     if (cid.multihash.code === IDENTITY && cid.multihash.size === 0) return {}
-    if (format !== 'raw' || segments.length > 0) return this.#admitPinned(cid)
-    return { blocks: onlyBlock(cid, await this.#singleBlocks.readerFor(cid)) }
+    const blocks = await this.#pinnedBlocks(cid)
+    if (blocks !== undefined) return { blocks }
+    if (via !== 'site' && format === 'raw' && segments.length === 0)
+      return { blocks: onlyBlock(cid, this.#singleBlocks) }
+    throw new NotServedError(`${cid.toString()} is not pinned`)
   }
 
-  async #admitPinned(cid: CID): Promise<Admission> {
+  /** @returns the blocks that pins cover from a CID on; undefined if the CID belongs to no known pin */
+  async #pinnedBlocks(cid: CID): Promise<BlockReader | undefined> {
     const scope = await scopeOf(this.#catalog, cid)
-    if (scope === 'none') throw notServed(`${cid.toString()} is not pinned`)
-    return scope === 'dag' ? {} : { blocks: onlyBlock(cid, this.#components.blocks) }
+    const root = scope === 'dag' ? cid : await this.#links.rootOf(cid)
+    if (root !== undefined) return this.#links.below(root)
+    return scope === 'block' ? onlyBlock(cid, this.#components.blocks) : undefined
+  }
+
+  /** Even an unrestricted gateway advertises only pins, and not what it has cached or could fetch. */
+  async #providerOf(cid: CID): Promise<Provider | undefined> {
+    return (await this.#pinnedBlocks(cid)) && this.#components.provider
   }
 
   #isRestricted({ headers }: AdmissionRequest): boolean {
@@ -114,7 +137,8 @@ export class Hosting {
 function onlyBlock(allowed: CID, blocks: BlockReader): BlockReader {
   return {
     async get(cid, options) {
-      if (!cid.toV1().equals(allowed.toV1())) throw notServed(`the blocks below ${allowed.toString()} are not pinned`)
+      if (!cid.toV1().equals(allowed.toV1()))
+        throw new NotServedError(`the blocks below ${allowed.toString()} are not pinned`)
       return blocks.get(cid, options)
     }
   }

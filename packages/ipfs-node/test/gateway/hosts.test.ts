@@ -3,7 +3,7 @@ import { describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { GatewayError } from '../../src/gateway/errors.ts'
 import type { GatewayInit } from '../../src/gateway/interface.ts'
-import { applyRules, parseRedirects } from '../../src/gateway/redirects.ts'
+import { applyRules } from '../../src/gateway/redirects.ts'
 import { Names } from '../../src/names/names.ts'
 import { joined } from '../helpers.ts'
 import { DagBuilder } from '../unixfs/support.ts'
@@ -126,15 +126,20 @@ describe('_redirects', () => {
     expect([await statusAt(65_536), await statusAt(65_537)]).toEqual([301, 500])
   })
 
-  it.each(['/a', 'a /b', '/a /b 302!', '/*/a /b', '/:a/:a /b', '/a javascript:x', '/a http://b.example 200'])(
-    'rejects %s',
-    (line) => {
-      expect(() => parseRedirects(`\n${line}`)).toThrow('could not parse _redirects: line 2')
-    }
-  )
+  it.each(['/a', 'a /b', '/a /b 302!', '/a /b 3.01e2', '/*/a /b', '/a javascript:x'])('rejects %s', async (line) => {
+    const { get } = await startGateway(dag, init)
+    const root = dag.directory({ _redirects: dag.raw(`\n${line}`) })
+    expect(await get('/a', { Host: `${root.toString()}.ipfs.gw.example` })).toMatchObject({
+      status: 500,
+      text: expect.stringContaining('could not parse _redirects: line 2')
+    })
+  })
 
   it('never lets a client choose another host', () => {
-    const rules = parseRedirects('/:a/* /:splat/:a')
+    const rules = [
+      { from: '/:a/*', to: '/:splat/:a', status: 301 },
+      { from: '/:a', to: '/:splat/:a', status: 301 }
+    ]
     const segment = fc.oneof(fc.constantFrom('\\', '\t', 'evil.example'), fc.string({ minLength: 1 }))
     fc.assert(
       fc.property(fc.array(segment, { minLength: 1 }), (segments) => {
@@ -145,7 +150,7 @@ describe('_redirects', () => {
   })
 
   it('limits the expansion of placeholders', () => {
-    const rules = parseRedirects(`/* ${'/:splat'.repeat(9000)}`)
+    const rules = [{ from: '/*', to: '/:splat'.repeat(9000), status: 301 }]
     expect(() => applyRules(rules, ['a'.repeat(30_000)], new URLSearchParams())).toThrow('too long')
   })
 })

@@ -89,10 +89,7 @@ describe('the gateway', () => {
     const redirect = await fetch(`${gateway}/ipfs/${root}`, { redirect: 'manual' })
     expect([redirect.status, redirect.headers.get('location')]).toEqual([301, `/ipfs/${root}/`])
     const index = await fetch(`${gateway}/ipfs/${root}/`)
-    expect([index.headers.get('content-type'), await index.text()]).toEqual([
-      'text/html; charset=utf-8',
-      '<h1>home</h1>'
-    ])
+    expect([index.headers.get('content-type'), await index.text()]).toEqual(['text/html', '<h1>home</h1>'])
     const listing = await fetch(`${gateway}/ipfs/${root}/plain/`)
     const html = await listing.text()
     expect(html).toContain('&lt;odd&gt; &amp; name.txt')

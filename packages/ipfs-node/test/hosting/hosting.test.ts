@@ -42,10 +42,27 @@ describe('the content of the gateway', () => {
     expect(await status(node, `${root}?format=car&dag-scope=block`)).toBe(200)
     expect(await status(node, `${root}/file`)).toBe(404)
     await node.client.pin.add(root)
-    expect(await status(node, `${CID.parse(root).toV1().toString(base36)}/file`)).toBe(200)
     expect(await status(node, file)).toBe(404)
-    expect(await status(node, `${root}/..%2F${file}`)).not.toBe(200)
     expect(await status(node, `${file}?format=raw`)).toBe(200)
+    expect(await status(node, `${CID.parse(root).toV1().toString(base36)}/file`)).toBe(200)
+    expect(await status(node, `${root}/..%2F${file}`)).not.toBe(200)
+  })
+
+  it('includes the links of served content while any of their pins exists', async () => {
+    const node = await startNode({ hosting: { serve: 'pinned' } })
+    const { root, file } = await addDirectory(node, 'content')
+    const other = String(
+      (await node.client.add({ path: 'other', content: 'content' }, { wrapWithDirectory: true })).cid
+    )
+    await node.client.pin.add(root)
+    for (const each of [root, other]) expect(await status(node, `${each}/`)).toBe(200)
+    await node.client.pin.rm(other)
+    for (const query of ['', '?format=car', '?format=tar']) expect(await status(node, file + query)).toBe(200)
+    // With another codec, the same bytes would have other links.
+    expect(await status(node, CID.createV1(0x71, CID.parse(file).multihash).toString())).toBe(404)
+    await node.client.pin.rm(root)
+    expect(await status(node, file)).toBe(404)
+    expect(await status(node, file, { 'cache-control': 'only-if-cached' })).toBe(412)
   })
 
   it('includes the probe CID, but no inline pages or names', async () => {
@@ -87,5 +104,50 @@ describe('the content of the gateway', () => {
     expect(await (await node.post('cluster/network')).json()).toMatchObject({
       Problems: { openGateway: expect.any(String), missingSite: expect.stringContaining('a.test: alias:www') }
     })
+  })
+})
+
+describe('/routing/v1/providers', () => {
+  async function addresses(
+    { gateway }: TestNode,
+    path: string,
+    headers: Record<string, string> = {}
+  ): Promise<unknown> {
+    const response = await fetch(`${gateway}/routing/v1/providers/${path}`, { headers })
+    const { Providers } = (await response.json()) as { Providers: { Addrs: string[] }[] }
+    return Providers.flatMap(({ Addrs }) => Addrs)
+  }
+
+  it.each(['pinned', 'any'] as const)('has only pins and their served links with %s', async (serve) => {
+    const node = await startNode({ hosting: { serve, trustlessOnly: true } })
+    const { root, file } = await addDirectory(node, 'content')
+    const self = [`/ip4/127.0.0.1/tcp/${new URL(node.gateway).port}/http`]
+    expect(await addresses(node, root)).toEqual([])
+    await node.client.pin.add(root)
+    expect(await addresses(node, root)).toEqual(self)
+    expect(await status(node, `${root}?format=raw`)).toBe(200)
+    expect(await addresses(node, file)).toEqual(serve === 'pinned' ? self : [])
+    await node.client.pin.rm(root)
+    for (const cid of [root, file]) expect(await addresses(node, cid)).toEqual([])
+  })
+
+  it('has only the announced HTTP addresses, and applies filters', async () => {
+    const https = '/dns4/gateway.example/tcp/443/tls/http'
+    const node = await startNode({ announce: ['/ip4/10.0.0.1/tcp/4001', https] })
+    const cid = String((await node.client.add('content')).cid)
+    for (const query of ['', 'filter-addrs=https,wss', 'filter-protocols=unknown,transport-ipfs-gateway-http'])
+      expect(await addresses(node, `${cid}?${query}`)).toEqual([https])
+    for (const query of ['filter-addrs=quic-v1', 'filter-addrs=!dns4', 'filter-protocols=transport-bitswap'])
+      expect(await addresses(node, `${cid}?${query}`)).toEqual([])
+    const stream = await fetch(`${node.gateway}/routing/v1/providers/${cid}`, {
+      headers: { accept: 'application/x-ndjson' }
+    })
+    expect(await stream.json()).toMatchObject({ Schema: 'peer', ID: node.node.peerId })
+  })
+
+  it('refuses invalid CIDs and other lookups', async () => {
+    const { gateway } = await startNode()
+    expect((await fetch(`${gateway}/routing/v1/providers/invalid`)).status).toBe(400)
+    expect((await fetch(`${gateway}/routing/v1/ipns/name`)).status).toBe(501)
   })
 })

@@ -17,7 +17,7 @@ const FRAME_BYTES = 4096
 /** A larger piece is a node with links. */
 const MAX_LEAF_BYTES = 2 << 20
 /** Bytes needed to detect the content type of a file. */
-const START_SIZE = 512
+const START_SIZE = 4096
 
 type FileNode = UnixfsNode & { type: 'file' }
 
