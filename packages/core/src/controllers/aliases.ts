@@ -5,7 +5,7 @@
  * ready. An alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that
  * created the newest version acts first: it has the version first, and its IPFS node can resolve the name.
  *
- * Invariant: the current version is never pruned, and only replicated content becomes current.
+ * Invariant: the current version is never pruned, and only replicated content that a gateway can serve becomes current.
  *
  * Restart: the versions are records. Only the result of the previous lookup is lost.
  */

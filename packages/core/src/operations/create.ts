@@ -152,6 +152,7 @@ export function createOperations(
     peerId,
     livePeers: peers.livePeers,
     holders,
+    content,
     users,
     records,
     table,

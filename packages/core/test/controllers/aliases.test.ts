@@ -3,8 +3,10 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
+import * as dagPb from '@ipld/dag-pb'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { Denials } from '../../src/access/denylist/index.ts'
 import { Users } from '../../src/access/index.ts'
 import { Policies } from '../../src/allocation/policies/index.ts'
@@ -45,7 +47,8 @@ async function setUp(creator = SELF) {
   const datastore = memoryDatastore()
   const records = new Records({ datastore, logger: nullLogger })
   const events = new EventBus<ClusterEvents>(() => {})
-  const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A) }
+  const getBlock = jest.fn(async (cid: CID): Promise<Uint8Array> => cid.multihash.digest)
+  const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A), getBlock }
   const pinOf = async (cid: CID) => emptyPin(cid)
   const log = nullLogger.forComponent('')
   const base = {
@@ -65,6 +68,7 @@ async function setUp(creator = SELF) {
     peerId: creator,
     livePeers: () => world.writers,
     holders: { measure: () => Promise.reject(new Error('no blocks')) },
+    content: { open: () => ({ getBlock: (cid) => world.getBlock(cid) }) },
     requests,
     confirmations: { confirm },
     removalGate: openGate()
@@ -78,11 +82,42 @@ async function setUp(creator = SELF) {
   services.push(runtime.run(aliasController({ ...base, aliases }), aliasLookupController({ ...base, aliases })))
   const changes: unknown[] = []
   events.on('alias:changed', ({ cid }) => changes.push(cid))
-  const deploy = (cid: CID, settings: Partial<Deployment> = {}, name = 'www') =>
-    aliases.deploy(parseAliasName(name), cid, { options: defaultPinOptions(), ...settings }, {})
+  const deploy = (cid: CID, settings: Partial<Deployment> = {}, name = 'www', allocations?: PeerId[]) =>
+    aliases.deploy(parseAliasName(name), cid, { options: defaultPinOptions(), ...settings }, { allocations })
   const problem = async () => aliasProblem((await base.table.describe())[0]!)
   return { ...base, world, requests, changes, deploy, problem }
 }
+
+/** A directory with a `_redirects` file, inline in its CID. */
+function siteWith(rules: string): CID {
+  const Hash = CID.createV1(0x55, identity.digest(Buffer.from(rules)))
+  return CID.createV1(
+    dagPb.code,
+    identity.digest(dagPb.encode({ Data: Uint8Array.of(8, 1), Links: [{ Name: '_redirects', Hash }] }))
+  )
+}
+
+it('never switches to a site that a gateway cannot serve', async () => {
+  const { world, deploy, changes, table } = await setUp()
+  const [valid, invalid] = [siteWith('/* /index.html 200'), siteWith('/a /b 301!')]
+  world.replicated = [valid, invalid]
+  await deploy(valid)
+  await expect(deploy(invalid, {}, 'www', [SELF])).rejects.toThrow('_redirects: line 1: forced redirects')
+  expect(table.history('www').versions).toHaveLength(1)
+
+  // Content that cannot be read is not known to be valid.
+  world.getBlock.mockRejectedValue(new Error('unreachable'))
+  await deploy(invalid)
+  await advance(MINUTE)
+  expect(table.history('www').pending).toHaveLength(1)
+  world.getBlock.mockImplementation(async (cid) => cid.multihash.digest)
+  await advance(MINUTE)
+  expect((await table.describe())[0]?.versions[0]).toMatchObject({
+    state: 'failed',
+    reason: expect.stringContaining('line 1')
+  })
+  expect(changes).toEqual([valid])
+})
 
 it.each([SELF, OTHER])('switches only when a version of the peer %s is replicated', async (creator) => {
   const { world, deploy, changes, table, problem } = await setUp(creator)

@@ -8,6 +8,7 @@ import type { Policies } from '../../allocation/policies/index.ts'
 import { CLUSTER_OWNER, FOLLOW_FAILURES, SIZES, USERS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { REMOVED_ALIASES } from '../../consensus/records/kinds.ts'
+import type { ClusterContent } from '../../content/content.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { policyNameOf, withoutControl, withPolicyName } from '../../state/index.ts'
@@ -21,6 +22,7 @@ import { versionId } from './history.ts'
 import type { History, Version } from './history.ts'
 import { fullName } from './names.ts'
 import type { AliasName } from './names.ts'
+import { findSiteProblem } from './site-check.ts'
 import type { Holders } from '../add/holders.ts'
 import type { Users } from '../../access/users.ts'
 
@@ -43,6 +45,7 @@ export interface AliasesComponents {
   peerId: PeerId
   livePeers: () => readonly PeerId[]
   holders: Pick<Holders, 'measure'>
+  content: Pick<ClusterContent, 'open'>
   users: Pick<Users, 'get'>
   records: Records
   table: AliasTable
@@ -127,7 +130,11 @@ export class Aliases {
     return options
   }
 
-  /** Adds a version. If its content is replicated already, it is current when the call resolves. */
+  /**
+   * Adds a version. If its content is replicated already, it is current when the call resolves.
+   *
+   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, and the errors of {@link prepare}
+   */
   async deploy(
     alias: AliasName,
     cid: CID,
@@ -135,6 +142,9 @@ export class Aliases {
     put: Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
   ): Promise<void> {
     const { peerId: peer, table, requests, records } = this.#components
+    // An upload fails before it is acknowledged. Other content is checked when it has arrived.
+    const problem = put.allocations && (await this.#siteProblem(fullName(alias), cid, put).catch(() => undefined))
+    if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
     const { base, bytes = put.bytes } = await this.#compare(alias, cid, put)
     await this.#changes.run(alias.owner, async () => {
       const options = await this.prepare(alias, deployment, put)
@@ -255,9 +265,13 @@ export class Aliases {
     const { table, requests } = this.#components
     for (const version of table.history(name).pending) {
       if ((await this.#findObstacle(version, options)) !== undefined) continue
-      await requests.update(version, (stored) =>
-        stored.alias?.readyAt.isZero === true ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } } : stored
-      )
+      const failure = await this.#siteProblem(name, version.cid, options)
+      await requests.update(version, (stored) => {
+        if (stored.alias?.readyAt.isZero !== true) return stored
+        return failure === undefined
+          ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } }
+          : { ...stored, failure }
+      })
     }
     if (table.history(name).obsolete.length === 0 || !(await this.#components.removalGate.allows(options))) return
     for (const version of table.history(name).obsolete) {
@@ -265,6 +279,13 @@ export class Aliases {
       if (isObsolete()) await this.#rebase(table.history(name), version.id)
       await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
     }
+  }
+
+  /** Content that has been current is not read again, so that a rollback depends on no IPFS node. */
+  async #siteProblem(name: string, cid: CID, options: AbortOptions): Promise<string | undefined> {
+    const { table, content } = this.#components
+    const isKnown = table.history(name).versions.some((each) => each.cid.equals(cid) && !each.alias.readyAt.isZero)
+    return isKnown ? undefined : findSiteProblem(content, cid, options)
   }
 
   /** Passes the base of a version that is pruned early on to its successors, which would otherwise cost their full size. */
