@@ -33,6 +33,27 @@ const PROXY_HOST = `
     -keyout /etc/nginx/cluster.key -out /etc/nginx/cluster.crt
   export SSL_CERT_FILE=/etc/nginx/cluster.crt`
 
+/** Plays the reverse proxy of the gateway guide. */
+const GATEWAY_HOST = `
+  echo '10.0.0.1 gateway.example.net' >> /etc/hosts
+  openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=gateway -addext subjectAltName=DNS:gateway.example.net \\
+    -keyout /root/gateway.key -out /root/gateway.crt
+  echo 'events {} http { server { listen 443 ssl; ssl_certificate gateway.crt; ssl_certificate_key gateway.key;
+    location / { proxy_pass http://127.0.0.1:8080; } } }' > /root/gateway.conf
+  nginx -c /root/gateway.conf
+  export CURL_CA_BUNDLE=/root/gateway.crt`
+
+/** Makes a peer trust that proxy, and starts its bootstrap peer. */
+const GATEWAY_CLIENT = `
+  printf '10.0.0.1 gateway.example.net\\n10.0.0.5 kubo.example.net\\n' >> /etc/hosts
+  install -m 644 gateway.crt /etc/ipfs-cluster/gateway.crt
+  echo SSL_CERT_FILE=/etc/ipfs-cluster/gateway.crt > /etc/default/ipfs-cluster
+  ipfs init -p test
+  ipfs config --json Addresses.Swarm '["/ip4/10.0.0.5/tcp/14001"]'
+  KUBO_ID=$(ipfs id -f '<id>')
+  ipfs daemon --routing dhtserver > kubo.log 2>&1 &
+  until grep -qs 'Daemon is ready' kubo.log || ! kill -0 $!; do sleep 0.1; done`
+
 /** Starts a Kubo with one pin, and with a secret that allows only the commands of an import. */
 const MIRRORED_NODE = `
   ipfs init -p test
@@ -92,6 +113,14 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
   'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
   'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
+  'how-to/gateway': {
+    'Serve browsers and other nodes without public services': () => machines.run('node1', GATEWAY_HOST),
+    'Replace the default routers and bootstrap peers': async () => {
+      await deployAlone('node5')
+      await machines.write('node5', 'gateway.crt', await machines.run('node1', 'cat gateway.crt'))
+      await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${GATEWAY_CLIENT}`)
+    }
+  },
   'how-to/home-directories': {
     'Set up the workstations': async () => {
       for (const [machine, user] of Object.entries({ node4: 'bob', node5: 'carol' })) {
@@ -170,6 +199,7 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
   [DEPLOYMENT_GUIDE]: checkHealth,
   'how-to/raft': checkHealth,
+  'how-to/gateway': () => until(async () => (await machines.run('node5', 'ipfs swarm peers')).includes('/p2p/')),
   'how-to/home-directories': () =>
     until(async () => /^(\d+) pins: \1 healthy$/m.test(await machines.run('node1', 'ipfs-cluster-ctl overview'))),
   'how-to/replace-a-peer': checkHealth,

@@ -38,8 +38,17 @@ export async function mockIpfs(namespace: Namespace | undefined): Promise<IpfsNo
   return { port, stop: async () => void (await program.stop('SIGKILL')) }
 }
 
-/** Starts a Kubo with its repository in `directory`. It connects only to loopback addresses. */
-export async function startKubo(bin: string, directory: string, namespace?: Namespace): Promise<Kubo> {
+/**
+ * Starts a Kubo with its repository in `directory`. It connects only to loopback addresses.
+ *
+ * @param config - further settings by key, such as `Gateway.NoFetch`
+ */
+export async function startKubo(
+  bin: string,
+  directory: string,
+  namespace?: Namespace,
+  config: Readonly<Record<string, unknown>> = {}
+): Promise<Kubo> {
   const [api = 0, gateway = 0, swarm = 0] = namespace?.ports(3) ?? (await freePorts(3))
   const options: RunOptions = {
     env: { HOME: directory, IPFS_PATH: join(directory, 'ipfs'), IPFS_TELEMETRY: 'off' },
@@ -55,6 +64,7 @@ export async function startKubo(bin: string, directory: string, namespace?: Name
   await run('config', 'Addresses.API', `/ip4/127.0.0.1/tcp/${api}`)
   await run('config', 'Addresses.Gateway', `/ip4/127.0.0.1/tcp/${gateway}`)
   await run('config', '--json', 'Addresses.Swarm', JSON.stringify([`/ip4/127.0.0.1/tcp/${swarm}`]))
+  for (const [key, value] of Object.entries(config)) await run('config', '--json', key, JSON.stringify(value))
   let daemon: Program
   const start = async (): Promise<void> => {
     daemon = new Program(bin, ['daemon'], options)

@@ -1,15 +1,14 @@
-import { getServers } from 'node:dns'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { runDns } from '../harness/dns.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
-import { Program } from '../harness/process.ts'
 import { call } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 
@@ -139,15 +138,9 @@ needs('namespaces').describe('across networks', () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace, env: { CLUSTER_IPFSNODE_PROFILE: 'online' } })
     const peer = await cluster.make(OUR_BINS, { ipfsPort: undefined })
-    const record = join(peer.directory, 'dnslink')
-    writeFileSync(record, '/ipfs/bafkqaalb')
-    // The namespace shares the resolver configuration of the machine.
-    const [resolver = '127.0.0.1'] = getServers()
-    namespace.run('ip', 'address', 'replace', resolver, 'dev', 'lo')
-    const server = join(import.meta.dirname, '../harness/programs/dnslink-server.ts')
-    const [command, ...args] = [...namespace.prefix, process.execPath, server, resolver, record]
     await using stack = new AsyncDisposableStack()
-    await stack.adopt(new Program(command, args), async (dns) => void (await dns.stop())).waitFor(/listening/)
+    const recordOf = (path: string) => ({ '_dnslink.docs.example': path === '' ? [] : [`dnslink=${path}`] })
+    const publish = await runDns(namespace, recordOf('/ipfs/bafkqaalb'), stack)
     await cluster.join(peer)
 
     const content = async (): Promise<string> => (await fetch(`${peer.rest}/content/@docs`)).text()
@@ -156,14 +149,14 @@ needs('namespaces').describe('across networks', () => {
     await ctl(peer, 'alias', 'set', 'docs', '/ipns/docs.example', '--follow', '2s', '--wait')
     expect(await content()).toBe('a')
     const start = performance.now()
-    writeFileSync(record, '/ipfs/bafkqaalc')
+    publish(recordOf('/ipfs/bafkqaalc'))
     await until(async () => (await content()) === 'b')
     console.log(`followed after ${Math.round(performance.now() - start)} ms, with an interval of 2 s`)
     for (const fault of ['', '/ipns/docs.example']) {
-      writeFileSync(record, fault)
+      publish(recordOf(fault))
       await until(isReported)
       expect(await content()).toBe('b')
-      writeFileSync(record, '/ipfs/bafkqaalc')
+      publish(recordOf('/ipfs/bafkqaalc'))
       await until(async () => !(await isReported()))
     }
     expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'log', 'docs')).versions).toHaveLength(2)
