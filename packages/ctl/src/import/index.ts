@@ -23,7 +23,7 @@ const MAX_PINS = 20_000_000
 const MAX_REPEATS = 100_000
 const MAX_INVALID = 1000
 
-/** Invalid entries that are reported individually. In a file of the wrong format, every line is invalid. */
+/** Invalid entries that are reported individually. */
 const MAX_PRINTED = 10
 
 /** If a source lists a CID in both modes, the greater value wins. */

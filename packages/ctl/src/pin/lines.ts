@@ -39,21 +39,36 @@ async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
 
 /** Splits text into lines, without blank ones and those that begin with `#`. */
 export async function* readLines(source: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, void> {
-  const decoder = new TextDecoder()
   let pending = ''
   let number = 0
   const lineOf = (text: string): Line => ({ number: ++number, text: text.trim() })
-  for await (const chunk of source) {
-    const lines = (pending + (typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true }))).split('\n')
+  for await (const chunk of decode(source)) {
+    const lines = (pending + chunk).split('\n')
     pending = lines.pop() ?? ''
-    if (pending.length > MAX_LINE) throw new ExitError(`error : line ${number + lines.length + 1} is too long`)
+    if (pending.length > MAX_LINE) {
+      throw new ExitError(`error : line ${number + lines.length + 1} is too long. Put each entry on its own line`)
+    }
     for (const text of lines) {
       const line = lineOf(text)
       if (isItem(line)) yield line
     }
   }
-  const last = lineOf(pending + decoder.decode())
+  const last = lineOf(pending)
   if (isItem(last)) yield last
+}
+
+/** Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes when it redirects output. */
+async function* decode(source: AsyncIterable<Uint8Array | string>): AsyncGenerator<string, void, void> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  for await (const chunk of source) {
+    if (typeof chunk === 'string') yield chunk
+    else if (chunk.length > 0) {
+      // The first byte of either mark never occurs in UTF-8.
+      decoder ??= new TextDecoder(chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8')
+      yield decoder.decode(chunk, { stream: true })
+    }
+  }
+  yield decoder?.decode() ?? ''
 }
 
 function isItem({ text }: Line): boolean {

@@ -75,8 +75,8 @@ describe('import', () => {
     expect(await pinOf(direct)).toMatchObject({ mode: 'recursive' })
   })
 
-  it('prints a few short errors for a file of the wrong format', async () => {
-    const { status, stderr } = await ctl('pin import --from -', Array<string>(50).fill('x'.repeat(1000)))
+  it('prints a few short errors for a file with many invalid lines', async () => {
+    const { status, stderr } = await ctl('pin import --from -', [newCid(), ...Array<string>(50).fill('x'.repeat(1000))])
     expect({ status, stderr }).toMatchObject(failure(1, '50 invalid entries'))
     expect(stderr.length).toBeLessThan(2000)
   })

@@ -44,7 +44,8 @@ Run the command again to resume an import, to retry failed pins, or to keep a
 mirror up to date. Pins that no import has created are never changed.
 
 Credentials have the form TOKEN or basic:USER:PASSWORD. A file has one CID per
-line with an optional name, or is from "ipfs-cluster-service state export".
+line with an optional name, or is the output of "ipfs pin ls", "ipfs pin remote
+ls" or "ipfs-cluster-service state export".
 
 The exit status is 1 if the listing of the source is incomplete, 2 if content
 is missing or pruning was refused, and 62 after --wait-timeout.

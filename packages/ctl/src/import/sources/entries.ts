@@ -8,7 +8,7 @@ import type { SourcePin } from './interface.ts'
 export const MAX_ENTRY = 1024 * 1024
 
 /** Longer texts are not parsed, because decoding base58 takes quadratic time. */
-const MAX_CID = 512
+export const MAX_CID = 512
 
 /** Characters of an invalid CID that an error quotes. */
 const MAX_QUOTED = 80

@@ -1,28 +1,128 @@
-import { parseJSON, Pin } from '@ipfs-cluster/api'
+import { parseJSON, Pin, tryParseCid } from '@ipfs-cluster/api'
 import { messageOf } from '../../arguments/parse.ts'
 import { readLines } from '../../pin/lines.ts'
-import { entriesOfPin, entryOf } from './entries.ts'
+import { fieldsOf } from '../remote.ts'
+import { entriesOfPin, entryOf, MAX_CID } from './entries.ts'
 import type { Listing, SourcePin } from './interface.ts'
 
-/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. */
-const TEXT_LINE = /^(\S+)(?:\s+(recursive|direct|indirect)(?!\S))?\s*(.*)$/s
+type Entries = (SourcePin | Error)[]
 
-/** Lists a file with one pin per line, as text or in the format of `ipfs-cluster-service state export`. */
+/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. */
+const TEXT_LINE = /^(\S+)(?:[ \t]+(recursive|direct|indirect)(?!\S))?[ \t]*(.*)$/s
+
+/** `CID STATUS [NAME]`, as `ipfs pin remote ls` prints it. */
+const REMOTE_LINE = /^(\S+)\t(?:queued|pinning|pinned|failed)(?:\t(.*))?$/s
+
+/** A CID as a path, an `ipfs://` URL, or the URL of a path or subdomain gateway. Paths below the CID do not match. */
+const CID_URL =
+  /^(?:(?:ipfs:\/\/|(?:https?:\/\/(?!\w{32,}\.ipfs\.)[^/]+)?\/ipfs\/)(\w+)|https?:\/\/(\w+)\.ipfs\.[^/?#]+)\/?$/
+
+/** Control characters, such as the tab before another column, and the replacement for bytes that are not UTF-8. */
+const NOT_A_NAME = /[\p{Cc}\uFFFD]/u
+
+/** Text after a CID that is more likely the columns of another tool than a name. */
+const COLUMNS = [
+  // Separators and comments, and the size of a directory in `ipfs ls`.
+  /^(?:[|#,;:="']|->?\s)|\s\|\s|\s\s/,
+  // A size or a date before the name, as in `ipfs ls`.
+  /^\d\S*\s|^\d+$/,
+  // A status, as in `ipfs pin verify`.
+  /^(?:queued|pinning|pinned|unpinned|failed|ok|broken)(?!\S)/i,
+  // A mode in another place or spelling.
+  /^(?:recursive|direct|indirect)(?:ly)?(?!\S)|\s(?:recursive|direct|indirect)$/i
+]
+
+/** A shorter word is not tried as a CID, because a failed attempt is slow. */
+const MIN_CID = 32
+
+const FROM_CLUSTER = 'Use --from cluster=URL, or the output of "ipfs-cluster-service state export"'
+
+/** Listings that lack the mode or the metadata of pins, or that need a conversion, with the reason to refuse each. */
+const REFUSED: readonly (readonly [line: RegExp, reason: string])[] = [
+  [/^added /, 'the output of "add" also lists the files inside directories. Use "add -Q", which prints only the root'],
+  [/^\w+(?: \| .*(?: \| |:$)|:$)/, `the text output of ipfs-cluster-ctl is incomplete. ${FROM_CLUSTER}`],
+  [/^(?:\[|\{$)/, `JSON must have one object per line. Convert it with: jq -c 'if type == "array" then .[] end'`],
+  [/^(?:"|[^\s,;{]*[,;])/, 'CSV is not supported. Convert each row to "CID NAME", and remove the header']
+]
+
+const PIN_KEYS = new Set(Object.values(Pin.fields).map(({ key }) => key))
+
+/**
+ * Lists a file with one pin per line, in the formats of docs/reference/pin-import.md#file-formats.
+ *
+ * @throws Error if the first line is invalid. After an unknown header, later lines could be valid by accident.
+ */
 export async function* listFile(input: AsyncIterable<Uint8Array | string>): Listing {
+  let isFirst = true
   for await (const { number, text } of readLines(input)) {
-    for (const entry of entriesOfLine(text))
-      yield entry instanceof Error ? new Error(`line ${number}: ${entry.message}`) : entry
+    for (const entry of entriesOfLine(text)) {
+      const result = entry instanceof Error ? new Error(`line ${number}: ${entry.message}`) : entry
+      if (isFirst && result instanceof Error) throw result
+      yield result
+    }
+    isFirst = false
   }
 }
 
-function entriesOfLine(text: string): (SourcePin | Error)[] {
-  if (!text.startsWith('{')) {
-    const [, cid, mode, name] = TEXT_LINE.exec(text) ?? []
-    return mode === 'indirect' ? [] : [entryOf(cid, name, mode === 'direct' ? { mode } : {})]
-  }
+function entriesOfLine(text: string): Entries {
   try {
-    return [...entriesOfPin(Pin.fromJSON(parseJSON(text)))]
+    const entries = /^\{./.test(text) ? entriesOfObject(text) : entriesOfText(text)
+    const reason = entries[0] instanceof Error ? REFUSED.find(([line]) => line.test(text))?.[1] : undefined
+    return reason === undefined ? entries : [new Error(reason)]
   } catch (error) {
     return [new Error(messageOf(error))]
   }
+}
+
+function entriesOfText(text: string): Entries {
+  const remote = REMOTE_LINE.exec(text)
+  if (remote !== null) {
+    const [, cid, name = ''] = remote
+    if (/[\\\t]/.test(name)) return [new Error('the name has escapes or more columns. Use "pin remote ls --enc=json"')]
+    return [namedEntry(cid, name, 'recursive')]
+  }
+  const [, first = '', mode, name = ''] = TEXT_LINE.exec(text) ?? []
+  if (mode === 'indirect') return []
+  const [, inPath, inHost] = CID_URL.exec(first) ?? []
+  const entry = namedEntry(inPath ?? inHost ?? first, name, mode === 'direct' ? mode : 'recursive')
+  if (entry instanceof Error || mode !== undefined || !isAmbiguous(name)) return [entry]
+  return [new Error('the text after the CID looks like several columns. If it is a name, write "CID recursive NAME"')]
+}
+
+function namedEntry(cid: string | undefined, name: string, mode: SourcePin['mode']): SourcePin | Error {
+  const entry = entryOf(cid, name, { mode })
+  if (entry instanceof Error || !NOT_A_NAME.test(name)) return entry
+  return new Error('the name has a tab, a control character or invalid UTF-8. Write "CID NAME" on each line, in UTF-8')
+}
+
+function isAmbiguous(name: string): boolean {
+  const [word = ''] = name.split(' ', 1)
+  const isCid = word.length >= MIN_CID && word.length <= MAX_CID && tryParseCid(word) !== undefined
+  return isCid || COLUMNS.some((pattern) => pattern.test(name))
+}
+
+function entriesOfObject(text: string): Entries {
+  const json = parseJSON(text)
+  const fields = fieldsOf(json)
+  const { Keys, Cid, Type, Status, Name, cid, mode = 'recursive' } = fields
+  // `ipfs pin ls --enc=json`, without and with --stream, and `ipfs pin remote ls --enc=json`.
+  if (Object.keys(fields).length === 0) return []
+  if (Keys !== undefined) return Object.entries(fieldsOf(Keys)).flatMap(([key, pin]) => entriesOfKubo(key, pin))
+  if (Cid !== undefined && Type !== undefined) return entriesOfKubo(Cid, fields)
+  if (Cid !== undefined && Status !== undefined) return [entryOf(Cid, Name)]
+  // Other objects have a `cid` too, such as a status or an added file, and would become recursive pins.
+  const unknown = 'max_depth' in fields ? undefined : Object.keys(fields).find((key) => !PIN_KEYS.has(key))
+  if (cid === undefined || unknown !== undefined) {
+    throw new Error('the object is not a pin. Use only "cid", "name", "mode" and "metadata", or import from a URL')
+  }
+  if (mode !== 'recursive' && mode !== 'direct') throw new Error('invalid mode. Use "recursive" or "direct"')
+  return [...entriesOfPin(Pin.fromJSON(json))]
+}
+
+function entriesOfKubo(cid: unknown, pin: unknown): Entries {
+  const { Type, Name } = fieldsOf(pin)
+  if (Type === 'recursive' || Type === 'direct') return [entryOf(cid, Name, { mode: Type })]
+  // For a CID that was requested by name, the type is "indirect through ROOT".
+  if (typeof Type === 'string' && Type.startsWith('indirect')) return []
+  throw new Error('invalid Type. Use "recursive" or "direct"')
 }
