@@ -13,6 +13,7 @@ import { Program, runProgram } from '../harness/process.ts'
 
 const CTL = join(OUR_BINS, 'ipfs-cluster-ctl')
 const AUDIENCE = 'https://cluster.example.org'
+const CLIENT_SECRET = 'only/the peer+has:this'
 const RULES = [
   { claims: { sub: 'ci' }, user: 'deploy' },
   { claims: { groups: 'staff' }, user_claim: 'preferred_username', max_bytes: '1MB' }
@@ -31,14 +32,17 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
 
   beforeAll(async () => {
     peer = await cluster.make(OUR_BINS, { ipfsPort: undefined })
-    provider = new Program(process.execPath, [
-      join(import.meta.dirname, '../../scripts/tools/browser/oidc-provider.ts'),
-      `${peer.rest}/console/`
-    ])
+    provider = new Program(
+      process.execPath,
+      [join(import.meta.dirname, '../../scripts/tools/browser/oidc-provider.ts'), `${peer.rest}/console/`],
+      { env: { CLIENT_SECRET } }
+    )
     await provider.waitFor(/issuer: .*\n/)
     issuer = /issuer: (.*)/.exec(provider.stdout)![1]!
     const file = join(peer.directory, 'peer/service.json')
-    const access = { oidc: [{ issuer, audience: AUDIENCE, client_id: 'cluster', rules: RULES }] }
+    const access = {
+      oidc: [{ issuer, audience: AUDIENCE, client_id: 'cluster', client_secret: CLIENT_SECRET, rules: RULES }]
+    }
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), access }))
     await peer.start()
     root = browserClient({ host: new URL(peer.rest), auth: { username: 'root', password: 'secret' } })
@@ -96,6 +100,33 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await confirmAs('bob.staff')
     expect([await login.exited, login.stderr]).toEqual([0, expect.stringContaining('Logged in as bob+')])
     expect(await ctl(['pin', 'ls'])).toMatchObject({ code: 0 })
+  })
+
+  it('prints the reason of the provider when the person aborts the device flow', async () => {
+    const login = new Program(CTL, ['--host', peer.rest, 'login'], { env: { HOME: peer.directory } })
+    await using _stop = { [Symbol.asyncDispose]: async () => void (await login.stop()) }
+    await login.waitFor(/confirm the code/)
+    await page.goto(/Open (\S+)/.exec(login.stderr)![1]!)
+    await click(/Abort/)
+    expect(await login.exited).not.toBe(0)
+    expect(login.stdout + login.stderr).toContain('access_denied: End-User aborted interaction')
+  })
+
+  it('shows the reason of the provider in the console', async () => {
+    await page.goto(`${peer.rest}/console/`)
+    await click(/^Continue with/)
+    await page.getByRole('link', { name: /Cancel/ }).click()
+    await shows('access_denied: End-User aborted interaction')
+  })
+
+  it('does not reveal the client secret, even to an administrator', async () => {
+    const headers = { authorization: `Basic ${btoa('root:secret')}` }
+    for (const path of ['/config', '/oidc/providers']) {
+      const text = await (await fetch(peer.rest + path, { headers })).text()
+      expect(text).toContain(issuer)
+      expect(text).not.toContain(CLIENT_SECRET)
+    }
+    expect(peer.daemon.stderr).not.toContain(CLIENT_SECRET)
   })
 
   it('redeems a code once, and only with its state and verifier', async () => {

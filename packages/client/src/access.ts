@@ -3,6 +3,7 @@ import {
   CreatedToken,
   Creation,
   encodeQuery,
+  OidcDeviceLogin,
   OidcLogin,
   OidcProvider,
   OidcStart,
@@ -17,7 +18,7 @@ import {
 import type { Permission } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
-import { listOf, nothing } from './decoders.ts'
+import { anything, listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
 
 /** Selects the items of one user. */
@@ -136,6 +137,24 @@ export class AccessClient {
   async oidcRedeem(login: OidcLogin, options: AbortOptions = {}): Promise<CreatedToken> {
     const content = OidcLogin.toJSON(login)
     return this.#requester.document('POST', '/oidc/redeem', CreatedToken, { ...options, content })
+  }
+
+  /** Starts a login with the device flow. Show its `url` and `userCode`, then poll with {@link oidcDeviceRedeem}. */
+  async oidcDeviceAuthorize(issuer: string, options: AbortOptions = {}): Promise<OidcDeviceLogin> {
+    const content = { issuer }
+    return this.#requester.document('POST', '/oidc/device/authorize', OidcDeviceLogin, { ...options, content })
+  }
+
+  /**
+   * Tries to complete a login with the device flow.
+   *
+   * @returns undefined if the person has not confirmed the login yet
+   * @throws ApiError with the status 429 if the caller must add 5 seconds to its interval
+   */
+  async oidcDeviceRedeem(login: OidcDeviceLogin, options: AbortOptions = {}): Promise<CreatedToken | undefined> {
+    const content = OidcDeviceLogin.toJSON(login)
+    const json = await this.#requester.document('POST', '/oidc/device/redeem', anything, { ...options, content })
+    return json === null ? undefined : CreatedToken.fromJSON(json)
   }
 
   /** Revokes a token and its sessions on all peers. */

@@ -4,6 +4,7 @@ import { ConfigError } from './errors.ts'
 import { eachOption, envName } from './schema/option.ts'
 import type { Option, Options, Section, Values } from './schema/option.ts'
 import { readSection } from './schema/read.ts'
+import { SECRET_KEY } from './redact.ts'
 import { writeSection } from './schema/write.ts'
 
 /** Environment variables. A parameter, so that tests can pass their own. */
@@ -52,7 +53,7 @@ function readVariable(name: string, text: string, path: readonly string[], optio
   try {
     return go.fromEnv(text)
   } catch (err) {
-    const shown = option.hidden === true ? '...' : text
+    const shown = option.hidden === true || SECRET_KEY.test(text) ? '...' : text
     // The reason quotes a part of the value.
     const details = option.hidden === true ? messageOf(err).replace(/".*"/s, '"..."') : messageOf(err)
     const message =

@@ -4,7 +4,7 @@ import { keysOf } from './schema/json-keys.ts'
 import { COMPONENTS } from './layout.ts'
 import type { ServiceConfig } from './layout.ts'
 import { camel, eachOption, envName } from './schema/option.ts'
-import { redactUrls } from './redact.ts'
+import { redactValue } from './redact.ts'
 import { valueOf } from './service-config.ts'
 
 /** A setting of a peer. */
@@ -24,7 +24,7 @@ export interface Setting {
 export interface ConfigOrigin {
   readonly document: { readonly name: string; readonly text: string }
   readonly env: Environment
-  /** Leaves the credentials and queries in URLs. @default false */
+  /** Leaves client secrets, and the credentials and queries in URLs. @default false */
   readonly withSecrets?: boolean
 }
 
@@ -45,7 +45,7 @@ export function* settingsOf(
       const json = option.kind.write(memberAt(values, path))
       yield {
         key,
-        value: stringify(withSecrets ? json : redactUrls(json)),
+        value: stringify(withSecrets ? json : redactValue(json)),
         isSecret: option.hidden === true,
         origin:
           env[variable] !== undefined

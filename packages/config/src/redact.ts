@@ -7,12 +7,20 @@ import { isList, isObject } from './schema/go-type.ts'
 const QUOTING = /^(?:Unexpected token '(.*?)', )?(\.{3})?"(.*)"(?:\.{3})? is not valid JSON$/s
 const CONTEXT = 10
 
-/** Hides the secrets of all HTTP URLs in a value. */
-export function redactUrls(json: JsonValue): JsonValue {
+/** What the Go release shows in place of a secret. */
+export const HIDDEN = 'XXX_hidden_XXX'
+
+/** Keys of secrets inside an option, as in `access.oidc`. It also matches misspellings, which errors would quote. */
+export const SECRET_KEY = /client.?secret/i
+
+/** Hides the client secrets in a value, and the secrets of all HTTP URLs. */
+export function redactValue(json: JsonValue): JsonValue {
   if (typeof json === 'string') return /^https?:\/\//i.test(json) ? redactUrl(json) : json
-  if (isList(json)) return json.map(redactUrls)
+  if (isList(json)) return json.map(redactValue)
   if (!isObject(json)) return json
-  return Object.fromEntries(Object.entries(json).map(([key, value]) => [key, redactUrls(value ?? null)]))
+  return Object.fromEntries(
+    Object.entries(json).map(([key, value]) => [key, SECRET_KEY.test(key) ? HIDDEN : redactValue(value ?? null)])
+  )
 }
 
 /**

@@ -206,7 +206,7 @@ it.each(APIS)('has a request for each route of %s that can change something', (a
   const router = new Router(routes)
   const covered = REQUESTS[api].map(([request]) => router.find(...(request.split(' ') as [string, string]))?.route.name)
   // These require a provider. access/oidc.test.ts checks that their changes pass the admission step.
-  covered.push('tokenExchange', 'oidcAuthorize', 'oidcRedeem')
+  covered.push('tokenExchange', 'oidcAuthorize', 'oidcRedeem', 'oidcDeviceAuthorize', 'oidcDeviceRedeem')
   const missing = routes.filter(({ method, name }) => method !== 'GET' && !covered.includes(name.replace(/Slash$/, '')))
   // Kubo's API also reads with POST.
   expect(missing.map(({ path }) => path).filter((path) => !/^\/api\/v0\/(pin\/ls|repo\/stat)/.test(path))).toEqual([])

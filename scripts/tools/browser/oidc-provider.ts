@@ -1,6 +1,7 @@
 /**
  * An OpenID Connect provider that prints its issuer URL. The argument is the redirect URI of the client `cluster`. It
  * accepts any password, and puts the account `NAME.GROUP` into that group. The client `ci` gets JWTs for its secret.
+ * The client `cluster` has the secret in `$CLIENT_SECRET`, or else is public.
  */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -10,12 +11,13 @@ import Provider from 'oidc-provider'
 const server = createServer()
 await once(server.listen(0, '127.0.0.1'), 'listening')
 const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+const secret = process.env['CLIENT_SECRET']
 
 const provider = new Provider(issuer, {
   clients: [
     {
       client_id: 'cluster',
-      token_endpoint_auth_method: 'none',
+      ...(secret === undefined ? { token_endpoint_auth_method: 'none' } : { client_secret: secret }),
       grant_types: ['authorization_code', 'urn:ietf:params:oauth:grant-type:device_code'],
       redirect_uris: process.argv.slice(2)
     },
@@ -23,6 +25,7 @@ const provider = new Provider(issuer, {
   ],
   claims: { profile: ['preferred_username', 'groups'], email: ['email'] },
   conformIdTokenClaims: false,
+  pkce: { required: () => true },
   findAccount(_context, sub) {
     const [name, ...groups] = sub.split('.')
     return { accountId: sub, claims: () => ({ sub, preferred_username: name, groups }) }

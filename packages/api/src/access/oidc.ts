@@ -1,5 +1,5 @@
 import { isLoopback } from '../identifiers/multiaddr.ts'
-import { list, text } from '../json/codec.ts'
+import { integer, list, text } from '../json/codec.ts'
 import { field, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
@@ -8,7 +8,7 @@ export interface OidcProvider extends Infer<typeof OidcProvider> {}
 export const OidcProvider = struct('OidcProvider', {
   /** Issuer URL. */
   issuer: field('issuer', text),
-  /** ID of the public client that represents the cluster. */
+  /** ID of the client that represents the cluster. */
   clientId: field('client_id', text),
   /** OAuth scopes to request. */
   scopes: field('scopes', list(text))
@@ -41,6 +41,32 @@ export const OidcLogin = struct('OidcLogin', {
   state: field('state', text),
   /** PKCE code verifier. Keep it secret. */
   codeVerifier: field('code_verifier', text)
+})
+
+/** A request to start a login on a device without a browser. */
+export interface OidcDeviceStart extends Infer<typeof OidcDeviceStart> {}
+export const OidcDeviceStart = struct('OidcDeviceStart', {
+  /** Issuer URL of the provider. */
+  issuer: field('issuer', text)
+})
+
+/** A login with the device flow (RFC 8628) in progress. The client stores it, so that any peer can complete the login. */
+export interface OidcDeviceLogin extends Infer<typeof OidcDeviceLogin> {}
+export const OidcDeviceLogin = struct('OidcDeviceLogin', {
+  /** Issuer URL of the provider. */
+  issuer: field('issuer', text),
+  /** URL for the person to open. */
+  url: field('url', text),
+  /** Code for the person to enter or confirm. */
+  userCode: field('user_code', text),
+  /** Code that identifies the login. Keep it secret. */
+  deviceCode: field('device_code', text),
+  /** PKCE code verifier. Keep it secret. */
+  codeVerifier: field('code_verifier', text),
+  /** Seconds to wait before each attempt to complete the login. */
+  interval: field('interval', integer),
+  /** Seconds from the start of the login until the codes expire. */
+  expiresIn: field('expires_in', integer)
 })
 
 /** The personal account of an OpenID Connect identity. */

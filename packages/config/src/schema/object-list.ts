@@ -1,6 +1,7 @@
-import { parseJSON, quote } from '@ipfs-cluster/api'
+import { quote } from '@ipfs-cluster/api'
 import type { JsonObject } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { parseSecretJSON } from '../redact.ts'
 import { isList, isObject } from './go-type.ts'
 import type { Kind } from './kinds.ts'
 import type { Options, Section, Values } from './option.ts'
@@ -25,7 +26,7 @@ export function objectList<O extends Options>(item: Pick<Section<O>, 'key' | 'op
       name: '[]object',
       zero: [],
       accepts: (json) => isList(json) && json.every(isObject),
-      fromEnv: (text) => parseJSON(text || '[]')
+      fromEnv: (text) => parseSecretJSON(text || '[]')
     },
     allowed: 'a list of objects',
     read: (json) => (json as JsonObject[]).map(read),

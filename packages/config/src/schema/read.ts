@@ -4,7 +4,7 @@ import { ConfigError } from '../errors.ts'
 import { isObject, jsonKind } from './go-type.ts'
 import { camel, defaultOf, isGroup, UNKNOWN } from './option.ts'
 import type { Group, Option, Options, Section, Values } from './option.ts'
-import { redactUrls } from '../redact.ts'
+import { redactValue } from '../redact.ts'
 
 /** Most characters of a value in an error message. */
 const MAX_SHOWN = 80
@@ -149,6 +149,6 @@ function allowedFor({ kind, range }: Option): string {
 
 function shown({ hidden }: Option, json: JsonValue): { found?: string } {
   if (hidden === true) return {}
-  const value = stringify(redactUrls(json))
+  const value = stringify(redactValue(json))
   return { found: value.length > MAX_SHOWN ? `${value.slice(0, MAX_SHOWN)}...` : value }
 }

@@ -2,9 +2,7 @@ import { stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { camel, defaultOf, isGroup, UNKNOWN } from './option.ts'
 import type { Option, Options, Section, Values } from './option.ts'
-import { redactUrls } from '../redact.ts'
-
-const HIDDEN = 'XXX_hidden_XXX'
+import { HIDDEN, redactValue } from '../redact.ts'
 
 /** Encodes a section for the file. */
 export function writeSection<O extends Options>(section: Section<O>, config: Values<O>): JsonObject {
@@ -16,7 +14,7 @@ export function displaySection<O extends Options>(section: Section<O>, config: V
   return writeOptions(section.options, config, (option, json) => {
     if (option.written === 'never') return undefined
     if (json === '' && option.shownIfEmpty !== undefined) return option.shownIfEmpty
-    return option.hidden === true ? HIDDEN : redactUrls(json)
+    return option.hidden === true ? HIDDEN : redactValue(json)
   })
 }
 

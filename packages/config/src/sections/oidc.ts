@@ -17,6 +17,9 @@ const MAX_LIFETIME = 12 * 3_600_000
 /** Claims that any customer of a shared issuer can obtain. */
 const COMMON_CLAIMS = ['iss', 'aud', 'azp', 'email_verified']
 
+/** These URLs serve metadata, but no token has them as its issuer. */
+const ENTRA_ALIAS = /^https:\/\/login\.microsoftonline\.com\/(common|organizations|consumers)\b/
+
 const rules = objectList({
   key: 'rule',
   options: {
@@ -58,11 +61,18 @@ export const oidcIssuers = objectList({
   options: {
     issuer: option(text, {
       default: '',
-      check: (url) => (isSecureUrl(url) ? undefined : 'set issuer to an HTTPS URL'),
+      check: issuerProblem,
       doc: 'The claim `iss`.'
     }),
     audience: option(text, { default: '', written: 'filled', doc: 'The claim `aud` in the JWTs of workloads.' }),
-    client_id: option(text, { default: '', written: 'filled', doc: 'ID of the public client for people.' }),
+    client_id: option(text, { default: '', written: 'filled', doc: 'ID of the client for people.' }),
+    client_secret: option(text, { default: '', written: 'filled', hidden: true, doc: 'Secret of that client.' }),
+    device_client_id: option(text, {
+      default: '',
+      written: 'filled',
+      doc: 'ID of a separate client for the device flow.'
+    }),
+    device_client_secret: option(text, { default: '', written: 'filled', hidden: true, doc: 'Secret of that client.' }),
     scopes: option(list, {
       default: ['openid', 'profile', 'email'],
       written: 'changed',
@@ -86,9 +96,26 @@ export const oidcIssuers = objectList({
     {
       key: 'audience',
       failure: ({ audience, clientId }) => (audience || clientId ? undefined : 'set audience, client_id or both')
+    },
+    {
+      key: 'client_id',
+      failure({ clientId, clientSecret, deviceClientId, deviceClientSecret }) {
+        if (deviceClientSecret && !deviceClientId) return 'device_client_secret requires device_client_id'
+        return (clientSecret || deviceClientId) && !clientId
+          ? 'client_secret and device_client_id require client_id'
+          : undefined
+      }
     }
   ]
 })
+
+function issuerProblem(url: string): string | undefined {
+  if (!isSecureUrl(url)) return 'set issuer to an HTTPS URL'
+  if (/\/\.well-known\/|[?#]/.test(url)) return 'set issuer to the claim "iss", without /.well-known/ or a query'
+  return ENTRA_ALIAS.test(url)
+    ? 'Microsoft Entra ID issues tokens for one tenant. Set issuer to https://login.microsoftonline.com/TENANT_ID/v2.0'
+    : undefined
+}
 
 function conditionProblem(claims: Readonly<Record<string, string>> | null): string | undefined {
   const conditions = Object.entries(claims ?? {})

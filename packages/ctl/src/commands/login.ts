@@ -5,6 +5,7 @@ import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
+import { deviceFlow } from '../connection/device-flow.ts'
 import { readSettings, savedLogin } from '../connection/session.ts'
 import type { Host } from '../connection/session.ts'
 import { explainSystemError } from '../system-error.ts'
@@ -37,8 +38,10 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
     }
     return this.ask(async (client, output) => {
       const file = flags['jwt-file']
-      const jwt = file === '' ? await this.#confirm(client, flags.issuer) : await this.#read(file)
-      const { token, user, expires } = await client.access.exchangeToken(jwt)
+      const { token, user, expires } =
+        file === ''
+          ? await deviceFlow(client, await this.#selectIssuer(client, flags.issuer), this.context.stderr)
+          : await client.access.exchangeToken(await this.#read(file))
       if (saved === undefined) return output.raw(`${escapeControls(token)}\n`)
       await saved.save(token)
       this.context.stderr.write(`Logged in as ${escapeControls(user)} until ${expires.truncate().toString()}.\n`)
@@ -53,7 +56,7 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
     }
   }
 
-  async #confirm(client: ClusterClient, issuer: string): Promise<string> {
+  async #selectIssuer(client: ClusterClient, issuer: string): Promise<string> {
     const providers = await client.access.oidcProviders().catch((error: unknown) => {
       // Go peers do not have this public route.
       if (error instanceof ApiError && [401, 404].includes(error.status)) return []
@@ -67,8 +70,7 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
       const choices = escapeControls(providers.map((each) => each.issuer).join(', '))
       throw new ExitError(`error : no provider is selected. Set --issuer to one of: ${choices}`)
     }
-    const { deviceFlow } = await import('../connection/device-flow.ts')
-    return deviceFlow(provider, this.context.stderr)
+    return provider.issuer
   }
 }
 

@@ -1,36 +1,35 @@
-import { escapeControls, isSecureUrl } from '@ipfs-cluster/api'
-import type { OidcProvider } from '@ipfs-cluster/api'
+import { setTimeout } from 'node:timers/promises'
+import { escapeControls } from '@ipfs-cluster/api'
+import type { CreatedToken } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import * as openid from 'openid-client'
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+
+/** Seconds to add to the interval after a request to slow down (RFC 8628, section 3.5). */
+const BACKOFF = 5
 
 /**
- * Logs in with the device authorization grant (RFC 8628). Waits until the person confirms, or the code expires.
+ * Logs in with the device flow. Waits until the person confirms, or the code expires. Only the peer contacts the
+ * provider, so that it can keep the client secret.
  *
- * @returns the ID token, because the access token is often opaque
- * @throws ExitError
+ * @throws ApiError if the peer or the provider refuses the login; ExitError if the code expires
  */
-export async function deviceFlow({ issuer, clientId, scopes }: OidcProvider, prompt: TextSink): Promise<string> {
-  try {
-    if (!isSecureUrl(issuer)) throw new Error('the issuer is not an HTTPS URL')
-    const execute = issuer.startsWith('http:') ? [openid.allowInsecureRequests] : []
-    const client = await openid.discovery(new URL(issuer), clientId, undefined, openid.None(), { execute })
-    const device = await openid.initiateDeviceAuthorization(client, { scope: scopes.join(' ') })
-    const url = escapeControls(device.verification_uri_complete ?? device.verification_uri)
-    prompt.write(`Open ${url} in a browser.\nEnter or confirm the code ${escapeControls(device.user_code)}.\n`)
-    const { id_token: jwt } = await openid.pollDeviceAuthorizationGrant(client, device)
-    if (jwt === undefined) throw new Error('the provider returned no ID token')
-    return jwt
-  } catch (error) {
-    throw new ExitError(escapeControls(`error logging in with ${issuer}: ${reasonOf(error)}`), 1, {
-      cause: error,
-      hints: ['Log in again. The provider must be reachable, and must allow the device flow for a public client.']
-    })
+export async function deviceFlow({ access }: ClusterClient, issuer: string, prompt: TextSink): Promise<CreatedToken> {
+  const login = await access.oidcDeviceAuthorize(issuer)
+  const [url, code] = [login.url, login.userCode].map((text) => escapeControls(text))
+  prompt.write(`Open ${url} in a browser.\nEnter or confirm the code ${code}.\n`)
+  const deadline = performance.now() + 1000 * login.expiresIn
+  let interval = Math.max(1, login.interval)
+  while (performance.now() < deadline) {
+    await setTimeout(1000 * Math.min(interval, login.expiresIn))
+    try {
+      const created = await access.oidcDeviceRedeem(login)
+      if (created !== undefined) return created
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 429) throw error
+      interval += BACKOFF
+    }
   }
-}
-
-function reasonOf(error: unknown): string {
-  if (error instanceof openid.ResponseBodyError) return error.error_description ?? error.error
-  if (!(error instanceof Error)) return String(error)
-  return (error.cause instanceof Error && reasonOf(error.cause)) || error.message
+  throw new ExitError('error : the code expired before the login was confirmed. Log in again.')
 }

@@ -20,6 +20,7 @@ const JWKS = { keys: [{ ...(publicKey.export({ format: 'jwk' }) as JsonObject), 
 const KUBERNETES = 'https://kubernetes.default.svc.cluster.local'
 const RULES: JsonObject[] = [
   { claims: { sub: 'repo:acme/site:*' }, user: 'deploy' },
+  { claims: { sub: 'repo:acme@12/*' }, user: 'deploy' },
   { claims: { sub: 'reader' }, user: 'deploy', scope: 'read-only', lifetime: '5m' },
   { claims: { sub: 'absent' }, user: 'absent' },
   { claims: { sub: 'mistake' }, user: 'boss' },
@@ -98,6 +99,7 @@ it('issues the token of the first matching rule, and audits it without secrets',
     caller: { user: 'deploy', address: '127.0.0.1', token: { id: result.id } }
   })
   expect(JSON.stringify(served.audited)).not.toContain(result.token)
+  expect(await exchange(sign({ sub: 'repo:acme@12/site@34:ref:refs/heads/main' }))).toMatchObject({ user: 'deploy' })
   expect(await exchange(sign({ iss: KUBERNETES, sub: 'reader' }))).toMatchObject({ scope: 'read-only', minutes: 5 })
 })
 
@@ -120,6 +122,7 @@ it.each<[string, number, string, () => string | Promise<string>]>([
   ['a clock that is an hour behind', 401, 'clock', () => sign({ exp: inSeconds(-3000) })],
   ['a clock that is an hour ahead', 401, 'clock', () => sign({ nbf: inSeconds(3600), exp: inSeconds(4200) })],
   ['another repository', 403, 'no rule', () => sign({ sub: 'repo:acme/site-fork:main' })],
+  ['a reused owner name', 403, 'repo:acme@123/site@34', () => sign({ sub: 'repo:acme@123/site@34:main' })],
   ['an unverified address', 403, 'no rule', () => sign({ sub: 'eve', email: 'ann@example.org' })],
   ['a rule with an absent user', 403, 'does not exist', () => sign({ sub: 'absent' })],
   ['a user with a stronger role than the rule', 403, 'has the role "admin"', () => sign({ sub: 'mistake' })],

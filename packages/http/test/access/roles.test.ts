@@ -18,7 +18,9 @@ const ROUTES = [
 ]
 
 const names = (text: string): string[] => text.split(/\s+/)
-const PUBLIC = names('healthReady oidcAuthorize oidcProviders oidcRedeem tokenExchange')
+const PUBLIC = names(
+  'healthReady oidcAuthorize oidcDeviceAuthorize oidcDeviceRedeem oidcProviders oidcRedeem tokenExchange'
+)
 const IDENTITY = [...PUBLIC, ...names('version openapi whoami policy peerApis')]
 const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events

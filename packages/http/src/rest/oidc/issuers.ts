@@ -1,10 +1,11 @@
 import { ClusterError, isSecureUrl, quote } from '@ipfs-cluster/api'
-import type { OidcLogin } from '@ipfs-cluster/api'
+import type { OidcDeviceLogin, OidcLogin } from '@ipfs-cluster/api'
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import { messageOf, plainLine } from '@ipfs-cluster/runtime'
 import * as jose from 'jose'
 import * as openid from 'openid-client'
 import { providerFetch } from './provider-fetch.ts'
+import { issuerForms, withStandardResponses } from './quirks.ts'
 import type { Claims } from './rules.ts'
 
 /** Only asymmetric algorithms. With HMAC, the public key would be enough to sign. */
@@ -15,13 +16,29 @@ const ALGORITHMS = ['RS', 'PS', 'ES']
 /** Seconds. */
 const CLOCK_TOLERANCE = 60
 const REQUEST_TIMEOUT = 5
+/** Seconds between two attempts to redeem a device code, unless the provider sets them (RFC 8628, section 3.2). */
+const POLL_INTERVAL = 5
+
+const DEVICE_GRANT = 'urn:ietf:params:oauth:grant-type:device_code'
+
+/** Characters of an error of the provider that a response quotes. */
+const MAX_QUOTED = 350
+
+/** The fix for an OAuth error that another login would repeat. */
+const FIXES = new Map([
+  ['invalid_client', 'Check the client ID and secret in access.oidc, and the type of the client at the provider'],
+  ['unauthorized_client', 'Check the client ID and secret in access.oidc, and enable this flow for the client'],
+  ['invalid_request', 'Check that access.oidc matches the settings of the client at the provider'],
+  ['invalid_scope', 'Check the scopes in access.oidc']
+])
 
 /** The issuers that this peer trusts. Import this module lazily, because it loads the libraries. */
 export class Issuers {
   readonly #issuers: ReadonlyMap<unknown, Issuer>
 
   constructor(configs: readonly OidcIssuerConfig[]) {
-    this.#issuers = new Map(configs.map((config) => [config.issuer, new Issuer(config)]))
+    const issuers = configs.map((config) => new Issuer(config))
+    this.#issuers = new Map(issuers.flatMap((each) => issuerForms(each.config.issuer).map((form) => [form, each])))
   }
 
   /**
@@ -30,15 +47,16 @@ export class Issuers {
    * @throws ClusterError `ERR_UNAUTHORIZED`
    */
   of(jwt: string): Issuer {
-    let issuer
+    let claim
     try {
-      issuer = this.#issuers.get(jose.decodeJwt(jwt).iss)
+      claim = jose.decodeJwt(jwt).iss
     } catch {
       throw unauthorized('the JWT is malformed. Send an ID token, because access tokens are often opaque')
     }
-    if (issuer === undefined)
-      throw unauthorized('this peer does not trust the issuer of the JWT. Add it to access.oidc')
-    return issuer
+    const issuer = this.#issuers.get(claim)
+    if (issuer !== undefined) return issuer
+    const name = typeof claim === 'string' ? ` ${quoted(claim)}` : ''
+    throw unauthorized(`this peer does not trust the issuer${name} of the JWT. Add it to access.oidc`)
   }
 
   /** @throws ClusterError `ERR_BAD_REQUEST` if people cannot log in with this issuer */
@@ -52,8 +70,8 @@ export class Issuers {
 /** One issuer. Its methods throw ClusterError `ERR_UNAUTHORIZED` or `ERR_OIDC_PROVIDER`. */
 class Issuer {
   readonly config: OidcIssuerConfig
-  readonly #fetch = providerFetch()
-  #client: Promise<openid.Configuration> | undefined
+  readonly #fetch = withStandardResponses(providerFetch())
+  #metadata: Promise<openid.ServerMetadata> | undefined
   #keys: jose.JWTVerifyGetKey | undefined
 
   constructor(config: OidcIssuerConfig) {
@@ -62,11 +80,11 @@ class Issuer {
   }
 
   async verify(jwt: string): Promise<Claims> {
-    const { issuer, audience, clientId } = this.config
+    const { issuer, audience, clientId, deviceClientId } = this.config
     try {
       const { payload } = await jose.jwtVerify(jwt, this.#key, {
-        issuer,
-        audience: [audience, clientId].filter((each) => each !== ''),
+        issuer: issuerForms(issuer),
+        audience: [audience, clientId, deviceClientId].filter((each) => each !== ''),
         algorithms: ALGORITHMS,
         requiredClaims: ['exp'],
         clockTolerance: CLOCK_TOLERANCE
@@ -80,14 +98,15 @@ class Issuer {
 
   /** Starts the authorization code flow with PKCE. The provider validates the redirect URI. */
   async authorize(redirectUri: string): Promise<OidcLogin> {
+    const client = await this.#client('browser')
     const [state, codeVerifier] = [openid.randomState(), openid.randomPKCECodeVerifier()]
-    const { href: url } = openid.buildAuthorizationUrl(await this.#discover(), {
-      redirect_uri: redirectUri,
-      scope: this.config.scopes.join(' '),
-      state,
-      code_challenge: await openid.calculatePKCECodeChallenge(codeVerifier),
-      code_challenge_method: 'S256'
-    })
+    const parameters = { ...(await this.#parameters(codeVerifier)), redirect_uri: redirectUri, state }
+    let url
+    try {
+      url = openid.buildAuthorizationUrl(client, parameters).href
+    } catch (error) {
+      throw this.#unavailable(error)
+    }
     if (!isSecureUrl(url)) throw this.#unavailable('its authorization endpoint is not an HTTPS URL')
     return { issuer: this.config.issuer, url, state, codeVerifier }
   }
@@ -97,26 +116,80 @@ class Issuer {
     if (!URL.canParse(url) || state === '' || codeVerifier === '') {
       throw unauthorized('the login is incomplete. Send url, state and code_verifier')
     }
-    const client = await this.#discover()
+    const client = await this.#client('browser')
     const checks = { expectedState: state, pkceCodeVerifier: codeVerifier, idTokenExpected: true }
     try {
       return (await openid.authorizationCodeGrant(client, new URL(url), checks)).id_token ?? ''
     } catch (error) {
-      if (error instanceof openid.AuthorizationResponseError || error instanceof openid.ResponseBodyError) {
-        throw unauthorized(`the provider refused the login with ${quote(plainLine(error.error))}. Log in again`)
+      throw this.#failure(error)
+    }
+  }
+
+  /** Starts the device flow. RFC 8628 has no PKCE, but Keycloak can require it, and other providers ignore it. */
+  async authorizeDevice(): Promise<OidcDeviceLogin> {
+    const client = await this.#client('device')
+    if (client.serverMetadata().device_authorization_endpoint === undefined) {
+      throw this.#unavailable(
+        'it does not offer the device flow',
+        'Log in to the web console, and create a token there'
+      )
+    }
+    const codeVerifier = openid.randomPKCECodeVerifier()
+    try {
+      const device = await openid.initiateDeviceAuthorization(client, await this.#parameters(codeVerifier))
+      return {
+        issuer: this.config.issuer,
+        url: device.verification_uri_complete ?? device.verification_uri,
+        userCode: device.user_code,
+        deviceCode: device.device_code,
+        codeVerifier,
+        interval: Math.ceil(device.interval ?? POLL_INTERVAL),
+        expiresIn: Math.ceil(device.expires_in)
       }
-      if (error instanceof openid.ClientError && error.code === 'OAUTH_INVALID_RESPONSE') {
-        throw unauthorized(`the login is invalid: ${causeOf(error)}. Log in again`)
-      }
-      throw this.#unavailable(error)
+    } catch (error) {
+      throw this.#failure(error)
+    }
+  }
+
+  /**
+   * Tries once to redeem a device code. Returns the ID token, or undefined if the person has not confirmed the login.
+   *
+   * @throws ClusterError `ERR_RATE_LIMIT` if the provider demands a longer interval
+   */
+  async redeemDevice({ deviceCode, codeVerifier }: OidcDeviceLogin): Promise<string | undefined> {
+    if (deviceCode === '' || codeVerifier === '') {
+      throw unauthorized('the login is incomplete. Send device_code and code_verifier')
+    }
+    const client = await this.#client('device')
+    let jwt
+    try {
+      const parameters = { device_code: deviceCode, code_verifier: codeVerifier }
+      jwt = (await openid.genericGrantRequest(client, DEVICE_GRANT, parameters)).id_token
+    } catch (error) {
+      const code = error instanceof openid.ResponseBodyError ? error.error : undefined
+      if (code === 'authorization_pending') return undefined
+      if (code === 'slow_down') throw new ClusterError('ERR_RATE_LIMIT', 'the provider is polled too often. Slow down')
+      throw this.#failure(error)
+    }
+    if (jwt === undefined)
+      throw unauthorized('the provider returned no ID token. Allow the scope "openid" for the client')
+    return jwt
+  }
+
+  /** The parameters that start any flow. */
+  async #parameters(codeVerifier: string): Promise<Record<string, string>> {
+    return {
+      scope: this.config.scopes.join(' '),
+      code_challenge: await openid.calculatePKCECodeChallenge(codeVerifier),
+      code_challenge_method: 'S256'
     }
   }
 
   /** jose caches the keys for 10 minutes. An unknown key ID reloads them at most every 30 seconds. */
   readonly #key: jose.JWTVerifyGetKey = async (header, token) => {
-    const client = this.#keys === undefined ? await this.#discover() : undefined
+    const metadata = this.#keys === undefined ? await this.#discover() : undefined
     try {
-      this.#keys ??= jose.createRemoteJWKSet(new URL(client?.serverMetadata().jwks_uri ?? ''), {
+      this.#keys ??= jose.createRemoteJWKSet(new URL(metadata?.jwks_uri ?? ''), {
         timeoutDuration: 1000 * REQUEST_TIMEOUT,
         [jose.customFetch]: this.#fetch
       })
@@ -128,26 +201,89 @@ class Issuer {
     }
   }
 
-  #discover(): Promise<openid.Configuration> {
+  async #client(flow: 'browser' | 'device'): Promise<openid.Configuration> {
+    const { issuer, clientId, clientSecret, deviceClientId, deviceClientSecret } = this.config
+    const metadata = await this.#discover()
+    // The library tolerates some differences, but the ID token would be rejected after the person has logged in.
+    if (metadata.issuer !== issuer) throw this.#wrongIssuer(metadata.issuer)
+    const isSeparate = flow === 'device' && deviceClientId !== ''
+    const [id, secret] = isSeparate ? [deviceClientId, deviceClientSecret] : [clientId, clientSecret]
+    const options = { [openid.clockTolerance]: CLOCK_TOLERANCE }
+    const client = new openid.Configuration(metadata, id, options, this.#authentication(metadata, secret))
+    client.timeout = REQUEST_TIMEOUT
+    client[openid.customFetch] = this.#fetch
+    if (issuer.startsWith('http:')) openid.allowInsecureRequests(client)
+    return client
+  }
+
+  #authentication(metadata: openid.ServerMetadata, secret: string): openid.ClientAuth {
+    if (secret === '') return openid.None()
+    // The default is that of OpenID Connect Discovery 1.0, section 3.
+    const methods = metadata.token_endpoint_auth_methods_supported ?? ['client_secret_basic']
+    // Providers disagree on whether the credentials in a Basic header are percent-encoded.
+    if (methods.includes('client_secret_post')) return openid.ClientSecretPost(secret)
+    if (methods.includes('client_secret_basic')) return openid.ClientSecretBasic(secret)
+    throw this.#unavailable(
+      'it supports neither client_secret_post nor client_secret_basic',
+      'Register a public client, and remove the secret from access.oidc'
+    )
+  }
+
+  #discover(): Promise<openid.ServerMetadata> {
     const { issuer, audience, clientId } = this.config
-    return (this.#client ??= openid
-      .discovery(new URL(issuer), clientId || audience, { [openid.clockTolerance]: CLOCK_TOLERANCE }, openid.None(), {
+    return (this.#metadata ??= openid
+      .discovery(new URL(issuer), clientId || audience, undefined, openid.None(), {
         timeout: REQUEST_TIMEOUT,
         execute: issuer.startsWith('http:') ? [openid.allowInsecureRequests] : [],
         [openid.customFetch]: this.#fetch
       })
+      .then((client): openid.ServerMetadata => client.serverMetadata())
       .catch((error: unknown) => {
-        this.#client = undefined
-        throw this.#unavailable(error)
+        this.#metadata = undefined
+        const named = issuerInMetadata(error)
+        throw named === undefined ? this.#unavailable(error) : this.#wrongIssuer(named)
       }))
   }
 
-  #unavailable(error: unknown): ClusterError {
-    return new ClusterError(
-      'ERR_OIDC_PROVIDER',
-      `cannot use the provider ${this.config.issuer}: ${causeOf(error)}. Retry later`
-    )
+  /** Converts the error of a step of a flow. */
+  #failure(error: unknown): ClusterError {
+    if (error instanceof openid.AuthorizationResponseError || error instanceof openid.ResponseBodyError) {
+      const { error: code, error_description: description } = error
+      let text = typeof description === 'string' ? `${code}: ${description}` : code
+      // The caller is anonymous, and a provider may repeat the request in its error.
+      for (const secret of [this.config.clientSecret, this.config.deviceClientSecret]) {
+        if (secret !== '') text = text.replaceAll(secret, 'REDACTED').replaceAll(encodeURIComponent(secret), 'REDACTED')
+      }
+      if (['server_error', 'temporarily_unavailable'].includes(code)) return this.#unavailable(quoted(text))
+      return unauthorized(`the provider refused the login with ${quoted(text)}. ${FIXES.get(code) ?? 'Log in again'}`)
+    }
+    if (error instanceof openid.ClientError && error.code === 'OAUTH_INVALID_RESPONSE') {
+      return unauthorized(`the login is invalid: ${causeOf(error)}. Log in again`)
+    }
+    const status = error instanceof Error && error.cause instanceof Response ? ` (status ${error.cause.status})` : ''
+    return this.#unavailable(causeOf(error) + status)
   }
+
+  #wrongIssuer(named: string): ClusterError {
+    return this.#unavailable(`its metadata has the issuer ${quoted(named)}`, 'Set issuer in access.oidc to that value')
+  }
+
+  #unavailable(error: unknown, fix = 'Retry later'): ClusterError {
+    const message = `cannot use the provider ${this.config.issuer}: ${causeOf(error)}. ${fix}`
+    return new ClusterError('ERR_OIDC_PROVIDER', message)
+  }
+}
+
+/** The issuer in the metadata, if the discovery failed because it is not the expected one. */
+function issuerInMetadata(error: unknown): string | undefined {
+  if (!(error instanceof openid.ClientError) || error.code !== 'OAUTH_JSON_ATTRIBUTE_COMPARISON_FAILED')
+    return undefined
+  return (error.cause as { body?: { issuer?: string } } | undefined)?.body?.issuer
+}
+
+/** Makes text of a provider or of a client safe for a terminal and a log. */
+function quoted(text: string): string {
+  return quote(plainLine(text).slice(0, MAX_QUOTED))
 }
 
 function jwtProblem(error: unknown): string {

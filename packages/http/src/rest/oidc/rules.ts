@@ -19,9 +19,13 @@ export interface Claims extends Readonly<Record<string, unknown>> {
 export function grantFor(rules: readonly OidcRuleConfig[], claims: Claims): IdentityGrant {
   const rule = rules.find((each) => matches(each, claims))
   if (rule === undefined) {
+    // Microsoft Entra ID replaces the groups with this reference if the person is in more than 200.
+    const omitted = Object.hasOwn(Object(claims['_claim_names']) as object, 'groups')
+      ? ' The provider omitted the groups, because there are too many.'
+      : ''
     throw new ClusterError(
       'ERR_FORBIDDEN',
-      `cannot log in: no rule in access.oidc matches the claims of ${quote(claims.sub)}. Contact an administrator`
+      `cannot log in: no rule in access.oidc matches the claims of ${quote(claims.sub)}.${omitted} Contact an administrator`
     )
   }
   const { user, userClaim, maxBytes, role, scope, lifetime = LIFETIMES[user === '' ? 'personal' : 'shared'] } = rule

@@ -1,10 +1,19 @@
-import { ClusterError, CreatedToken, OidcLogin, OidcProvider, OidcStart, TokenExchange } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  CreatedToken,
+  OidcDeviceLogin,
+  OidcDeviceStart,
+  OidcLogin,
+  OidcProvider,
+  OidcStart,
+  TokenExchange
+} from '@ipfs-cluster/api'
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf, nullLogger, plainLine } from '@ipfs-cluster/runtime'
 import { LoginThrottle } from '../../auth/login-throttle.ts'
 import { failure, restErrorBody, statusOf } from '../../reply/failure.ts'
-import { document } from '../../reply/reply.ts'
+import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
 import type { HttpRequest } from '../../routing/request.ts'
@@ -24,7 +33,7 @@ const ERRORS = {
 }
 const TOKEN_ERRORS = {
   ...ERRORS,
-  401: 'The JWT or the authorization code is invalid',
+  401: 'The JWT or the code is invalid, or the provider refuses the login',
   403: 'No rule matches, or the user cannot get a token'
 }
 
@@ -87,6 +96,35 @@ export function oidcRoutes(configs: readonly OidcIssuerConfig[] = []): readonly 
         serve(cluster, request, async ({ issuers, exchange }) => {
           const login = await readStrict(request, OidcLogin)
           return exchange(await issuers.provider(login.issuer).redeem(login))
+        })
+    }),
+    clusterRoute({
+      ...LOGIN,
+      name: 'oidcDeviceAuthorize',
+      path: '/oidc/device/authorize',
+      summary: 'Starts a login on a device without a browser, using the device flow with PKCE',
+      body: { contentType: 'application/json', doc: 'The provider', type: OidcDeviceStart },
+      responses: [{ status: 200, doc: 'The login, with the URL and the code to show', type: OidcDeviceLogin }],
+      errors: { ...ERRORS, 401: 'The provider refuses the client' },
+      handle: (cluster, _values, request) =>
+        serve(cluster, request, async ({ issuers }) => {
+          const { issuer } = await readStrict(request, OidcDeviceStart)
+          return document(OidcDeviceLogin.toText(await issuers.provider(issuer).authorizeDevice()))
+        })
+    }),
+    clusterRoute({
+      ...LOGIN,
+      name: 'oidcDeviceRedeem',
+      path: '/oidc/device/redeem',
+      summary: 'Completes a login with the device flow, if the person has confirmed it',
+      body: { contentType: 'application/json', doc: 'The login', type: OidcDeviceLogin },
+      responses: [...TOKEN, { status: 202, doc: 'The login is not confirmed yet. Retry after its interval' }],
+      errors: { ...TOKEN_ERRORS, 429: 'The requests are too frequent. Add 5 seconds to the interval' },
+      handle: (cluster, _values, request) =>
+        serve(cluster, request, async ({ issuers, exchange }) => {
+          const login = await readStrict(request, OidcDeviceLogin)
+          const jwt = await issuers.provider(login.issuer).redeemDevice(login)
+          return jwt === undefined ? empty(202) : exchange(jwt)
         })
     })
   ]
