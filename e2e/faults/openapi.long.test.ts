@@ -70,6 +70,7 @@ needs('schemathesis').describe('the REST API under Schemathesis', () => {
       pathOf('schemathesis'),
       [
         ...['--config-file', config, '--no-color', 'run', `${peer.rest}/openapi.json`, '--url', peer.rest],
+        ...['--header', 'Accept: application/json, application/x-ndjson'],
         ...['--phases', 'fuzzing', '--max-examples', String(EXAMPLES), '--seed', String(seed)],
         ...['--request-timeout', '30', '--generation-database', 'none', '--no-shrink', '--continue-on-failure'],
         ...['--suppress-health-check', 'all', ...excluded.flatMap((name) => ['--exclude-operation-id', name])]

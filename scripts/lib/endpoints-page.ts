@@ -5,7 +5,6 @@ interface Schema {
   readonly type?: string | readonly string[]
   readonly format?: string
   readonly const?: unknown
-  readonly default?: unknown
   readonly enum?: readonly unknown[]
   readonly items?: Schema
   readonly properties?: Readonly<Record<string, Schema>>
@@ -18,13 +17,13 @@ interface Schema {
 /** A request body or a response. */
 interface Message {
   readonly description: string
-  readonly content?: Readonly<Record<string, { readonly schema: Schema }>>
+  readonly content?: Readonly<Record<string, { readonly schema: Schema; readonly 'x-oai-itemSchema'?: Schema }>>
   readonly headers?: Readonly<Record<string, { readonly description: string }>>
 }
 
 interface Parameter {
   readonly name: string
-  readonly in: 'path' | 'query'
+  readonly in: 'path' | 'query' | 'header'
   readonly description: string
   readonly schema: Schema
 }
@@ -112,6 +111,7 @@ function operationBlocks({
     access,
     table('Path parameter', parameters.filter((each) => each.in === 'path').map(parameterRow)),
     table('Query parameter', parameters.filter((each) => each.in === 'query').map(parameterRow)),
+    table('Request header', parameters.filter((each) => each.in === 'header').map(parameterRow)),
     requestBody === undefined ? '' : `**Request body** (\`${contentType}\`): ${messageText(requestBody)}`,
     table('Status', rows),
     table(
@@ -122,14 +122,13 @@ function operationBlocks({
 }
 
 function parameterRow({ name, description, schema }: Parameter): string[] {
-  const fallback = schema.default === undefined ? '' : ` Default: ${code([schema.default].flat()[0])}.`
   // OpenAPI models a family of parameters, such as `meta-<key>`, as an object.
   const type = schema.type === 'object' ? 'string' : typeOf(schema)
-  return [`${code(name)} (${type})`, `${sentence(description)}${valuesOf(schema)}${fallback}`]
+  return [`${code(name)} (${type})`, `${sentence(description)}${valuesOf(schema)}`]
 }
 
 function messageText({ description, content = {} }: Message): string {
-  const type = typeOf({ anyOf: Object.values(content).map(({ schema }) => schema) })
+  const type = typeOf({ anyOf: Object.values(content).map((each) => each['x-oai-itemSchema'] ?? each.schema) })
   return `${sentence(description)}${type === '' || type === 'object' ? '' : ` Schema: ${type}.`}`
 }
 
@@ -160,6 +159,7 @@ function typeOf(schema: Schema): string {
   if (variants !== undefined) return [...new Set(variants.flatMap((each) => typeOf(each).split(' or ')))].join(' or ')
   if (type === 'array' && items !== undefined) return `list of ${typeOf(items)}`
   if (type === 'object' && typeof additionalProperties === 'object') return `map of ${typeOf(additionalProperties)}`
+  if (format === 'binary') return 'bytes'
   if (type === 'string' && format === 'date-time') return 'timestamp'
   return String(type ?? (schema.enum === undefined ? 'any' : 'string'))
 }

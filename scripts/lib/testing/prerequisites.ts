@@ -84,6 +84,7 @@ const PREREQUISITES = {
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
   'oidc-provider': toolFile('browser', 'oidc-provider.ts'),
+  'openapi-python-client': programs(['openapi-python-client'], pypi('openapi-python-client', '0.29.1')),
   openssl: debian('openssl'),
   'pinning-service-compliance': {
     ...toolFile('compliance', 'node_modules/.bin/pinning-service-compliance'),

@@ -3,7 +3,7 @@ import { document } from '../reply/reply.ts'
 import type { DocumentReply } from '../reply/reply.ts'
 import { readText } from '../routing/body.ts'
 import { route } from '../routing/route.ts'
-import type { BodyDoc, Route } from '../routing/route.ts'
+import type { Route } from '../routing/route.ts'
 import { listQuery, requestIdParameter } from './parameters.ts'
 import { readPinRequest } from './pin-request.ts'
 import { encodePinResults, encodePinStatus } from './pin-status.ts'
@@ -12,10 +12,6 @@ import type { PinningService } from './interface.ts'
 
 const serviceRoute = route<PinningService>()
 
-const PIN: BodyDoc = {
-  contentType: 'application/json',
-  doc: 'The pin: `cid`, and optionally `name`, `origins`, `meta`'
-}
 const BAD_ARGUMENT = 'The request is malformed; `details` has the reason'
 const NOT_PINNED = 'There is no such pin'
 const OWNED = 'The change conflicts with another owner of the CID'
@@ -45,7 +41,6 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     path: '/pins',
     access: ACTIONS.pin,
     summary: 'Pins a CID',
-    body: PIN,
     responses: [{ status: 202, doc: 'The pin' }],
     errors: { 400: BAD_ARGUMENT, 409: OWNED, 410: DENIED, 500: FAILED },
     handle: async (service, _values, { raw, signal }) =>
@@ -70,7 +65,6 @@ export const pinsvcRoutes: readonly Route<PinningService>[] = [
     access: ACTIONS.unpin,
     summary: 'Replaces a pin with a pin for another CID. Options that the body omits are unchanged',
     params: { requestid: requestIdParameter },
-    body: PIN,
     responses: [{ status: 202, doc: 'The new pin' }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: OWNED, 410: DENIED, 500: FAILED },
     handle: async (service, { requestid }, { raw, signal }) =>

@@ -172,7 +172,7 @@ async function writeFailure(
   const message = messageFor(request, errorsOf(err)[0] ?? err)
   const error = failure(defaults.errorBody, streamStatusOf(err, route), message)
   // The headers of bytes describe the content, and would let caches keep the error.
-  const source = reply.kind === 'lines' && !isExtension ? reply : error
+  const source = reply.kind === 'lines' && !isExtension ? { ...reply, contentType: JSON_TYPE } : error
   // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
   const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
   if (isFramedUpload || error.status === 401 || error.status === 403 || (!isExtension && error.status < 500)) {

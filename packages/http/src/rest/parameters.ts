@@ -200,6 +200,8 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'stream-channels',
       type: 'boolean',
       default: true,
+      // Generated clients parse neither a stream nor the trailer with its error.
+      preset: false,
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
     { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },

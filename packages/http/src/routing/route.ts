@@ -2,7 +2,8 @@ import type { JsonType, Permission, QueryParams } from '@ipfs-cluster/api'
 import type { HttpRequest } from './request.ts'
 import type { HeaderList, Reply } from '../reply/reply.ts'
 
-const NDJSON = 'application/x-ndjson'
+/** Media type of a stream with one JSON document on each line. */
+export const NDJSON = 'application/x-ndjson'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
@@ -14,7 +15,10 @@ export interface Parameter {
   readonly name: string
   readonly type: ParameterType
   readonly doc: string
+  /** Value that applies if the parameter is absent. */
   readonly default?: string | number | boolean
+  /** Makes generated clients always send the parameter, with this value unless their caller sets another. */
+  readonly preset?: boolean
   /** Allowed values. @default any */
   readonly choices?: readonly string[]
   /** True for several values separated by commas. */
@@ -44,8 +48,8 @@ export interface ResponseDoc {
   readonly type?: JsonType
   /** `lines`: a document on each line, and the trailer `X-Stream-Error`. @default document */
   readonly form?: 'document' | 'list' | 'map' | 'lines'
-  /** @default `application/json`; for lines of a route that the Go release lacks, `application/x-ndjson` */
-  readonly contentType?: string
+  /** @default `application/json`; for lines, `application/x-ndjson` */
+  readonly contentType?: string | readonly string[]
   /** Response headers for clients, with their meaning. */
   readonly headers?: Readonly<Record<string, string>>
 }
@@ -54,8 +58,8 @@ export interface ResponseDoc {
 export interface BodyDoc {
   readonly contentType: string
   readonly doc: string
-  /** Type of the document, or of each line. */
-  readonly type?: JsonType
+  /** Type of the document, of each line, or of the form. */
+  readonly type: JsonType
   /** True if the request may have no body. */
   readonly optional?: boolean
 }
@@ -69,6 +73,8 @@ export interface RouteDoc {
   readonly path: string
   readonly summary: string
   readonly body?: BodyDoc
+  /** Request headers that the handler reads, with their meaning. */
+  readonly requestHeaders?: Readonly<Record<string, string>>
   readonly responses: readonly ResponseDoc[]
   /** Permission that a caller needs. A public route needs no credentials. */
   readonly access: Permission | 'public'
@@ -124,14 +130,13 @@ export function route<C>(): <
     const query: QueryGroups = definition.query ?? {}
     const paramEntries = Object.entries(params)
     const queryEntries = Object.entries(query)
+    const hasLines = definition.responses.some(({ form }) => form === 'lines')
     // The Go release labels lines as JSON, which validators and generated clients cannot parse.
-    const isExtension = definition.isExtension === true
+    const usesNdjson = ({ raw }: HttpRequest): boolean =>
+      definition.isExtension === true || (hasLines && raw.headers.accept?.includes(NDJSON) === true)
     return {
-      isBulk: definition.responses.some(({ form }) => form === 'lines'),
+      isBulk: hasLines,
       ...definition,
-      responses: definition.responses.map((doc) =>
-        isExtension && doc.form === 'lines' ? { contentType: NDJSON, ...doc } : doc
-      ),
       pathParameters: paramEntries.map(([name, parameter]) => ({ ...parameter, name })),
       queryParameters: queryEntries.flatMap(([, group]) => group.parameters),
       async handle(context, request) {
@@ -139,7 +144,9 @@ export function route<C>(): <
         for (const [name, parameter] of paramEntries) values[name] = parameter.read(request.params[name] ?? '')
         for (const [name, group] of queryEntries) values[name] = group.read(request.query)
         const reply = await definition.handle(context, values as Parameters<typeof definition.handle>[1], request)
-        return isExtension && reply.kind === 'lines' ? { contentType: NDJSON, ownContentType: true, ...reply } : reply
+        return reply.kind === 'lines' && usesNdjson(request)
+          ? { contentType: NDJSON, ownContentType: true, ...reply }
+          : reply
       }
     }
   }

@@ -6,17 +6,24 @@ import { PEER } from '../fake-cluster.ts'
 import type { RawResponse, RawRequest } from '../raw-client.ts'
 
 export const HELLO = 'bafkqabtimvwgy3yk'
+export const NDJSON = 'application/x-ndjson'
 const BOUNDARY = 'b0undary'
+
+interface MediaType {
+  schema: object
+  'x-oai-itemSchema'?: object
+}
 
 interface Described {
   operationId: string
   parameters: {
     name: string
-    in: 'path' | 'query'
+    in: 'path' | 'query' | 'header'
+    required?: boolean
     schema: { enum?: string[]; type?: string; items?: { enum?: string[] } }
   }[]
-  requestBody?: { content: Record<string, unknown> }
-  responses: Record<string, { content?: Record<string, { schema: object }> }>
+  requestBody?: { content: Record<string, MediaType> }
+  responses: Record<string, { content?: Record<string, MediaType> }>
 }
 
 export interface Operation extends Described {
@@ -87,13 +94,16 @@ export class DescribedApi {
     const given = response.headers.find(([name]) => name === 'Content-Type')?.[1] ?? ''
     const described = content[given]
     // Stored content has no schema.
-    if (given === 'application/x-tar' || (described === undefined && content['*/*'] !== undefined)) return
+    const isBytes = given === 'application/x-tar' || given === 'application/octet-stream'
+    if (described === undefined ? content['*/*'] !== undefined : isBytes) return
     // Neither has a .deny file.
     if (given === 'text/plain' && described !== undefined) return
     if (described === undefined) throw new Error(`undocumented content type ${given}: ${details}`)
-    const isStream = isLines(response) && response.status === 200
-    const documents = isStream ? response.body.split('\n').filter((line) => line !== '') : [response.body]
-    const validate = this.#validatorOf(described.schema)
+    // A stream of one line would pass as a document.
+    if (isLines(response) && response.status === 200 && given !== NDJSON) throw new Error(`not a document: ${details}`)
+    const item = described['x-oai-itemSchema']
+    const documents = item === undefined ? [response.body] : response.body.split('\n').filter((line) => line !== '')
+    const validate = this.#validatorOf(item ?? described.schema)
     for (const text of documents) {
       const value: unknown = JSON.parse(text)
       if (!validate(value)) throw new Error(`${JSON.stringify(validate.errors)}: ${details}`)
@@ -180,6 +190,7 @@ function requestFor(operation: Operation): fc.Arbitrary<RawRequest> {
     const path = operation.path.replace(/\{(\w+)\}/g, (_all, name: string) => encodeURIComponent(given[name] || 'x'))
     const pairs = Object.entries(asked).filter((pair): pair is [string, string] => pair[1] !== null)
     const text = pairs.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(value)}`).join('&')
-    return { method: operation.method, path: text === '' ? path : `${path}?${text}`, ...sent }
+    const headers = { ...sent.headers, Accept: `application/json, ${NDJSON}` }
+    return { method: operation.method, path: text === '' ? path : `${path}?${text}`, ...sent, headers }
   })
 }

@@ -1,13 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { Validator } from '@seriousme/openapi-schema-validator'
-import { emptyPin, Time } from '@ipfs-cluster/api'
+import { emptyPin, pinOptionsFromQuery, Time } from '@ipfs-cluster/api'
+import type { QueryParams } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
 import { TestPeer } from '../../../core/test/peer/fakes.ts'
 import { EventFeed, restRoutes } from '../../src/index.ts'
 import { IPFS, PEER } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
-import { DescribedApi, HELLO } from './described-api.ts'
+import { DescribedApi, HELLO, NDJSON } from './described-api.ts'
 import type { ApiDocument, Operation } from './described-api.ts'
 
 const peer = new TestPeer()
@@ -66,6 +67,11 @@ describe('the OpenAPI document', () => {
     )
   })
 
+  it('has no default that a generated client would send in place of an absent parameter', () => {
+    const optional = operations.flatMap(({ parameters }) => parameters).filter(({ required }) => required !== true)
+    expect(optional.filter(({ schema }) => 'default' in schema)).toEqual([])
+  })
+
   it('has every schema that it refers to', () => {
     const text = JSON.stringify(document)
     for (const [, name = ''] of text.matchAll(/"#\/components\/schemas\/(\w+)"/g)) {
@@ -82,11 +88,37 @@ describe('every route', () => {
     expect((await served.send({ path: '/version' })).status).toBe(200)
   })
 
+  it('declares the query parameters that it reads', async () => {
+    // Go parses the pin options on more routes than it uses them on. An unpin reads `dry-run` only to refuse it.
+    const checked = new Set([...namesRead((query) => pinOptionsFromQuery(query)), 'dry-run'])
+    const undeclared: string[] = []
+    for (const route of restRoutes(new EventFeed(served.cluster))) {
+      const declared = operations.find(({ operationId }) => operationId === route.name)!.parameters
+      const params = { cid: HELLO, peer: PEER, path: HELLO, namespace: 'ipfs', name: 'a', id: 'a' }
+      const names = namesRead((query) => {
+        // Without a cluster and a body, the handler fails after it has read the parameters.
+        void Promise.resolve(route.handle(undefined as never, { params, query } as never)).catch(() => {})
+      })
+      const missing = names.filter((name) => !checked.has(name) && !declared.some((each) => each.name === name))
+      undeclared.push(...missing.map((name) => `${route.name}: ${name}`))
+    }
+    expect(undeclared).toEqual([])
+  })
+
+  it.each(['/pins', '/allocations', '/peers'])(
+    'labels %s as Go does, unless the client accepts NDJSON',
+    async (path) => {
+      const typeFor = async (accept: string): Promise<string | undefined> =>
+        new Map((await served.send({ path, headers: { Accept: accept } })).headers).get('Content-Type')
+      expect([await typeFor('*/*'), await typeFor(NDJSON)]).toEqual(['application/json', NDJSON])
+    }
+  )
+
   it('requires credentials, except for health probes and logins', async () => {
     await using closed = await serve({ basicAuthCredentials: { alice: 'secret' } })
     const open: Record<string, number> = { health: 204, healthReady: 204, oidcProviders: 200, oidcAuthorize: 400 }
     // These take the credentials of a provider in the body. Without a provider, they are disabled.
-    const logins = ['tokenExchange', 'oidcRedeem']
+    const logins = ['tokenExchange', 'oidcRedeem', 'oidcDeviceAuthorize', 'oidcDeviceRedeem']
     for (const { method, path, responses, operationId } of operations) {
       const { status } = await closed.send({ method, path: path.replace(/\{\w+\}/g, 'x') })
       expect([operationId, status]).toEqual([
@@ -97,3 +129,10 @@ describe('every route', () => {
     }
   })
 })
+
+/** The names that a function looks up in an empty query. */
+function namesRead(read: (query: QueryParams) => void): string[] {
+  const names: string[] = []
+  read({ get: (name) => void names.push(name), keys: () => [] })
+  return names
+}

@@ -1,5 +1,6 @@
 import { ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
 import type { DefineSchema, JsonObject, JsonValue } from '@ipfs-cluster/api'
+import { NDJSON } from '../../routing/route.ts'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
 import { DESCRIPTIONS } from './descriptions.generated.ts'
 
@@ -16,6 +17,7 @@ export interface OpenApiInfo {
 }
 
 const JSON_TYPE = 'application/json'
+const STREAM_TYPES = [NDJSON, 'text/event-stream']
 const STREAM_ERROR =
   'Trailer that contains the error message if the stream is incomplete. If your client cannot read trailers, ' +
   `send \`Accept: ${FRAMED_STREAM_TYPE}\` to receive errors in the response body`
@@ -99,7 +101,11 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
       : { description: `Requires the permission \`${access}\`. Roles: ${PERMISSIONS[access].join(', ')}.` }),
     parameters: [
       ...route.pathParameters.map((each) => ({ ...parameter(each), in: 'path', required: true })),
-      ...route.queryParameters.map((each) => queryParameter(each))
+      ...route.queryParameters.map((each) => queryParameter(each)),
+      ...Object.entries(route.requestHeaders ?? {}).map(([header, doc]) => ({
+        ...parameter({ name: header, type: 'string', doc }),
+        in: 'header'
+      }))
     ],
     ...(body !== undefined && { requestBody: requestBody(body, define) }),
     responses: {
@@ -109,14 +115,18 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
   }
 }
 
-function parameter({ name, type, doc, choices, list, range, default: absent }: Parameter): JsonObject {
+/**
+ * A default is only described, because generated clients send the `default` of a schema with every request. That differs
+ * from an absent parameter: it would override `cid-version=1` with `raw-leaves=false`, or a policy with `redundancy=none`.
+ */
+function parameter({ name, type, doc, choices, list, range, default: absent, preset }: Parameter): JsonObject {
   const limits = range && { minimum: range[0], maximum: range[1] }
   const item = { ...TYPES[type], ...limits, ...(choices !== undefined && { enum: choices }) }
   const schema = list === true ? { type: 'array', items: item } : item
   return {
     name,
-    description: doc,
-    schema: { ...schema, ...(absent !== undefined && { default: list === true ? [absent] : absent }) }
+    description: absent === undefined ? doc : `${doc}. Default: \`${absent === '' ? '""' : absent}\``,
+    ...(preset === undefined ? { schema } : { required: true, schema: { ...schema, default: preset } })
   }
 }
 
@@ -132,10 +142,23 @@ function queryParameter(each: Parameter): JsonObject {
 }
 
 function requestBody({ contentType, doc, type, optional = false }: BodyDoc, define: DefineSchema): JsonObject {
-  const schema = type === undefined ? { type: 'object' } : type.schema(define)
+  const schema = type.schema(define)
   // A single line is a JSON document, which tools without support for lines can send.
-  const single = contentType === 'application/x-ndjson' && { [JSON_TYPE]: { schema } }
-  return { description: doc, required: !optional, content: { [contentType]: { schema }, ...single } }
+  const single = contentType === NDJSON && { [JSON_TYPE]: { schema } }
+  return {
+    description: doc,
+    required: !optional,
+    content: { [contentType]: mediaType(contentType, schema), ...single }
+  }
+}
+
+/**
+ * In OpenAPI 3.1, `schema` describes the whole body, so a client would parse a stream as one document. The schema of each
+ * item is in an extension, which stands in for the `itemSchema` of version 3.2.
+ */
+function mediaType(contentType: string, schema: JsonObject): JsonObject {
+  if (!STREAM_TYPES.includes(contentType)) return { schema }
+  return { schema: { type: 'string', ...(contentType === NDJSON && { format: 'binary' }) }, 'x-oai-itemSchema': schema }
 }
 
 /** OpenAPI has one response for each status, which may have several forms. */
@@ -165,9 +188,15 @@ function headersOf({ form, headers }: ResponseDoc): Readonly<Record<string, stri
 function contentOf(group: readonly ResponseDoc[], define: DefineSchema): JsonObject | undefined {
   const typed = group.filter(({ type }) => type !== undefined)
   if (typed.length === 0) return undefined
-  const byType = Map.groupBy(typed, ({ contentType = JSON_TYPE }) => contentType)
+  const variants = typed.flatMap((doc) =>
+    [doc.contentType ?? (doc.form === 'lines' ? NDJSON : JSON_TYPE)].flat().map((type) => ({ type, doc }))
+  )
+  const byType = Map.groupBy(variants, ({ type }) => type)
   return Object.fromEntries(
-    [...byType].map(([type, responses]) => [type, { schema: anyOf(responses.map((each) => schemaOf(each, define))) }])
+    [...byType].map(([type, responses]) => [
+      type,
+      mediaType(type, anyOf(responses.map(({ doc }) => schemaOf(doc, define))))
+    ])
   )
 }
 

@@ -20,13 +20,37 @@ import {
 } from '@ipfs-cluster/api'
 import type { JsonObject, JsonType } from '@ipfs-cluster/api'
 
+const BINARY = { type: 'string', format: 'binary' }
+
 function named(name: string, schema: JsonType['schema']): JsonType {
   return { schema: (define) => define(name, schema(define)) }
 }
 
 export const text = named('string', () => ({ type: 'string', description: 'A JSON string' }))
 
-export const bytes = named('Bytes', () => ({ description: 'Content of a file, or an archive' }))
+export const bytes = named('Bytes', () => ({ ...BINARY, description: 'Content of a file, or an archive' }))
+
+export const upload = named('Upload', () => ({
+  type: 'object',
+  description: 'The form of an upload',
+  properties: {
+    file: {
+      type: 'array',
+      items: BINARY,
+      description:
+        'One part for each entry, with its percent-encoded path as the file name. A directory has the content type ' +
+        '`application/x-directory`, and a symbolic link has `application/symlink`'
+    }
+  },
+  required: ['file']
+}))
+
+export const newPeer = named('NewPeer', () => ({
+  type: 'object',
+  description: 'A peer to add to the cluster',
+  properties: { peer_id: { type: 'string', description: 'ID of the peer' } },
+  required: ['peer_id']
+}))
 
 export const openApi = named('OpenApi', () => ({ type: 'object', description: 'An OpenAPI 3.1 document' }))
 
@@ -52,37 +76,42 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
   const cid = Pin.fields.cid.codec.schema(define)
   const options = objectSchema(PinOptions.fields, define)
   const changes = pinChangesSchema(define)
+  // Generators need a name for each form.
+  const form = (name: string, description: string, schema: JsonObject): JsonObject => ({
+    ...define(name, schema),
+    description
+  })
   return {
     description: 'One line of a batch, in one of four forms. The `Pin` schema describes the pin options',
     oneOf: [
-      {
+      form('BatchAdd', '`add` and `create`', {
         type: 'object',
         properties: { op: { enum: ['add', 'create'] }, cid, keep: { const: false }, ...options.properties },
         required: ['cid'],
         description:
           'The `add` operation pins a CID. Omitted options are set to their defaults. The `create` operation ' +
           'does the same, but returns an existing pin unchanged'
-      },
-      {
+      }),
+      form('BatchKeep', '`add` with `keep`', {
         ...changes,
         properties: { op: { const: 'add' }, cid, keep: { const: true }, ...changes.properties },
         required: ['cid', 'keep'],
         description:
           'If `keep` is true and the pin exists, the `add` operation changes only the options that you specify'
-      },
-      {
+      }),
+      form('BatchSet', '`set`', {
         ...changes,
         properties: { op: { const: 'set' }, cid, ...changes.properties },
         required: ['op', 'cid'],
         description: 'The `set` operation changes the options of an existing pin'
-      },
-      {
+      }),
+      form('BatchRemove', '`rm`', {
         type: 'object',
         properties: { op: { const: 'rm' }, cid, force: { type: 'boolean' }, dry_run: { type: 'boolean' } },
         additionalProperties: false,
         required: ['op', 'cid'],
         description: 'The `rm` operation removes a pin. `force` removes all its owners, and `dry_run` changes nothing'
-      }
+      })
     ]
   }
 })

@@ -14,6 +14,7 @@ import type { QueryGroup, Route } from '../../routing/route.ts'
 import { addReply } from '../add/add-reply.ts'
 import { withExpiryWarning } from '../add/expiry-warning.ts'
 import { awaitFirst } from '../add/peek.ts'
+import * as schemas from '../openapi/schemas.ts'
 import { addParams, cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, OWNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
@@ -51,21 +52,17 @@ export const addRoutes: readonly Route<Cluster>[] = [
     query: { params: addParams },
     body: {
       contentType: 'multipart/form-data',
-      doc: 'One body part for each file, directory or symbolic link. File names must be percent-encoded'
+      doc: 'One body part for each file, directory or symbolic link. File names must be percent-encoded',
+      type: schemas.upload
     },
     responses: [
       {
         status: 200,
-        doc: 'A stream with one object for each added entry, ending with the root',
-        type: AddedOutput,
-        form: 'lines'
-      },
-      {
-        status: 200,
-        doc: 'With `stream-channels=false`, the objects are returned as an array',
+        doc: 'With `stream-channels=false`, an array with one object for each added entry, ending with the root',
         type: AddedOutput,
         form: 'list'
-      }
+      },
+      { status: 200, doc: 'Otherwise, a stream of those objects', type: AddedOutput, form: 'lines' }
     ],
     errors: {
       400: BAD_ARGUMENT,

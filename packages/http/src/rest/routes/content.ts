@@ -67,6 +67,10 @@ function readFormat(text: string): ContentForm['format'] {
 /** Stored pages may come from anyone, and must not act as pages of this API. */
 const HEADERS: HeaderList = ['Content-Security-Policy', 'sandbox', 'X-Content-Type-Options', 'nosniff']
 
+/** Generated clients use the first media type that they support, and need a specific one to return bytes. */
+const FILE_TYPES = ['application/octet-stream', '*/*']
+const IF_NONE_MATCH = { 'If-None-Match': 'Return status 304 if the content has this ETag' }
+const NOT_MODIFIED = { status: 304, doc: 'The `If-None-Match` header matches the ETag of the content' }
 const NOT_FOUND = 'The content was not found'
 const TIMED_OUT = 'The content is pinned, but no peer sent it in time'
 
@@ -87,11 +91,16 @@ export const contentRoute: Route<Cluster> = clusterRoute({
     'Use `HEAD` to get only the headers',
   params: { path: contentPath },
   query: { form: contentForm },
+  requestHeaders: {
+    ...IF_NONE_MATCH,
+    Range: 'One range of a file to return, such as `bytes=0-1023`',
+    'If-Range': 'Ignore `Range` unless the content has this ETag'
+  },
   responses: [
     {
       status: 200,
       type: schemas.bytes,
-      contentType: '*/*',
+      contentType: FILE_TYPES,
       doc: 'The file content, or an archive with `format=tar`',
       headers: {
         ETag: 'Identifier of the content, for use in `If-None-Match`',
@@ -102,25 +111,19 @@ export const contentRoute: Route<Cluster> = clusterRoute({
       status: 200,
       type: ContentEntry,
       form: 'lines',
-      contentType: 'application/x-ndjson',
       doc: 'For a directory, the response is a stream of entries'
     },
-    {
-      status: 200,
-      type: FileInfo,
-      form: 'lines',
-      contentType: 'application/json',
-      doc: 'With `format=stat`, one object. With `format=details`, a stream with one for each entry'
-    },
+    { status: 200, type: FileInfo, form: 'lines', doc: 'With `format=details`, each entry has details' },
+    { status: 200, type: FileInfo, doc: 'With `format=stat`, the response is one object' },
     { status: 204, doc: 'The directory is empty' },
     {
       status: 206,
       type: schemas.bytes,
-      contentType: '*/*',
+      contentType: FILE_TYPES,
       doc: 'The byte range that the `Range` header requested',
       headers: { 'Content-Range': 'The returned range and the total size of the file' }
     },
-    { status: 304, doc: 'The `If-None-Match` header matches the ETag of the content' }
+    NOT_MODIFIED
   ],
   errors: {
     400: 'A parameter is invalid, or the content is not a file or directory',
@@ -157,7 +160,9 @@ export const ecgetRoute: Route<Cluster> = clusterRoute({
   headers: HEADERS,
   summary: 'Alias of `/content/{cid}?format=tar`',
   params: { cid: cidParameter },
+  requestHeaders: IF_NONE_MATCH,
   responses: [
+    NOT_MODIFIED,
     { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or directory as an archive' }
   ],
   errors: {

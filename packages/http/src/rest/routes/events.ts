@@ -47,6 +47,7 @@ export function eventRoute(feed: EventFeed): Route<Cluster> {
     isExtension: true,
     summary: 'Streams server-sent events for pinset changes, local pin status changes, membership changes and alerts',
     query: { types: eventTypes, lastId: lastEventId },
+    requestHeaders: { 'Last-Event-ID': 'ID of the last event that the client has received' },
     responses: [
       {
         status: 200,

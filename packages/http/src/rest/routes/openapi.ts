@@ -12,7 +12,8 @@ const INFO = {
   title: 'IPFS Cluster',
   version: VERSION,
   description:
-    'The REST API of an IPFS Cluster peer. Streamed responses contain one JSON object per line. ' +
+    'The REST API of an IPFS Cluster peer. Streamed responses contain one JSON object per line. Endpoints of the Go ' +
+    'release label them as `application/json`, unless the request has `Accept: application/x-ndjson`. ' +
     'Write boolean parameters as `true` or `false`.'
 }
 

@@ -17,6 +17,7 @@ import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { readStrict, readText } from '../../routing/body.ts'
 import { mapStream } from '../streams.ts'
+import * as schemas from '../openapi/schemas.ts'
 import { peerParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import type { BodySource } from '../../routing/body.ts'
@@ -87,7 +88,7 @@ export const peerRoutes: readonly Route<Cluster>[] = [
     path: '/peers',
     access: ACTIONS['add-peer'],
     summary: 'Adds a peer to the cluster',
-    body: { contentType: 'application/json', doc: '`{"peer_id":"12D3KooW..."}`' },
+    body: { contentType: 'application/json', doc: 'The peer', type: schemas.newPeer },
     responses: [{ status: 200, doc: 'The new peer', type: Id }],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     handle: async (cluster, _values, { raw, signal }) => {

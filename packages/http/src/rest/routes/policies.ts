@@ -26,6 +26,7 @@ const params: { name: PathParameter<string> } = {
   name: { type: 'string', doc: 'Name of the policy', read: (text) => text }
 }
 
+const IF_MATCH = { 'If-Match': 'Fail unless the policy has this ETag' }
 const ETAG = { ETag: 'Version of the stored policy, for use in `If-Match`' }
 const NOT_FOUND = 'The policy does not exist'
 const CHANGED = 'The version differs from `If-Match`, or the policy exists despite `If-None-Match: *`'
@@ -66,6 +67,7 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     summary: 'Creates or replaces a placement policy. Existing pins move only when you rebalance',
     params,
     query: { dryRun: flag('dry-run', 'Change nothing, and return the moves that the policy would require') },
+    requestHeaders: { ...IF_MATCH, 'If-None-Match': 'With `*`, fail if the policy exists' },
     body: { contentType: 'application/json', doc: 'The entire policy. Its name must match the path', type: Policy },
     responses: [{ status: 200, doc: 'The policy and its state', type: PolicyInfo, headers: ETAG }],
     errors: { 400: 'The policy is invalid, or the request has an unknown parameter', 412: CHANGED, 500: FAILED },
@@ -90,6 +92,7 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Removes a placement policy that is not in use',
     params,
+    requestHeaders: IF_MATCH,
     responses: [{ status: 204, doc: 'The policy was removed' }],
     errors: { 404: NOT_FOUND, 409: 'The policy is in use', 412: CHANGED, 500: FAILED },
     handle: ({ policies }, { name }, request) => {
