@@ -41,7 +41,10 @@ const FROM_CLUSTER = 'Use --from cluster=URL, or the output of "ipfs-cluster-ser
 const REFUSED: readonly (readonly [line: RegExp, reason: string])[] = [
   [/^added /, 'the output of "add" also lists the files inside directories. Use "add -Q", which prints only the root'],
   [/^\w+(?: \| .*(?: \| |:$)|:$)/, `the text output of ipfs-cluster-ctl is incomplete. ${FROM_CLUSTER}`],
-  [/^(?:\[|\{$)/, `JSON must have one object per line. Convert it with: jq -c 'if type == "array" then .[] end'`],
+  [
+    /^(?:\[|\{$)/,
+    `JSON must have one object per line. Convert it with: jq -c 'if type == "array" then .[] else . end'`
+  ],
   [/^(?:"|[^\s,;{]*[,;])/, 'CSV is not supported. Convert each row to "CID NAME", and remove the header']
 ]
 
