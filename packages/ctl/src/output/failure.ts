@@ -67,6 +67,8 @@ function hintFor(error: ApiError): string | undefined {
     return 'The peer rejected the credentials. Check the user name and password in --basic-auth or CLUSTER_CREDENTIALS.'
   }
   if (error.message.includes('HTTP request to an HTTPS server')) return 'This port requires TLS. Use --https.'
+  // A failed login names its own fix, and the usual one is to log in.
+  if (/^unauthorized: the (provider|login|JWT) |the issuer .*of the JWT/.test(error.message)) return undefined
   if (error.status === 401) return error.next
   const known = CODES_BY_MESSAGE.find(([message]) => message.test(error.message))
   return known === undefined ? error.advice : ERRORS[known[1]].next

@@ -1,0 +1,36 @@
+import { expect, it } from '@jest/globals'
+import { cannedPeer } from '../canned-peer.ts'
+import type { CannedResponse } from '../canned-peer.ts'
+import { run } from '../run.ts'
+
+const ISSUER = 'https://id.example.org'
+
+/** Logs in to a peer that responds to each attempt with the next response. */
+async function logIn(expiresIn: number, ...attempts: CannedResponse[]): ReturnType<typeof run> {
+  const login = { issuer: ISSUER, url: `${ISSUER}/\u001b[2J`, user_code: 'ABCD', interval: 1, expires_in: expiresIn }
+  await using peer = await cannedPeer((request) => {
+    if (request.endsWith('/providers')) return { document: [{ issuer: ISSUER }] }
+    return request.endsWith('/authorize') ? { document: login } : attempts.shift()!
+  })
+  return await run(['--host', peer.host, 'login', '--print-only'])
+}
+
+const failure = (code: number, message: string): CannedResponse => ({ status: code, document: { code, message } })
+
+it('polls until the person confirms, and escapes the text of the provider', async () => {
+  const { status, stdout, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
+  expect([status, stdout]).toEqual([0, 'ict_a\n'])
+  expect(stderr).toContain('ABCD')
+  expect(stderr).not.toContain('\u001b')
+})
+
+it('does not fail on a request to slow down, and ends when the code expires', async () => {
+  const { stderr } = await logIn(2, failure(429, 'slow down'), { status: 202, document: null })
+  expect(stderr).toContain('the code expired')
+})
+
+it('prints a refusal without the advice to pass credentials', async () => {
+  const { status, stdout, stderr } = await logIn(60, failure(401, 'unauthorized: the provider refused the login'))
+  expect([status, stdout]).toEqual([2, expect.stringContaining('the provider refused')])
+  expect(stderr).not.toContain('hint')
+})
