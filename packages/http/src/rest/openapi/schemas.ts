@@ -22,6 +22,11 @@ import type { JsonObject, JsonType } from '@ipfs-cluster/api'
 
 const BINARY = { type: 'string', format: 'binary' }
 
+/** One boolean value. Code generators support `enum` better than `const`. */
+function only(value: boolean): JsonObject {
+  return { type: 'boolean', enum: [value] }
+}
+
 function named(name: string, schema: JsonType['schema']): JsonType {
   return { schema: (define) => define(name, schema(define)) }
 }
@@ -86,7 +91,7 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
     oneOf: [
       form('BatchAdd', '`add` and `create`', {
         type: 'object',
-        properties: { op: { enum: ['add', 'create'] }, cid, keep: { const: false }, ...options.properties },
+        properties: { op: { enum: ['add', 'create'] }, cid, keep: only(false), ...options.properties },
         required: ['cid'],
         description:
           'The `add` operation pins a CID. Omitted options are set to their defaults. The `create` operation ' +
@@ -94,7 +99,7 @@ export const batchChange = named('BatchChange', (define): JsonObject => {
       }),
       form('BatchKeep', '`add` with `keep`', {
         ...changes,
-        properties: { op: { const: 'add' }, cid, keep: { const: true }, ...changes.properties },
+        properties: { op: { const: 'add' }, cid, keep: only(true), ...changes.properties },
         required: ['cid', 'keep'],
         description:
           'If `keep` is true and the pin exists, the `add` operation changes only the options that you specify'
