@@ -143,12 +143,10 @@ function queryParameter(each: Parameter): JsonObject {
 
 function requestBody({ contentType, doc, type, optional = false }: BodyDoc, define: DefineSchema): JsonObject {
   const schema = type.schema(define)
-  // A single line is a JSON document, which tools without support for lines can send.
-  const single = contentType === NDJSON && { [JSON_TYPE]: { schema } }
   return {
     description: doc,
     required: !optional,
-    content: { [contentType]: mediaType(contentType, schema), ...single }
+    content: { [contentType]: mediaType(contentType, schema) }
   }
 }
 
