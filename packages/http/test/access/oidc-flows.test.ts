@@ -2,6 +2,7 @@
 import { generateKeyPairSync, hash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { JsonObject } from '@ipfs-cluster/api'
@@ -24,7 +25,9 @@ let metadata: object
 let responses: Record<string, Canned>
 let requests: Record<string, Record<string, string | undefined>>
 
-const server = createServer(async (request, response) => {
+const server = createServer((request, response) => void respond(request, response))
+
+async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { url = '', headers } = request
   requests[url] = { ...Object.fromEntries(new URLSearchParams(await text(request))), header: headers.authorization }
   const defaults = {
@@ -36,7 +39,7 @@ const server = createServer(async (request, response) => {
   const [status, body, more] = responses[url] ?? [200, { issuer, ...defaults, ...metadata }]
   response.writeHead(status, { 'content-type': 'application/json', ...more })
   response.end(typeof body === 'string' ? body : JSON.stringify(body))
-})
+}
 
 beforeAll(async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
