@@ -13,7 +13,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { Channel } from '@ipfs-cluster/ipfs-node/channel'
 import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/channel'
-import { REFUSAL } from '@ipfs-cluster/ipfs-node/refusal'
+import { REFUSAL, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { NodeNetwork } from '@ipfs-cluster/core/peer'
@@ -194,8 +194,9 @@ export class IpfsNodeProcess implements Startable {
 
   #logLine(line: string): void {
     this.#lastLine = line
+    if (line.startsWith(WARNING)) this.#log.warn(line.slice(WARNING.length))
     // The error of the first start repeats a refusal.
-    if (this.#hasBeenReady || !line.startsWith(REFUSAL)) this.#log.info(line)
+    else if (this.#hasBeenReady || !line.startsWith(REFUSAL)) this.#log.info(line)
   }
 
   /** The node prints its addresses as JSON when it is ready. */

@@ -15,11 +15,14 @@ export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged'
 /** The bucket has failed. This is never evidence that a block is lost. */
 export class BucketError extends KuboError {
   readonly fault: BucketFault
+  /** Error code of the service, if it would reject the same request again. */
+  readonly rejection: string | undefined
 
-  constructor(fault: BucketFault, message: string) {
+  constructor(fault: BucketFault, message: string, rejection?: string) {
     super(message)
     this.name = 'BucketError'
     this.fault = fault
+    this.rejection = rejection
   }
 }
 

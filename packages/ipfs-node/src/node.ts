@@ -239,7 +239,7 @@ async function openBucket(
   const { S3Bucket } = await import('./bucket/s3-bucket.ts')
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
   const storage = new BucketStorage(
-    { bucket: new S3Bucket(s3), repo },
+    { bucket: new S3Bucket(s3, log), repo },
     { node: identity.peerId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, log }
   )
   cleanups.push(() => storage.stop())

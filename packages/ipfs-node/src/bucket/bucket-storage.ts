@@ -36,7 +36,9 @@ const TIMES = {
   /** Between two renewals of the lease, and until a failed operation is retried. */
   retry: 10_000,
   /** Between two searches for missing objects, for each request that the listing takes. */
-  audit: 10_000
+  audit: 10_000,
+  /** Between two searches for redundant versions. */
+  prune: 600_000
 }
 
 export interface BucketStorageInit {
@@ -114,8 +116,7 @@ export class BucketStorage implements RemoteStorage {
       if (!isAttached) await database.write([{ type: 'put', key: BUCKET_KEY, value: Buffer.from(location) }])
     } catch (cause) {
       if (!(cause instanceof BucketError)) throw cause
-      if (cause.fault === 'conflict') throw new StartError(REFUSAL + cause.message, { cause })
-      if (!isAttached) throw new StartError(`${cause.message}. Check the S3 settings and the credentials`, { cause })
+      if (cause.fault === 'conflict' || !isAttached) throw new StartError(REFUSAL + cause.message, { cause })
     }
   }
 
@@ -130,6 +131,7 @@ export class BucketStorage implements RemoteStorage {
     this.#repeat('evict', poll, async () =>
       this.#inventory.cache.evict(this.#maxBacklog - (await store.segments.available()))
     )
+    this.#startPruning()
   }
 
   /** The backlog stays on disk for the next start. */
@@ -216,6 +218,20 @@ export class BucketStorage implements RemoteStorage {
       this.#failedRead = { name, options, error: err }
       throw err
     }
+  }
+
+  /** A failure only wastes space, so it is no fault of the bucket. */
+  #startPruning(): void {
+    const task = new RepeatingTask({
+      name: 'bucket-prune',
+      interval: this.#times.prune,
+      run: (signal) => this.#inventory.bucket.prune({ signal, beforeDelete: () => this.#lease.check({ signal }) }),
+      onError: (err) => {
+        if (this.fault === undefined) this.#log(`bucket cleanup failed: ${messageOf(err)}`)
+      }
+    })
+    this.#tasks.push(task)
+    task.start()
   }
 
   #repeat(activity: Activity, interval: number, run: (signal: AbortSignal) => Promise<void>): void {

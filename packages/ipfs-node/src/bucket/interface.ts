@@ -8,7 +8,7 @@ export interface S3Init {
   /** Directory in the bucket, without a trailing slash. Only one node can use it. */
   prefix: string
   /**
-   * URL of an S3-compatible service, which receives path-style requests.
+   * URL of an S3-compatible service. The node detects whether it needs path-style or virtual-hosted-style requests.
    *
    * @default Amazon S3
    */
@@ -42,6 +42,11 @@ export interface GetOptions extends AbortOptions {
   length: number
 }
 
+export interface PruneOptions extends AbortOptions {
+  /** Ends the cleanup if it throws. */
+  beforeDelete: () => Promise<void>
+}
+
 /** The objects below one prefix. All methods have a deadline, and fail with a `BucketError`. */
 export interface Bucket {
   /** Such as `s3://bucket/prefix`. */
@@ -50,8 +55,12 @@ export interface Bucket {
   readonly endpoint: string
   /** @returns undefined if the object does not exist */
   get(name: string, options: GetOptions): Promise<Buffer | undefined>
-  put(name: string, bytes: Uint8Array, options?: AbortOptions): Promise<void>
+  /** @returns false if a versioned bucket has refused to delete the replaced version */
+  put(name: string, bytes: Uint8Array, options?: AbortOptions): Promise<boolean>
+  /** Also deletes all versions, if the bucket allows that. */
   delete(name: string, options?: AbortOptions): Promise<void>
+  /** Deletes the redundant versions that crashes and retries leave in a versioned bucket. */
+  prune(options: PruneOptions): Promise<void>
   list(options?: AbortOptions): AsyncIterable<string>
   /** Closes all connections. */
   close(): void

@@ -7,13 +7,19 @@ import { BucketError } from '../errors.ts'
 import { writeDurably } from '../store/files.ts'
 import type { Bucket } from './interface.ts'
 
-const OBJECT = 'owner'
+/** Name of the object that holds the lease. */
+export const LEASE_OBJECT = 'owner'
 /** File in the repo with the number of its last renewal. A disk snapshot has a lower number than the bucket. */
 const RENEWAL_FILE = 'lease'
-/** Node ID, fingerprint of the repo, ID of the process, and number of the renewal. */
-const RECORD = /^(\w+) (\w+) ([\da-f-]{36}) (\d+)\n$/
+/** Node ID, fingerprint of the repo, ID of the process, number of the renewal, and `?` if a renewal is requested. */
+const RECORD = /^(\w+) (\w+) ([\da-f-]{36}) (\d+)\??\n$/
 /** Renewals that an owner must miss before a starting node replaces it. */
 const MISSED_RENEWALS = 3
+/**
+ * Renewals to skip if the bucket keeps the replaced version: those of an hour. Some services refuse further writes to an
+ * object with 10,000 versions, which it would otherwise have after 28 hours.
+ */
+const SKIPPED_RENEWALS = 359
 
 export interface PrefixLeaseInit {
   /** Peer ID of this node. */
@@ -44,6 +50,8 @@ export class PrefixLease {
   readonly #file: string
   #renewal: number
   #hasWritten = false
+  /** Renewals to skip while the bucket has this record. */
+  #pause: { record: string; renewals: number } | undefined
 
   constructor(bucket: Bucket, init: PrefixLeaseInit) {
     this.#bucket = bucket
@@ -73,9 +81,12 @@ export class PrefixLease {
         throw new BucketError('conflict', `${this.#conflict(owner).message}, also for a restore drill. ${advice}`)
       }
       log(`${this.#bucket.url} belongs to ${this.#describe(owner)}: checking whether it is still running`)
+      // An owner that skips renewals resumes them when its record changes.
+      const request = owner.record.replace(/\??\n$/, '?\n')
+      await this.#bucket.put(LEASE_OBJECT, Buffer.from(request), options)
       for (let i = 0; i < MISSED_RENEWALS; i++) {
         await sleep(interval, undefined, options)
-        if ((await this.#read(options))?.record !== owner.record) throw this.#conflict(owner)
+        if ((await this.#read(options))?.record !== request) throw this.#conflict(owner)
       }
     }
     await this.#write(owner, options)
@@ -93,6 +104,7 @@ export class PrefixLease {
   async renew(options: AbortOptions): Promise<void> {
     const owner = await this.#read(options)
     this.#assertHeld(owner)
+    if (this.#pause !== undefined && this.#pause.record === owner?.record && this.#pause.renewals-- > 0) return
     await this.#write(owner, options)
   }
 
@@ -108,11 +120,14 @@ export class PrefixLease {
   }
 
   async #read(options: AbortOptions = {}): Promise<Owner | undefined> {
-    const record = (await this.#bucket.get(OBJECT, { ...options, length: 256 }))?.toString()
+    const record = (await this.#bucket.get(LEASE_OBJECT, { ...options, length: 256 }))?.toString()
     if (record === undefined) return undefined
     const [, node = '', repo = '', run, renewal] = RECORD.exec(record) ?? []
     if (run !== undefined) return { record, node, repo, run, renewal: Number(renewal) }
-    throw new BucketError('damaged', `${this.#bucket.url}/${OBJECT} is malformed. If this persists, delete that object`)
+    throw new BucketError(
+      'damaged',
+      `${this.#bucket.url}/${LEASE_OBJECT} is malformed. If this persists, delete that object`
+    )
   }
 
   async #write(previous: Owner | undefined, options: AbortOptions): Promise<void> {
@@ -120,7 +135,8 @@ export class PrefixLease {
     this.#renewal = (previous?.renewal ?? this.#renewal) + (this.#hasWritten ? 1 : 2)
     await writeDurably(this.#file, String(this.#renewal))
     const record = `${this.#init.node} ${this.#repo} ${this.#run} ${this.#renewal}\n`
-    await this.#bucket.put(OBJECT, Buffer.from(record), options)
+    const isReplaced = await this.#bucket.put(LEASE_OBJECT, Buffer.from(record), options)
+    this.#pause = isReplaced ? undefined : { record, renewals: SKIPPED_RENEWALS }
     this.#hasWritten = true
   }
 

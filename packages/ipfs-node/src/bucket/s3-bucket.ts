@@ -4,49 +4,71 @@ import type { Readable } from 'node:stream'
 import {
   DeleteObjectCommand,
   GetObjectCommand,
+  HeadObjectCommand,
   ListObjectsV2Command,
+  ListObjectVersionsCommand,
   PutObjectCommand,
   S3Client
 } from '@aws-sdk/client-s3'
-import type { S3ServiceException } from '@aws-sdk/client-s3'
+import type { DeleteMarkerEntry, ListObjectVersionsRequest } from '@aws-sdk/client-s3'
 import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
-import { BucketError, codeOf } from '../errors.ts'
-import type { BucketFault } from '../errors.ts'
-import type { Bucket, GetOptions, S3Init } from './interface.ts'
+import { BucketError } from '../errors.ts'
+import { bucketUrls } from './addressing.ts'
+import type { Bucket, GetOptions, PruneOptions, S3Init } from './interface.ts'
+import { adviceFor, errorCode, faultOf, isRejection, isWrongAddress, NOT_A_LISTING, statusOf } from './s3-errors.ts'
+import { NULL_VERSION, Versions } from './versions.ts'
+import type { Version } from './versions.ts'
 
 /** Milliseconds for a request, apart from the transfer of its body. */
 const TIMEOUT = 15_000
 /** Lowest transfer rate that meets the deadline, in bytes per millisecond. */
 const MIN_RATE = 200
+/** Bytes that are read of the listing that tests an address. */
+const MAX_PROBE_SIZE = 64 << 10
+
+type Send<T> = (client: S3Client, options: { abortSignal: AbortSignal }) => Promise<T>
 
 /** A prefix in a bucket of Amazon S3 or a compatible service. */
 export class S3Bucket implements Bucket {
   readonly url: string
   readonly endpoint: string
-  readonly #client: S3Client
+  /** A client for each URL at which a custom endpoint may serve the bucket. */
+  readonly #candidates = new Map<string, S3Client>()
+  /** Undefined until a candidate has listed the bucket. */
+  #client: S3Client | undefined
+  readonly #versions: Versions
   readonly #bucket: string
   readonly #prefix: string
 
-  constructor({ bucket, prefix, endpoint, region }: S3Init) {
+  /** @param log - receives warnings about versions that cannot be deleted */
+  constructor({ bucket, prefix, endpoint, region }: S3Init, log: (message: string) => void) {
     this.url = `s3://${bucket}/${prefix}`
     this.endpoint = endpoint ?? ''
     this.#bucket = bucket
     this.#prefix = `${prefix}/`
-    this.#client = new S3Client({
-      ...(endpoint && { endpoint, forcePathStyle: true }),
-      region: region || process.env.AWS_REGION || 'us-east-1',
-      // Not every service has the newer checksums. Uploads carry Content-MD5, and the store verifies what it reads.
-      requestChecksumCalculation: 'WHEN_REQUIRED',
-      responseChecksumValidation: 'WHEN_REQUIRED'
-    })
+    if (endpoint) {
+      for (const url of bucketUrls(endpoint, bucket)) this.#candidates.set(url, createClient(region, url))
+    } else {
+      this.#client = createClient(region)
+    }
+    this.#versions = new Versions(
+      {
+        url: this.url,
+        head: (...args) => this.#head(...args),
+        delete: (...args) => this.#delete(...args),
+        list: (...args) => this.#listVersions(...args)
+      },
+      log
+    )
   }
 
   async get(name: string, { offset = 0, length, signal }: GetOptions): Promise<Buffer | undefined> {
     const command = new GetObjectCommand({ ...this.#key(name), Range: `bytes=${offset}-${offset + length - 1}` })
-    return this.#request(`read ${name}`, { length, signal }, async (abortSignal) => {
+    return this.#request(`read ${name}`, { length, signal }, async (client, { abortSignal }) => {
       try {
-        const { Body } = await this.#client.send(command, { abortSignal })
+        const { Body, VersionId } = await client.send(command, { abortSignal })
+        this.#versions.observe(VersionId)
         return await readAtMost(addAbortSignal(abortSignal, Body as Readable), length)
       } catch (err) {
         const { name: code } = err as Error
@@ -57,69 +79,167 @@ export class S3Bucket implements Bucket {
     })
   }
 
-  async put(name: string, bytes: Uint8Array, { signal }: AbortOptions = {}): Promise<void> {
-    const md5 = createHash('md5').update(bytes).digest('base64')
-    const command = new PutObjectCommand({ ...this.#key(name), Body: bytes, ContentMD5: md5 })
-    await this.#request(`write ${name}`, { length: bytes.length, signal }, (abortSignal) =>
-      this.#client.send(command, { abortSignal })
-    )
+  async put(name: string, bytes: Uint8Array, { signal }: AbortOptions = {}): Promise<boolean> {
+    const input = { ...this.#key(name), Body: bytes, ContentMD5: createHash('md5').update(bytes).digest('base64') }
+    const write = async (): Promise<void> => {
+      await this.#request(`write ${name}`, { length: bytes.length, signal }, (client, abort) =>
+        client.send(new PutObjectCommand(input), abort)
+      )
+    }
+    return this.#versions.replace(name, write, { signal })
   }
 
-  async delete(name: string, options: AbortOptions = {}): Promise<void> {
-    const command = new DeleteObjectCommand(this.#key(name))
-    await this.#request(`delete ${name}`, options, (abortSignal) => this.#client.send(command, { abortSignal }))
+  delete(name: string, options: AbortOptions = {}): Promise<void> {
+    return this.#versions.delete(name, options)
+  }
+
+  prune(options: PruneOptions): Promise<void> {
+    return this.#versions.prune(options)
   }
 
   async *list(options: AbortOptions = {}): AsyncGenerator<string> {
-    const query = { Bucket: this.#bucket, Prefix: this.#prefix, Delimiter: '/' }
     let token: string | undefined
     do {
-      const command = new ListObjectsV2Command({ ...query, ContinuationToken: token })
-      const page = await this.#request('list objects', options, (abortSignal) =>
-        this.#client.send(command, { abortSignal })
-      )
+      const command = new ListObjectsV2Command({ ...this.#query(), ContinuationToken: token })
+      const page = await this.#request('list objects', options, (client, abort) => client.send(command, abort))
       for (const { Key = '' } of page.Contents ?? []) yield Key.slice(this.#prefix.length)
       token = page.NextContinuationToken
     } while (token)
   }
 
   close(): void {
-    this.#client.destroy()
+    for (const client of [this.#client, ...this.#candidates.values()]) client?.destroy()
+  }
+
+  async #head(name: string, options: AbortOptions): Promise<string | undefined> {
+    return this.#request(`read ${name}`, options, async (client, abort) => {
+      try {
+        return (await client.send(new HeadObjectCommand(this.#key(name)), abort)).VersionId || NULL_VERSION
+      } catch (err) {
+        if (statusOf(err) === 404) return undefined
+        throw err
+      }
+    })
+  }
+
+  async #delete(name: string, id: string | undefined, options: AbortOptions): Promise<string | undefined> {
+    return this.#request(`delete ${name}`, options, async (client, abort) => {
+      try {
+        const result = await client.send(new DeleteObjectCommand({ ...this.#key(name), VersionId: id }), abort)
+        return result.DeleteMarker === true ? result.VersionId || NULL_VERSION : undefined
+      } catch (err) {
+        // Amazon S3 reports success in this case, but not every service does.
+        if (['NoSuchKey', 'NoSuchVersion'].includes(errorCode(err))) return undefined
+        throw err
+      }
+    })
+  }
+
+  async *#listVersions(start: string, options: AbortOptions): AsyncGenerator<Version> {
+    const decode = ({ Key = '', VersionId, IsLatest }: DeleteMarkerEntry): Version => ({
+      name: Key.slice(this.#prefix.length),
+      id: VersionId || NULL_VERSION,
+      // Only a version that is known to be noncurrent may be deleted.
+      isLatest: IsLatest !== false
+    })
+    let position: Partial<ListObjectVersionsRequest> = {}
+    do {
+      const command = new ListObjectVersionsCommand({ ...this.#query(start), ...position })
+      const page = await this.#request('list versions', options, (client, abort) => client.send(command, abort))
+      for (const marker of page.DeleteMarkers ?? []) yield decode(marker)
+      for (const each of page.Versions ?? [])
+        yield { ...decode(each), content: { size: each.Size ?? 0, etag: each.ETag } }
+      position = page.IsTruncated ? { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker } : {}
+    } while (position.KeyMarker)
   }
 
   #key(name: string): { Bucket: string; Key: string } {
     return { Bucket: this.#bucket, Key: this.#prefix + name }
   }
 
-  async #request<T>(
-    action: string,
-    { length = 0, signal }: Partial<GetOptions>,
-    send: (signal: AbortSignal) => Promise<T>
-  ): Promise<T> {
+  /** The delimiter excludes the objects of a node whose prefix is below this one. */
+  #query(start = ''): { Bucket: string; Prefix: string; Delimiter: string } {
+    return { Bucket: this.#bucket, Prefix: this.#prefix + start, Delimiter: '/' }
+  }
+
+  async #request<T>(action: string, { length = 0, signal }: Partial<GetOptions>, send: Send<T>): Promise<T> {
+    const client = (this.#client ??= await this.#findClient(signal))
     try {
-      // Credential providers ignore the signal.
-      return await withDeadline(TIMEOUT + length / MIN_RATE, signal, (end) => abortable(send(end), { signal: end }))
+      return await sendInTime(client, { length, signal }, send)
     } catch (err) {
       signal?.throwIfAborted()
-      const error = err as S3Error
-      const fault = faultOf(error)
-      // The message of the service is left out, as it can quote credentials. Peers recognize an outage by the URL.
-      throw new BucketError(fault, `cannot ${action} in ${this.url}: ${fault} (${codeOf(err) ?? error.name})`)
+      throw this.#failure(action, err, errorCode(err))
     }
+  }
+
+  /** Detects the addressing style. Only a listing proves it: a read at a wrong URL looks like a missing object. */
+  async #findClient(signal: AbortSignal | undefined): Promise<S3Client> {
+    const errors = new Map<string, unknown>()
+    for (const [url, client] of this.#candidates) {
+      try {
+        const { Name = this.#bucket } = await sendInTime(client, { signal }, (_, abort) =>
+          client.send(this.#probe(), abort)
+        )
+        // A service may take the path of a guessed URL for the name of another bucket.
+        if (errors.size > 0 && Name !== this.#bucket) throw notTheListing()
+        return client
+      } catch (err) {
+        signal?.throwIfAborted()
+        errors.set(url, err)
+        // Each further timeout would delay the report of an outage.
+        if (faultOf(err) === 'slow') break
+      }
+    }
+    const all = [...errors.values()]
+    const codes = [...errors].map(([url, err]) => `${errorCode(err)} at ${url}`).join(', ')
+    throw this.#failure('list objects', all.find((err) => !isWrongAddress(err)) ?? all[0], codes)
+  }
+
+  /** A listing that verifies its response. The SDK would take a list of buckets, or a web page, for an empty bucket. */
+  #probe(): ListObjectsV2Command {
+    const command = new ListObjectsV2Command({ ...this.#query(), MaxKeys: 1 })
+    command.middlewareStack.add(
+      (next) => async (args) => {
+        const result = await next(args)
+        const response = result.response as { statusCode: number; body: Readable | Buffer }
+        if (response.statusCode >= 300) return result
+        response.body = await readAtMost(response.body as Readable, MAX_PROBE_SIZE)
+        if (response.body.includes('ListBucketResult')) return result
+        throw notTheListing()
+      },
+      { step: 'deserialize', priority: 'low' }
+    )
+    return command
+  }
+
+  #failure(action: string, cause: unknown, codes: string): BucketError {
+    const fault = faultOf(cause)
+    // Peers recognize an outage by the URL.
+    const message = `cannot ${action} in ${this.url}: ${fault} (${codes}). ${adviceFor(cause)}`
+    return new BucketError(fault, message, isRejection(cause) ? errorCode(cause) : undefined)
   }
 }
 
-type S3Error = Error & Partial<Pick<S3ServiceException, '$metadata'>>
+/** @param url - URL of the bucket. By default, the SDK derives that of Amazon S3 */
+function createClient(region: string | undefined, url?: string): S3Client {
+  return new S3Client({
+    ...(url !== undefined && { endpointProvider: () => ({ url: new URL(url) }) }),
+    region: region || process.env.AWS_REGION || 'us-east-1',
+    // Not every service has the newer checksums. Uploads carry Content-MD5, and the store verifies what it reads.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED'
+  })
+}
 
-function faultOf(error: S3Error): BucketFault {
-  // The SDK names these errors TimeoutError.
-  if (['ECONNRESET', 'EPIPE'].includes(codeOf(error) ?? '')) return 'unavailable'
-  const { name, message, $metadata } = error
-  const status = $metadata?.httpStatusCode
-  // There is no standard code for a full bucket. Garage responds with AccessDenied.
-  if (status === 507 || /quota|StorageFull/i.test(name + message)) return 'full'
-  if (status === 401 || status === 403 || /Credentials|Token|Authorization/.test(name)) return 'denied'
-  return /Timeout|Abort|SlowDown/.test(name) ? 'slow' : 'unavailable'
+function notTheListing(): Error {
+  return Object.assign(new Error('the response does not list the bucket'), { name: NOT_A_LISTING })
+}
+
+function sendInTime<T>(client: S3Client, { length = 0, signal }: Partial<GetOptions>, send: Send<T>): Promise<T> {
+  // Credential providers ignore the signal.
+  return withDeadline(TIMEOUT + length / MIN_RATE, signal, (abortSignal) =>
+    abortable(send(client, { abortSignal }), { signal: abortSignal })
+  )
 }
 
 async function readAtMost(body: AsyncIterable<Buffer>, limit: number): Promise<Buffer> {

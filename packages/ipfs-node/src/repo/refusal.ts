@@ -4,6 +4,8 @@ import { join } from 'node:path'
 
 /** Start of the message of a failed start that a retry cannot fix. The message includes the next step. */
 export const REFUSAL = 'refusing to start: '
+/** Starts a log line of the node that a peer logs as a warning. */
+export const WARNING = 'warning: '
 
 /** @returns undefined unless the directory is a Kubo repository */
 export function findKuboRepo(path: string): { problem: string; advice: string } | undefined {

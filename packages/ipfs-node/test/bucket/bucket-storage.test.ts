@@ -2,7 +2,6 @@ import { expect, it, jest } from '@jest/globals'
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
-import { BucketStorage } from '../../src/bucket/bucket-storage.ts'
 import type { BucketStorageInit } from '../../src/bucket/bucket-storage.ts'
 import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
@@ -11,15 +10,14 @@ import { BucketError } from '../../src/errors.ts'
 import { finishRestore } from '../../src/pins/finish-restore.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { Repo } from '../../src/repo/repo.ts'
-import { BlockStore } from '../../src/store/block-store.ts'
 import { compact } from '../../src/store/compact.ts'
-import { Segments } from '../../src/store/segments.ts'
 import { after, collect, startNode, temporaryDirectory, until } from '../helpers.ts'
 import { block } from '../store/support.ts'
 import type { TestBlock } from '../store/support.ts'
+import { BLOCKS, FIRST, hasAll, openStorage, settle, TIMES } from './support.ts'
+import type { Opened } from './support.ts'
 
-/** Records every state that a crash could leave. The long test `s3` uses a real service. */
+/** Records every state that a crash could leave. The tests named `s3` use real services. */
 class MemoryBucket implements Bucket {
   readonly endpoint = ''
   url = 's3://test/node'
@@ -37,9 +35,10 @@ class MemoryBucket implements Bucket {
       ?.subarray(offset, offset + length)
   }
 
-  async put(name: string, bytes: Uint8Array): Promise<void> {
+  async put(name: string, bytes: Uint8Array): Promise<boolean> {
     this.#reach().set(name, Buffer.from(bytes))
     if (name !== 'owner') this.history.push(new Map(this.objects))
+    return true
   }
 
   async delete(name: string): Promise<void> {
@@ -51,19 +50,14 @@ class MemoryBucket implements Bucket {
     yield* this.#reach().keys()
   }
 
+  async prune(): Promise<void> {}
+
   close(): void {}
 
   #reach(): Map<string, Buffer> {
     if (this.isDown) throw new BucketError('unavailable', `the service in ${this.url} is down`)
     return this.objects
   }
-}
-
-interface Opened {
-  repo: Repo
-  storage: BucketStorage
-  store: BlockStore
-  close(): Promise<void>
 }
 
 function log(): void {}
@@ -73,36 +67,9 @@ function leaseOf({ objects }: MemoryBucket): string | undefined {
 }
 
 /** Confirms a takeover, unless `init` overrides that. */
-async function open(
-  bucket: MemoryBucket,
-  path?: string,
-  seal = 0,
-  init: Partial<BucketStorageInit> = {}
-): Promise<Opened> {
-  const repo = await Repo.open(path ?? (await temporaryDirectory()), { profile: 'offline', log })
-  const times = { poll: 5, retry: 20, audit: 0, seal }
-  const storage = new BucketStorage(
-    { bucket, repo },
-    { node: repo.config.Identity.PeerID, cacheSize: 1 << 20, takeOver: leaseOf(bucket), times, log, ...init }
-  )
-  const store = new BlockStore(
-    repo.database,
-    new Segments({ directory: repo.blocksPath, segmentSize: storage.segmentSize, reserve: 0, remote: storage })
-  )
-  const close = async (): Promise<void> => {
-    await storage.stop()
-    await store.close()
-    await repo.close()
-  }
-  after(close)
-  await storage.open()
-  await store.open()
-  storage.start(store)
-  return { repo, storage, store, close }
+function open(bucket: MemoryBucket, path?: string, seal = 0, init: Partial<BucketStorageInit> = {}): Promise<Opened> {
+  return openStorage(bucket, path, { times: { ...TIMES, seal }, takeOver: leaseOf(bucket), ...init })
 }
-
-const FIRST = block(1, 20_000)
-const BLOCKS = [FIRST, block(2), block(3), block(4, 0)]
 
 /** A closed repo, and its bucket with one object for each of the blocks. */
 async function uploaded(): Promise<{ bucket: MemoryBucket; path: string }> {
@@ -114,11 +81,6 @@ async function uploaded(): Promise<{ bucket: MemoryBucket; path: string }> {
   }
   await node.close()
   return { bucket, path: node.repo.path }
-}
-
-async function hasAll({ store }: Opened, blocks: readonly TestBlock[] = BLOCKS): Promise<boolean> {
-  const found = await Promise.all(blocks.map(({ key }) => store.get(key)))
-  return blocks.every(({ bytes }, i) => found[i] !== undefined && Buffer.compare(found[i], bytes) === 0)
 }
 
 it('has every block in the bucket at each step of a merge, also across a restart', async () => {
@@ -221,15 +183,6 @@ async function copyOf(path: string): Promise<string> {
   const copy = await temporaryDirectory()
   await cp(path, copy, { recursive: true })
   return copy
-}
-
-/** Compacts the store, and waits until the bucket reflects that. */
-async function settle({ repo, storage, store }: Opened): Promise<void> {
-  await until(() => storage.backlog === 0)
-  await compact(store)
-  await until(
-    async () => storage.backlog === 0 && (await readdir(repo.objectsPath)).every((name) => name.endsWith('.live'))
-  )
 }
 
 it('refuses a copy of the repo while the original runs', async () => {
