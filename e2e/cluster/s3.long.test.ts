@@ -2,9 +2,11 @@ import { expect, it } from '@jest/globals'
 import { createHash, randomBytes } from 'node:crypto'
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { ListObjectVersionsCommand } from '@aws-sdk/client-s3'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { Garage } from '../harness/garage.ts'
+import { Garage, Minio } from '../harness/s3.ts'
+import type { S3Service } from '../harness/s3.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { addBytes, call, failingChecks, identityOf } from '../harness/public-network.ts'
@@ -19,16 +21,16 @@ interface StoredFile {
   hash: string
 }
 
-function makePeer(cluster: TestCluster, garage: Garage, overrides: Record<string, string> = {}): Promise<Peer> {
+function makePeer(cluster: TestCluster, service: S3Service, overrides: Record<string, string> = {}): Promise<Peer> {
   const env = {
     CLUSTER_LIMITS_STORAGE: '1TB',
-    CLUSTER_IPFSNODE_S3_ENDPOINT: garage.endpoint,
-    CLUSTER_IPFSNODE_S3_REGION: 'garage',
+    CLUSTER_IPFSNODE_S3_ENDPOINT: service.endpoint,
+    CLUSTER_IPFSNODE_S3_REGION: service.region,
     CLUSTER_IPFSNODE_S3_BUCKET: 'blocks',
     CLUSTER_IPFSNODE_S3_PREFIX: 'cluster/node',
     CLUSTER_IPFSNODE_S3_CACHESIZE: '256MiB',
-    AWS_ACCESS_KEY_ID: garage.keyId,
-    AWS_SECRET_ACCESS_KEY: garage.secret,
+    AWS_ACCESS_KEY_ID: service.keyId,
+    AWS_SECRET_ACCESS_KEY: service.secret,
     AWS_EC2_METADATA_DISABLED: 'true',
     ...overrides
   }
@@ -76,7 +78,7 @@ function sizeOf(directory: string): number {
     .reduce((sum, size) => sum + size)
 }
 
-needs('garage').describe('blocks in S3', () => {
+needs('garage', 'minio').describe('blocks in S3', () => {
   it(
     `stores ${TOTAL_MIB} MiB with a cache of 256 MiB, and survives the loss of the disk`,
     async () => {
@@ -230,12 +232,12 @@ needs('garage').describe('blocks in S3', () => {
     TIMEOUT
   )
 
-  it(
-    'keeps acknowledged content through SIGKILL during uploads, merges and deletions',
-    async () => {
-      await using garage = await Garage.start()
+  it.each(['Garage', 'MinIO'])(
+    'keeps acknowledged content through SIGKILL during uploads, merges and deletions in %s',
+    async (name) => {
+      await using service = name === 'Garage' ? await Garage.start() : await Minio.start()
       await using cluster = new TestCluster({ intervals: 'default' })
-      const peer = await makePeer(cluster, garage, { CLUSTER_IPFSNODE_S3_CACHESIZE: '32MiB' })
+      const peer = await makePeer(cluster, service, { CLUSTER_IPFSNODE_S3_CACHESIZE: '32MiB' })
       await cluster.joinAll([peer])
       const files: StoredFile[] = []
       const addWithGarbage = async (): Promise<void> => {
@@ -245,7 +247,7 @@ needs('garage').describe('blocks in S3', () => {
       }
       for (const step of [/^PUT .*\.car/, /^PUT .*\.idx/, /^GET .*\.car/, /^DELETE .*\.idx/, /^DELETE .*\.car/]) {
         let killed: Promise<unknown> | undefined
-        garage.onRequest = (request) => {
+        service.onRequest = (request) => {
           if (step.test(request)) killed ??= peer.killWithNode()
         }
         await until(async () => {
@@ -257,11 +259,17 @@ needs('garage').describe('blocks in S3', () => {
       }
       await expectReadable(peer, files)
       await untilUploaded(peer)
+      if (service instanceof Minio) {
+        await until(async () => {
+          const listing = await service.client.send(new ListObjectVersionsCommand({ Bucket: 'blocks' }))
+          return listing.DeleteMarkers === undefined && listing.Versions?.every(({ IsLatest }) => IsLatest) === true
+        })
+      }
       await peer.killWithNode()
 
       // This peer has an unrelated pinset, so it must keep everything that it finds in the bucket.
       await using outside = new TestCluster()
-      const successor = await makePeer(outside, garage)
+      const successor = await makePeer(outside, service)
       await takeOver(successor)
       await add(successor, MIB)
       await untilUploaded(successor)

@@ -17,7 +17,7 @@ import { pathOf } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
-import { Garage } from '../harness/garage.ts'
+import { Garage } from '../harness/s3.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -134,7 +134,7 @@ async function bucketBed(state: State, stack: AsyncDisposableStack): Promise<Bed
     }
     // Only in the environment, so that a test can remove the settings.
     Object.assign((await cluster.make(OUR_BINS, { ipfsPort: undefined })).env, prefix === '' ? {} : s3)
-    const bucket = new S3Bucket({ bucket: 'blocks', prefix, endpoint: garage.endpoint, region: 'garage' })
+    const bucket = new S3Bucket({ bucket: 'blocks', prefix, endpoint: garage.endpoint, region: 'garage' }, () => {})
     return stack.adopt(bucket, () => bucket.close())
   }
   const [own, other] = [await make('own'), await make(state === 'foreign' ? 'other' : '')]

@@ -81,6 +81,7 @@ const PREREQUISITES = {
   /** The programs of a Kubernetes node, or the cluster in `IPFS_CLUSTER_KUBECONFIG`. */
   kubernetes: { implies: ['linux-amd64', 'namespaces', 'helm', 'jq', 'openssl'], locate: locateKubernetes },
   'kubernetes-validate': programs(['kubernetes-validate'], pypi('kubernetes-validate', '1.37.0')),
+  minio: { ...programs(['minio'], condaForge('minio', 'minio-server=2025.01.20.14.49.07')), implies: ['namespaces'] },
   nftables: { ...debian('nftables', 'nft'), isPossible: isLinux },
   nginx: debian('nginx-light', 'nginx'),
   'oidc-provider': toolFile('browser', 'oidc-provider.ts'),
