@@ -93,6 +93,41 @@ export const ipfsproxySection = section({
         'Map of usernames to passwords for HTTP basic authentication. If null, the proxy requires no ' +
         'authentication. The Go release ignores this option.'
     }),
+    cors_allowed_origins: option(list, {
+      default: [],
+      written: 'changed',
+      doc:
+        'Origins whose web pages may use the proxy, such as `https://app.example.org`. If empty, the CORS rules of the ' +
+        'IPFS node apply, and the other `cors_` options have no effect. The Go release ignores all of them.'
+    }),
+    cors_allowed_methods: option(list, {
+      default: [],
+      written: 'changed',
+      doc: 'HTTP methods that cross-origin requests may use. An empty list allows `GET`, `POST` and `HEAD`.'
+    }),
+    cors_allowed_headers: option(list, {
+      default: [],
+      written: 'changed',
+      doc:
+        'Headers that cross-origin requests may include. An empty list allows `Accept`, `Authorization`, ' +
+        '`Content-Type` and `X-Requested-With`.'
+    }),
+    cors_exposed_headers: option(list, {
+      default: ['Content-Type', 'X-Stream-Output', 'X-Chunked-Output', 'X-Content-Length'],
+      written: 'changed',
+      doc: 'Response headers that scripts from other origins may read.'
+    }),
+    cors_allow_credentials: option(bool, {
+      default: false,
+      written: 'changed',
+      doc: 'If true, cross-origin requests may include the passwords that the browser has stored. Tokens do not need this.'
+    }),
+    cors_max_age: option(duration, {
+      default: 0,
+      written: 'changed',
+      ...notBelow0('ipfsproxy.cors_max_age is invalid'),
+      doc: 'How long browsers may cache the response to a CORS preflight request.'
+    }),
     allowed_hosts: allowedHosts,
     wait_for_pins: option(bool, {
       default: false,

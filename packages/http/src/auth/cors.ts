@@ -6,6 +6,9 @@ import type { HttpApiInit } from '../server/interface.ts'
 const VARY: HeaderList = ['Vary', 'Origin']
 const VARY_PREFLIGHT: HeaderList = ['Vary', 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers']
 
+/** The `cors_*` settings of an API. */
+export type CorsInit = Pick<HttpApiInit, Extract<keyof HttpApiInit, `cors${string}`>>
+
 /** Cross-origin requests, with the rules of the Go release (docs/spec/rest.md#7-authentication-cors-tls-libp2p). */
 export class Cors {
   readonly #origins: OriginSet
@@ -18,7 +21,7 @@ export class Cors {
   readonly #credentials: boolean
   readonly #maxAge: number
 
-  constructor(init: HttpApiInit) {
+  constructor(init: CorsInit) {
     this.#origins = new OriginSet(init.corsAllowedOrigins ?? [])
     this.#methods = new Set(
       nonEmptyOr(init.corsAllowedMethods, ['GET', 'POST', 'HEAD']).map((method) => method.toUpperCase())
@@ -34,11 +37,15 @@ export class Cors {
 
   /** Headers for the response to a request that is not a preflight. */
   headersFor(request: IncomingMessage): HeaderList {
-    const { origin } = request.headers
-    if (origin === undefined || !this.#origins.accepts(origin) || !this.#acceptsMethod(request.method)) return VARY
-    const headers = [...this.#allow(origin), ...VARY]
+    if (!this.accepts(request)) return VARY
+    const headers = [...this.#allow(request.headers.origin ?? ''), ...VARY]
     if (this.#exposed !== '') headers.push('Access-Control-Expose-Headers', this.#exposed)
     return headers
+  }
+
+  /** True if a request has an origin, and both it and the method are allowed. */
+  accepts({ headers: { origin }, method }: IncomingMessage): boolean {
+    return origin !== undefined && this.#origins.accepts(origin) && this.#acceptsMethod(method)
   }
 
   /** True if pages of an origin may use a method that changes something. */

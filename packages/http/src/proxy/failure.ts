@@ -6,7 +6,7 @@ import type { ErrorBody } from '../reply/failure.ts'
 export const proxyErrorBody: ErrorBody = (_status, message) => `{"Message":${quote(message)},"Code":0,"Type":"error"}\n`
 
 /** The node cannot be reached. */
-export const BAD_GATEWAY: DocumentReply = { kind: 'document', status: 502, bare: true, withoutCors: true, body: '' }
+export const BAD_GATEWAY: DocumentReply = { kind: 'document', status: 502, bare: true, body: '' }
 
 /** Kubo's refusal of cross-origin requests. */
 export const FORBIDDEN: DocumentReply = {

@@ -15,16 +15,23 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade'
 ])
 
+/** Headers by which Kubo recognizes web pages, to apply its own CORS rules. */
+const PAGE_HEADERS = ['origin', 'referer', 'user-agent']
+
 /**
  * Headers of a request to the node: those of the client, with its address in `X-Forwarded-For`.
  *
  * @param credentials - headers that replace `Authorization`; by default, it is forwarded
+ * @param isAllowedPage - true if the proxy has allowed the origin, so that the node must not refuse it
  */
 export function forwardedHeaders(
   { rawHeaders, socket }: IncomingMessage,
-  credentials?: Readonly<Record<string, string>>
+  credentials?: Readonly<Record<string, string>>,
+  isAllowedPage = false
 ): RawHeaders {
-  const dropped = connectionNames(rawHeaders)
+  const dropped = isAllowedPage
+    ? new Set([...connectionNames(rawHeaders), ...PAGE_HEADERS])
+    : connectionNames(rawHeaders)
   const addresses: string[] = []
   const headers: RawHeaders = Object.entries(credentials ?? {}).flat()
   for (const [name, value] of pairs(rawHeaders)) {

@@ -1,19 +1,27 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
+import type { CorsInit } from '../auth/cors.ts'
 import type { HttpApiInit, HttpServerComponents } from '../server/interface.ts'
 import type { ProxiedCluster } from './route.ts'
 
 /** The `ipfsproxy` section of `service.json`. */
-export interface IpfsProxyInit extends Pick<
-  HttpApiInit,
-  | 'readTimeout'
-  | 'readHeaderTimeout'
-  | 'writeTimeout'
-  | 'idleTimeout'
-  | 'maxHeaderBytes'
-  | 'stopGrace'
-  | 'allowedHosts'
-  | 'basicAuthCredentials'
-> {
+export interface IpfsProxyInit
+  extends
+    Pick<
+      HttpApiInit,
+      | 'readTimeout'
+      | 'readHeaderTimeout'
+      | 'writeTimeout'
+      | 'idleTimeout'
+      | 'maxHeaderBytes'
+      | 'stopGrace'
+      | 'allowedHosts'
+      | 'basicAuthCredentials'
+    >,
+    CorsInit {
+  /** Origins whose pages may use the proxy; one `*` in each may stand for any part. @default those that the node allows */
+  corsAllowedOrigins?: readonly string[]
+  /** Request headers that such pages may set. @default Accept, Authorization, Content-Type and X-Requested-With */
+  corsAllowedHeaders?: readonly string[]
   /**
    * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any
    * free one.

@@ -46,7 +46,7 @@ const GLOBAL: OptionRules = {
   'upgrade-cidv0-in-output': applied('bool')
 }
 
-const NO_PROVIDE = refused('bool', 'each IPFS node announces content on its own schedule; run "ipfs routing provide"')
+const NO_PROVIDE = refused('bool', 'each IPFS node announces content on its own schedule; omit the option')
 const PROVIDE: OptionRules = {
   'fast-provide-dag': NO_PROVIDE,
   'fast-provide-root': NO_PROVIDE,
@@ -55,8 +55,6 @@ const PROVIDE: OptionRules = {
 
 const NO_OFFLINE = refused('bool', 'the allocated peers fetch the content from the network; omit the option')
 const FETCHING: OptionRules = { ...GLOBAL, ...PROVIDE, offline: NO_OFFLINE, local: { ...NO_OFFLINE, alias: 'L' } }
-
-const USE_NODE = 'add the content on the IPFS node, then pin its CID through the proxy'
 
 const ADD: OptionRules = {
   ...GLOBAL,
@@ -67,7 +65,7 @@ const ADD: OptionRules = {
   'dereference-args': accepted('bool'),
   'dereference-symlinks': accepted('bool'),
   'empty-dirs': applied('bool', 'E'),
-  fscache: refused('bool', USE_NODE),
+  fscache: refused('bool', 'the cluster copies all content to its IPFS nodes; omit the option'),
   hidden: accepted('bool', 'H'),
   ignore: accepted('list'),
   'ignore-rules-path': accepted('string'),
@@ -93,7 +91,7 @@ const ADD: OptionRules = {
   recursive: accepted('bool', 'r'),
   silent: applied('bool'),
   'stdin-name': accepted('string'),
-  'to-files': refused('string', 'a cluster has no MFS; add the content, then run "ipfs files cp /ipfs/CID PATH"'),
+  'to-files': refused('string', 'a cluster has no MFS; to name the content, use --pin-name'),
   trickle: applied('bool', 't'),
   'wrap-with-directory': applied('bool', 'w')
 }

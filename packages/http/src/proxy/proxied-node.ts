@@ -9,9 +9,11 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { Pool } from 'undici'
 import type { Dispatcher } from 'undici'
 import { userTokenOf } from '../auth/auth.ts'
+import type { HeaderList } from '../reply/reply.ts'
 import { withoutAuthority } from '../routing/paths.ts'
 import { CONNECT_TIMEOUT, HEADERS_TIMEOUT, MAX_SMALL_RESPONSE } from './defaults.ts'
 import { forwardedHeaders } from './forwarded-headers.ts'
+import type { ProxyCors } from './proxy-cors.ts'
 import { Relay } from './relay.ts'
 import type { RelayTarget } from './relay.ts'
 
@@ -31,12 +33,14 @@ export class ProxiedNode {
   readonly #endpoint: Endpoint
   readonly #pool: Pool
   readonly #authSecret: () => string | undefined
+  readonly #cors: ProxyCors
 
   /**
    * @param authSecret - returns the secret that replaces the credentials of all clients; empty to send none; undefined to forward them
    * @throws ClusterError `ERR_BAD_MULTIADDR`
    */
-  constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined) {
+  constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined, cors: ProxyCors) {
+    this.#cors = cors
     this.#authSecret = authSecret
     this.#endpoint = parseEndpoint(address)
     const { origin, socketPath, family } = this.#endpoint
@@ -68,7 +72,8 @@ export class ProxiedNode {
    */
   async relay(request: IncomingMessage, target: string, to: Pick<RelayTarget, 'response' | 'signal'>): Promise<number> {
     const method = request.method ?? 'GET'
-    const relay = new Relay({ ...to, method, supportsChunks: request.httpVersionMinor > 0 })
+    const withCors = (headers: HeaderList): HeaderList => this.#cors.apply(request, headers)
+    const relay = new Relay({ ...to, method, withCors, supportsChunks: request.httpVersionMinor > 0 })
     const { ended } = relay
     const body = hasBody(request) ? readableBody(request) : undefined
     this.#pool.dispatch(this.#requestOptions(request, method, target, body), relay)
@@ -159,7 +164,7 @@ export class ProxiedNode {
     return {
       method,
       path: withoutAuthority(credentials === undefined ? target : withoutApiAuth(target)),
-      headers: forwardedHeaders(request, credentials),
+      headers: forwardedHeaders(request, credentials, this.#cors.governs(request)),
       // undici takes any iterable; its types name only some.
       ...(body && { body: body as unknown as Dispatcher.DispatchOptions['body'] })
     }

@@ -43,6 +43,7 @@ import { NODE_COMMAND, operationOf, VERSION_PATH } from './operations.ts'
 import type { Operation } from './operations.ts'
 import { checkOwnership } from './owned-content.ts'
 import { ProxiedNode } from './proxied-node.ts'
+import { ProxyCors } from './proxy-cors.ts'
 import type { ProxiedCluster, ProxyContext } from './route.ts'
 import { ipfsProxyRoutes } from './routes.ts'
 import { storesWithoutPin } from './routes/puts.ts'
@@ -69,6 +70,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   readonly #nodeAddress: Multiaddr
   readonly #node: ProxiedNode
   readonly #headers: NodeHeaders
+  readonly #cors: ProxyCors
   readonly #auth: Auth
   readonly #nodeAccess: NodeAccess
   readonly #clusterOf: CallerContexts<ProxiedCluster>
@@ -84,9 +86,9 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     this.#hasNodeSecret = nodeAuthSecret !== ''
     this.#allowedHosts = init.allowedHosts
     this.#nodeAddress = init.nodeMultiaddress ?? DEFAULT_NODE_MULTIADDRESS
-    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false, () =>
-      this.#auth.isOpen ? undefined : nodeAuthSecret
-    )
+    this.#cors = new ProxyCors(init)
+    const authSecret = (): string | undefined => (this.#auth.isOpen ? undefined : nodeAuthSecret)
+    this.#node = new ProxiedNode(this.#nodeAddress, init.nodeHttps ?? false, authSecret, this.#cors)
     this.#headers = new NodeHeaders(this.#node, {
       extra: init.extractHeadersExtra ?? [],
       path: init.extractHeadersPath ?? DEFAULT_EXTRACT_HEADERS_PATH,
@@ -121,7 +123,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
 
   async handle(exchange: RoutedExchange<ProxyContext>): Promise<number> {
     const { raw } = exchange.request
-    const reply = missingHost(raw) ?? this.#checkHost(raw) ?? (await this.#preflight(raw))
+    const reply = missingHost(raw) ?? this.#checkHost(raw) ?? this.#cors.intercept(raw) ?? (await this.#preflight(raw))
     const size = await (reply === undefined ? this.#authorize(exchange) : this.#write(exchange, reply))
     await discardBody(raw)
     return size
@@ -213,7 +215,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const { raw, url } = request
     const denied = await this.#access?.check(request)
     if (denied !== undefined) return denied
-    if (!(await isCrossOrigin(raw, this.#headers))) return undefined
+    if (this.#cors.governs(raw) || !(await isCrossOrigin(raw, this.#headers))) return undefined
     this.#refusalLog.warn(
       `rejected a cross-origin request for ${redactTarget(url)} from ${raw.headers.origin ?? 'an unknown origin'}`
     )
@@ -276,7 +278,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const { raw, signal, memory } = request
     const forbidden = await this.#checkAccess(request)
     if (forbidden !== undefined) return this.#write(exchange, forbidden)
-    const headers = ['Server', SERVER, ...(await this.#headers.for(raw))]
+    const headers = ['Server', SERVER, ...this.#cors.apply(raw, await this.#headers.for(raw))]
     for (let i = 0; i < headers.length; i += 2) response.appendHeader(headers[i] ?? '', headers[i + 1] ?? '')
     return answerContent(blocksOf, { request: raw, response, signal, memory })
   }
@@ -298,7 +300,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     return {
       headers: ['Server', SERVER],
       errorBody: proxyErrorBody,
-      corsHeaders: () => headers,
+      corsHeaders: (request) => this.#cors.apply(request, headers),
       onStreamError: (message, level) => this.#logger[level](`response truncated: ${message}`)
     }
   }

@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import type { Dispatcher } from 'undici'
+import type { HeaderList } from '../reply/reply.ts'
 import { hasHeader, relayedHeaders } from './forwarded-headers.ts'
 import type { RawHeaders } from './forwarded-headers.ts'
 
@@ -15,6 +16,8 @@ export interface RelayTarget {
   readonly method: string
   /** False for HTTP/1.0. */
   readonly supportsChunks: boolean
+  /** Applies the CORS settings of the proxy to the headers of the response. */
+  readonly withCors: (headers: HeaderList) => HeaderList
 }
 
 /** Relays a response of the node as it arrives, no faster than the client reads it. */
@@ -54,11 +57,11 @@ export class Relay implements Dispatcher.DispatchHandler {
   ): void {
     // Informational responses such as 103 are for the proxy alone.
     if (status < 200) return
-    const { response, method, supportsChunks } = this.#target
+    const { response, method, supportsChunks, withCors } = this.#target
     const raw = rawList(controller.rawHeaders)
     const hasBody = method !== 'HEAD' && !BODILESS.has(status)
     this.#isChunked = hasBody && supportsChunks && !hasHeader(raw, 'content-length')
-    response.writeHead(status, statusText ?? '', relayedHeaders(raw, this.#isChunked))
+    response.writeHead(status, statusText ?? '', [...withCors(relayedHeaders(raw, this.#isChunked))])
     // A stream may have no data for a long time, but the client should know that it is open.
     response.flushHeaders()
   }

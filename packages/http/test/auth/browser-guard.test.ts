@@ -160,7 +160,7 @@ describe('a browser', () => {
   })
 
   it('is refused behind the published port of a container too', () => {
-    const cors = new Cors({ httpListenMultiaddress: [] })
+    const cors = new Cors({})
     const guard = new BrowserGuard({ section: 'restapi', cors, auth: { isOpen: true }, allowedHosts: [] })
     const request = { socket: { localAddress: '172.17.0.2' }, headers: { host: 'evil.example', 'user-agent': AGENT } }
     expect(guard.check(request as IncomingMessage, undefined)).toContain('restapi.allowed_hosts')

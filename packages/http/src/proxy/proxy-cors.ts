@@ -1,0 +1,47 @@
+import type { IncomingMessage } from 'node:http'
+import { Cors } from '../auth/cors.ts'
+import type { CorsInit } from '../auth/cors.ts'
+import { failure } from '../reply/failure.ts'
+import type { HeaderList, Reply } from '../reply/reply.ts'
+import { proxyErrorBody } from './failure.ts'
+
+/** With `authorization`, so that a list of origins is enough for uploads with a token. */
+const DEFAULT_ALLOWED_HEADERS = ['accept', 'authorization', 'content-type', 'x-requested-with']
+
+/**
+ * The `cors_*` settings of the proxy. If they list origins, they replace the rules of the node for all requests that have
+ * an `Origin` header. Otherwise they have no effect.
+ */
+export class ProxyCors {
+  readonly #cors: Cors | undefined
+
+  constructor(init: CorsInit) {
+    const { corsAllowedOrigins = [], corsAllowedHeaders: headers = [] } = init
+    const corsAllowedHeaders = headers.length > 0 ? headers : DEFAULT_ALLOWED_HEADERS
+    this.#cors = corsAllowedOrigins.length > 0 ? new Cors({ ...init, corsAllowedHeaders }) : undefined
+  }
+
+  /** True if the settings decide about a request. Once it has passed {@link intercept}, it needs no other origin check. */
+  governs({ headers }: IncomingMessage): boolean {
+    return this.#cors !== undefined && headers.origin !== undefined
+  }
+
+  /** Response to a preflight, or to a request that is not allowed; undefined if the request may go on. */
+  intercept(request: IncomingMessage): Reply | undefined {
+    if (this.#cors === undefined || !this.governs(request)) return undefined
+    const preflight = this.#cors.preflight(request)
+    if (preflight !== undefined || this.#cors.accepts(request)) return preflight
+    const { method = '', headers } = request
+    const message =
+      `rejected a cross-origin request from ${headers.origin ?? ''}: ipfsproxy.cors_allowed_origins must list the ` +
+      `origin, and ipfsproxy.cors_allowed_methods must allow ${method}`
+    return failure(proxyErrorBody, 403, message)
+  }
+
+  /** Replaces the CORS headers among those of the node. Browsers reject a response that has one of them twice. */
+  apply(request: IncomingMessage, headers: HeaderList): HeaderList {
+    if (this.#cors === undefined || !this.governs(request)) return headers
+    const others = headers.filter((_, i) => !/^access-control-/i.test(headers[i - (i % 2)] ?? ''))
+    return [...this.#cors.headersFor(request), ...others]
+  }
+}
