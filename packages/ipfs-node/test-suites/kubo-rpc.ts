@@ -214,8 +214,6 @@ export function kuboRpcSuite(name: string, setup: Setup): void {
       expect(stat.storageMax).toBeGreaterThan(stat.repoSize)
       expect(await client.repo.version()).not.toBe('')
       expect(await client.config.get('Addresses.API')).toMatch(/^\/ip4\/127\.0\.0\.1\/tcp\/\d+$/)
-      await client.config.set('Addresses.Gateway', '/ip4/127.0.0.2/tcp/0')
-      expect(await client.config.get('Addresses.Gateway')).toBe('/ip4/127.0.0.2/tcp/0')
       const config = (await client.config.getAll()) as { Identity?: Record<string, string> }
       expect(config.Identity).not.toHaveProperty('PrivKey')
       await expect(client.config.get('Identity.PrivKey')).rejects.toThrow('private key')

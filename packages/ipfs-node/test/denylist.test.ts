@@ -42,6 +42,17 @@ it('keeps denied blocks of a pin, and the blocks below them', async () => {
   expect((await joined(node.client.cat(`${node.site}/secret`))).equals(SECRET)).toBe(true)
 })
 
+it('refuses a denied name, and a denied path that a name leads to', async () => {
+  const { site, repo, node: first } = await startWithSite()
+  await first.stop()
+  const staticNames = { 'bad.example': `/ipfs/${site}`, 'good.example': `/ipfs/${site}` }
+  const node = await startNode({ repo, staticNames })
+  await setRules(node, `/ipns/bad.example\n/ipfs/${site}/secret\n`, `${site}/secret`)
+  const cat = async (path: string): Promise<string> => (await node.post(`cat?arg=${path}`)).text()
+  expect(await cat('ipns://good.example/open')).toBe('open')
+  for (const path of ['/ipns/bad.example/open', '/ipns/good.example/secret']) expect(await cat(path)).toContain(BLOCKED)
+})
+
 it('serves a denied block through neither exchange', async () => {
   const [node, other] = [await startWithSite(), await startNode({ profile: 'loopback' })]
   const address = node.node.swarmMultiaddrs[0]!

@@ -107,10 +107,10 @@ describe('two nodes on loopback', () => {
       const response = await a.post(command)
       expect(await response.json()).toMatchObject({ Message: expect.stringContaining('online mode') })
     }
-    const missing = await a.post('block/get?arg=QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn')
+    const missing = await a.post('block/get?arg=QmdfTbBqBPQ7VNxZEYEj14VmRuZBkqFbiwReogJgS1zR1n')
     expect(await missing.json()).toMatchObject({
       Message:
-        'block was not found locally (offline): ipld: could not find QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+        'block was not found locally (offline): ipld: could not find QmdfTbBqBPQ7VNxZEYEj14VmRuZBkqFbiwReogJgS1zR1n'
     })
     const added = await a.post('add', { body: form({ f: 'x' }) })
     expect(added.status).toBe(200)

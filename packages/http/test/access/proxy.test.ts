@@ -196,7 +196,7 @@ describe('isolation', () => {
     }
     expect(await respond(foreign)).toEqual([status, (await respond(ABSENT))[1]])
     expect((await alice.proxy(`cat?arg=${foreign}`)).text).toBe('private')
-    expect((await bob.proxy(`cat?arg=${own}`, foreign)).text).toBe('own')
+    expect((await bob.proxy(`cat?arg=${own}`, foreign)).text).toContain('pass the paths as arguments')
   })
 })
 

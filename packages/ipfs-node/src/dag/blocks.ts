@@ -1,5 +1,5 @@
 import type { BlockBroker } from '@helia/interface'
-import { assertDigestLimit, IDENTITY } from '@ipfs-cluster/dag'
+import { assertDigestLimit, IDENTITY, SHA2_256 } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { DenylistFiles } from '@ipfs-cluster/denylist'
 import { abortable, hedge, withDeadline } from '@ipfs-cluster/runtime'
@@ -9,7 +9,7 @@ import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
 import { BlockNotFoundError, BucketError, codeOf, DeniedError, KuboError, messageOf } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
-import { assertDigestSize } from './hashes.ts'
+import { assertDigestSize, digest } from './hashes.ts'
 
 /** Reads a block through another peer of the cluster. @returns verified bytes; undefined if that is not possible */
 export type FetchThroughPeer = (cid: CID, signal: AbortSignal) => Promise<Uint8Array | undefined>
@@ -38,6 +38,10 @@ const MAX_WRITE_BACKLOG = 160 << 20
 const FALLBACK_TIMEOUT = 15_000
 /** Milliseconds after which a read also uses `fetchThroughPeer`. */
 const HEDGE_DELAY = 250
+
+/** Every Kubo stores the empty directory from the start, so clients use its CID without uploading it. */
+const EMPTY_DIRECTORY = Uint8Array.of(0x0a, 0x02, 0x08, 0x01)
+const EMPTY_DIRECTORY_HASH = digest(EMPTY_DIRECTORY, SHA2_256).bytes
 
 /** Retries of a refused write for which no blocks were removed. Concurrent writes can take the space that it was given. */
 const MAX_FUTILE_RETRIES = 3
@@ -239,6 +243,7 @@ export class Blocks implements DagBlocks {
   }
 
   async #fetch(cid: CID, { signal, offline, fetching }: ReadOptions): Promise<Uint8Array> {
+    if (Buffer.compare(cid.multihash.bytes, EMPTY_DIRECTORY_HASH) === 0) return EMPTY_DIRECTORY
     if (this.#blockBroker === undefined || offline === true) throw new BlockNotFoundError(cid)
     this.#checkAllowed(cid)
     fetching?.add(cid)

@@ -100,9 +100,13 @@ export class Swarm {
     )
     const upload = init.uploadRate > 0 ? new BandwidthLimiter(init.uploadRate) : undefined
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
-    const served = { ...servable(store, denylist), locate: store.locate.bind(store) }
+    const onSent = (block: Uint8Array): void => this.exchange.countSent(block)
+    const served = { ...servable(store, denylist, onSent), locate: store.locate.bind(store) }
     // Embedded nodes of trusted peers apply the list of the cluster themselves, and need its blocks for replicas.
-    const trustedStore = { ...served, ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }) }
+    const trustedStore = {
+      ...served,
+      ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }, onSent)
+    }
     const direct = new DirectExchange({ libp2p, store: served, trustedStore, reputation, log: logLimit, upload })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({
@@ -234,10 +238,12 @@ export class Swarm {
     return this.#libp2p.contentRouting.get(key, options)
   }
 
-  async disconnect(address: string): Promise<string> {
+  async disconnect(address: string): Promise<{ id: string; wasConnected: boolean }> {
     const { id } = parseAddress(address)
-    await this.#libp2p.hangUp(peerIdFromString(id))
-    return id
+    const peer = peerIdFromString(id)
+    const wasConnected = this.#libp2p.getConnections(peer).length > 0
+    await this.#libp2p.hangUp(peer)
+    return { id, wasConnected }
   }
 
   /** Known addresses by peer ID. */
@@ -339,12 +345,21 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
   })
 }
 
-/** To other nodes, a denied or unreadable block appears to be missing. */
-function servable(store: ServedStore, denylist: Pick<Denylist, 'deniesMultihash'>): ServedStore {
+/** To other nodes, a denied or unreadable block appears to be missing. `onRead` gets each block that is returned. */
+function servable(
+  store: ServedStore,
+  denylist: Pick<Denylist, 'deniesMultihash'>,
+  onRead?: (block: Uint8Array) => void
+): ServedStore {
   return {
     size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
     // A client that receives "don't have" asks another node at once.
-    get: async (multihash) =>
-      denylist.deniesMultihash(multihash) ? undefined : store.get(multihash).catch(ignoreBucketError)
+    async get(multihash) {
+      const block = denylist.deniesMultihash(multihash)
+        ? undefined
+        : await store.get(multihash).catch(ignoreBucketError)
+      if (block !== undefined) onRead?.(block)
+      return block
+    }
   }
 }

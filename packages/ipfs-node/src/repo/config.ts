@@ -1,5 +1,4 @@
 import { DEFAULT_API, DEFAULT_GATEWAY, DEFAULT_SWARM, DEFAULT_SWARM_LOOPBACK } from '../defaults.ts'
-import { KuboError } from '../errors.ts'
 
 /**
  * Networks that a node connects to: `offline` for none, `loopback` for nodes on this machine, `private` for the nodes of
@@ -24,7 +23,6 @@ export interface NodeConfig {
   /** Multiaddrs of the first nodes to connect to. With the profile `online`, `auto` stands for those of the public network. */
   Bootstrap: string[] | null
   Profile: Profile
-  [key: string]: unknown
 }
 
 /** Configuration of a new repo. */
@@ -36,42 +34,4 @@ export function newConfig(identity: NodeConfig['Identity'], profile: Profile): N
     Bootstrap: ['auto'],
     Profile: profile
   }
-}
-
-/** Reads the value at a dotted key, such as `Addresses.API`. @throws KuboError with Kubo's message */
-export function getKey(config: Record<string, unknown>, key: string): unknown {
-  let current: unknown = config
-  const parts = key.split('.')
-  for (const [i, part] of parts.entries()) {
-    if (current === null || typeof current !== 'object') {
-      throw new KuboError(`failed to get config value: "${parts.slice(0, i).join('.')} key is not a map"`)
-    }
-    if (!Object.hasOwn(current, part)) {
-      throw new KuboError(`failed to get config value: "${parts.slice(0, i + 1).join('.')} not found"`)
-    }
-    current = (current as Record<string, unknown>)[part]
-  }
-  return current
-}
-
-/** Sets the value at a dotted key. Missing objects on the way are created. */
-export function setKey(config: Record<string, unknown>, key: string, value: unknown): void {
-  const parts = key.split('.')
-  const last = parts.pop() ?? ''
-  let current = config
-  for (const part of parts) {
-    const next = Object.hasOwn(current, part) ? current[part] : (current[part] = {})
-    if (next === null || typeof next !== 'object') throw new KuboError(`${part} key is not a map`)
-    current = next as Record<string, unknown>
-  }
-  // An assignment to `__proto__` would change the prototype.
-  Object.defineProperty(current, last, { value, writable: true, enumerable: true, configurable: true })
-}
-
-/** @throws KuboError if required keys are missing */
-export function checkConfig(value: unknown): NodeConfig {
-  const config = value as Partial<NodeConfig> | null
-  if (typeof config?.Identity?.PrivKey === 'string' && typeof config.Addresses?.API === 'string')
-    return config as NodeConfig
-  throw new KuboError('the config must have Identity and Addresses')
 }

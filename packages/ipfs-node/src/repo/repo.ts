@@ -45,6 +45,8 @@ export class Repo {
   readonly path: string
   readonly database: Database
   readonly restored: RestoreMarker
+  /** Multiaddrs at which the node listens, from {@link announce}. */
+  addresses: { api?: string; gateway?: string } = {}
   #config: NodeConfig
   #stopStamping: (() => Promise<void>) | undefined
 
@@ -72,7 +74,7 @@ export class Repo {
     // The lock of the database prevents two processes from creating different identities.
     try {
       if (Object.keys(repo.#config).length === 0) repo.#config = await readConfig(path)
-      if (Object.keys(repo.#config).length === 0) await repo.saveConfig(newConfig(await newIdentity(), profile))
+      if (Object.keys(repo.#config).length === 0) await repo.#saveConfig(newConfig(await newIdentity(), profile))
       await repo.#startStamping(log)
     } catch (err) {
       await repo.database.close()
@@ -97,14 +99,15 @@ export class Repo {
     return join(this.path, 'object-cache')
   }
 
-  /** Replaces the configuration, which is durable once the promise resolves. */
-  async saveConfig(config: NodeConfig): Promise<void> {
+  /** Writes the configuration, which is durable once the promise resolves. */
+  async #saveConfig(config: NodeConfig): Promise<void> {
     await writeDurably(join(this.path, 'config'), `${JSON.stringify(config, null, 2)}\n`)
     this.#config = config
   }
 
   /** Writes the multiaddrs of the running node to files, for other programs. */
   async announce(addresses: { api: string; gateway?: string }): Promise<void> {
+    this.addresses = addresses
     await writeFile(join(this.path, 'api'), addresses.api)
     if (addresses.gateway !== undefined) await writeFile(join(this.path, 'gateway'), addresses.gateway)
   }

@@ -14,7 +14,7 @@ import { dagExport, dagGet, dagResolve, dagStat } from './commands/dag.ts'
 import { cat, filesStat, get, ls } from './commands/files.ts'
 import { refs } from './commands/refs.ts'
 import { resolveContent } from './commands/resolve.ts'
-import { GLOBAL_OPTIONS } from './context.ts'
+import { GLOBAL_OPTIONS, isOffline } from './context.ts'
 import type { ReadContext } from './context.ts'
 import { Options } from './options.ts'
 import type { Commands, RpcExchange } from './run-command.ts'
@@ -53,7 +53,7 @@ export function contentPaths(target: string): readonly string[] | undefined {
   if (command === undefined) return undefined
   try {
     const options = new Options(url.searchParams, { ...GLOBAL_OPTIONS, ...command.options })
-    const isLocal = options.bool('offline') === true || options.bool('local-only') === true
+    const isLocal = isOffline(options) || options.bool('local-only') === true
     return isLocal ? undefined : url.searchParams.getAll('arg')
   } catch {
     // The node responds with the error.

@@ -10,6 +10,8 @@ import type { Reply } from './reply.ts'
 /** A request to the RPC API. */
 export interface RequestContext {
   args: string[]
+  /** The arguments before `/ipns/` paths were resolved, for responses that repeat them. */
+  givenArgs: readonly string[]
   options: Options
   /** Files in the body, as they arrive. */
   files: () => AsyncIterable<ReceivedFile>
@@ -39,15 +41,27 @@ export interface Command<C = RpcContext> {
   args?: { name: string; min: number; max?: number }
   /** Name of the file argument, which is sent in the body. */
   file?: string
+  /** True if the response is content, to which the option `encoding` does not apply. */
+  isBinary?: boolean
   run(context: C): Promise<void>
 }
 
 /** Options of all commands. */
 export const GLOBAL_OPTIONS: OptionSpecs = {
+  encoding: 'string',
+  enc: '=encoding',
   offline: 'bool',
+  // Deprecated names of `offline`.
+  local: 'bool',
+  L: '=local',
   timeout: 'string',
   'cid-base': 'string',
   'upgrade-cidv0-in-output': 'bool'
+}
+
+/** True if a request must not use the network. */
+export function isOffline(options: Options): boolean {
+  return options.bool('offline') === true || options.bool('local') === true
 }
 
 /** Creates the encoder for the options `cid-base` and `upgrade-cidv0-in-output`. */

@@ -4,17 +4,22 @@ import type { Account } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drainBody } from '../http/drain-body.ts'
 import { refuse } from '../http/write.ts'
+import { BufferPool } from './buffer-pool.ts'
 import type { Command, RequestContext } from './context.ts'
-import { cidEncoder, GLOBAL_OPTIONS, parseTimeout } from './context.ts'
+import { cidEncoder, GLOBAL_OPTIONS, isOffline, parseTimeout } from './context.ts'
 import { boundaryOf, readParts } from './multipart.ts'
 import { Options } from './options.ts'
 import { Reply } from './reply.ts'
+import { findRefusal, unsupported } from './unsupported.ts'
 
 /** Prefix of the paths of all commands. */
 export const PREFIX = '/api/v0/'
 
 /** Shared, as every response ends with it, and a stack costs as much as a small command. */
 const CANCELED = new KuboError('context canceled')
+
+/** Maximum size of the arguments in a request body, in bytes: about 100,000 CIDs. */
+const MAX_BODY_ARGS = 8 << 20
 
 /** Commands by their paths below {@link PREFIX}. */
 export type Commands<C> = Readonly<Record<string, Command<C>>>
@@ -27,6 +32,8 @@ export interface RpcExchange {
   signal?: AbortSignal
   /** Is charged for the bytes that the command keeps in memory. */
   memory?: Account | undefined
+  /** Accepts arguments in the body, where Kubo's CLI sends its standard input after the first line. @default false */
+  allowsBodyArgs?: boolean
 }
 
 /**
@@ -51,10 +58,15 @@ export async function runCommand<C extends RequestContext>(
   return reply.bytes
 }
 
-/** Finds the command of a URL. The path may contain the first argument: `cat/CID` is the same as `cat?arg=CID`. */
+/**
+ * Finds the command of a URL. The path may contain the first argument: `cat/CID` is the same as `cat?arg=CID`. For the other
+ * commands of Kubo, the result is a command that fails with the reason.
+ */
 export function findCommand<C>(commands: Commands<C>, url: URL): Command<C> | undefined {
   const path = url.pathname.slice(PREFIX.length).replace(/\/$/, '')
   if (Object.hasOwn(commands, path)) return commands[path]
+  const refusal = findRefusal(path, Object.keys(commands))
+  if (refusal !== undefined) return { isBinary: true, run: () => Promise.reject(refusal) }
   const slash = path.lastIndexOf('/')
   const parent = path.slice(0, Math.max(0, slash))
   if (!Object.hasOwn(commands, parent)) return undefined
@@ -67,7 +79,7 @@ export function findCommand<C>(commands: Commands<C>, url: URL): Command<C> | un
 async function respond<C extends RequestContext>(
   commands: Commands<C>,
   extend: (context: RequestContext) => C,
-  { request, response, signal, memory }: RpcExchange,
+  { request, response, signal, memory, allowsBodyArgs = false }: RpcExchange,
   body: AsyncIterable<Uint8Array>,
   reply: Reply
 ): Promise<void> {
@@ -82,16 +94,47 @@ async function respond<C extends RequestContext>(
   const end = signal === undefined ? disconnected.signal : AbortSignal.any([disconnected.signal, signal])
   let context: RequestContext
   try {
+    const bodyArgs = await readBodyArgs(command, request, body, allowsBodyArgs ? MAX_BODY_ARGS : 0)
+    for (const arg of bodyArgs) url.searchParams.append('arg', arg)
     context = makeContext(command, { request, body, memory }, url.searchParams, reply, end)
   } catch (err) {
     refuse(response, 400, messageOf(err))
     return
   }
   try {
+    checkOptions(command, context.options)
     await command.run(extend(context))
     await reply.end()
   } catch (err) {
     await reply.fail(isTimeout(context.signal) ? new KuboError('context deadline exceeded') : err)
+  }
+}
+
+/** Reads the lines of the first file, if the command takes arguments. @throws KuboError if they exceed `limit` bytes */
+async function readBodyArgs(
+  { args, file }: Omit<Command, 'run'>,
+  request: IncomingMessage,
+  body: AsyncIterable<Uint8Array>,
+  limit: number
+): Promise<string[]> {
+  const boundary = args === undefined || file !== undefined ? undefined : boundaryOf(request.headers['content-type'])
+  const first = boundary === undefined ? undefined : await readParts(body, boundary).next()
+  if (first === undefined || first.done === true) return []
+  const tooLarge = (): KuboError => new KuboError('too many lines on standard input: pass the paths as arguments')
+  const { bytes } = await new BufferPool(limit, tooLarge).read(first.value.body)
+  return (
+    Buffer.from(bytes)
+      .toString()
+      .match(/[^\r\n]+/g) ?? []
+  )
+}
+
+/** @throws KuboError for an option that would change the result in Kubo, but not here */
+function checkOptions({ isBinary }: Omit<Command, 'run'>, options: Options): void {
+  if (options.refusal !== undefined) throw options.refusal
+  const encoding = options.string('encoding') || 'json'
+  if (encoding !== 'json' && isBinary !== true) {
+    throw unsupported(`encoding=${encoding}`, 'it responds in JSON only. Omit the option')
   }
 }
 
@@ -114,11 +157,12 @@ function makeContext(
   const signal = timeout === '' ? end : AbortSignal.any([end, AbortSignal.timeout(parseTimeout(timeout))])
   return {
     args: args.slice(0, max),
+    givenArgs: args,
     options,
     files: () => (boundary === undefined ? noFiles() : readParts(body, boundary)),
     reply,
     signal,
-    read: { signal, memory, offline: options.bool('offline') === true },
+    read: { signal, memory, offline: isOffline(options) },
     encode: cidEncoder(options)
   }
 }

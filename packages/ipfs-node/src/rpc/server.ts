@@ -61,7 +61,7 @@ async function handle(
     })
     const evicted = new AbortController()
     const memory = responseAccount(budget, '', response, (reason) => evicted.abort(reason))
-    await runCommand(COMMANDS, extend, { request, response, signal: evicted.signal, memory })
+    await runCommand(COMMANDS, extend, { request, response, signal: evicted.signal, memory, allowsBodyArgs: true })
     return
   }
   if (request.method === 'POST') refuse(response, 403, '403 - Forbidden')

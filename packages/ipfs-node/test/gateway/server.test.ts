@@ -121,7 +121,7 @@ describe('the gateway', () => {
     }
     expect((await answer('/ipfs/not-a-cid'))[0]).toBe(400)
     expect(await answer(`/ipfs/${cid.toString()}/none`)).toEqual([404, `no link named "none" under ${cid.toString()}`])
-    const missing = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+    const missing = 'QmdfTbBqBPQ7VNxZEYEj14VmRuZBkqFbiwReogJgS1zR1n'
     expect(await answer(`/ipfs/${missing}`)).toEqual([
       404,
       `block was not found locally (offline): ipld: could not find ${missing}`

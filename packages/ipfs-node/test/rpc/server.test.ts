@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { form, lines, startNode, trailersOf } from '../helpers.ts'
 
-const MISSING = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+const MISSING = 'QmdfTbBqBPQ7VNxZEYEj14VmRuZBkqFbiwReogJgS1zR1n'
 
 describe('the RPC API', () => {
   it('accepts POST requests for known commands only', async () => {
@@ -95,6 +95,27 @@ describe('the RPC API', () => {
     )
   })
 
+  it.each([
+    ['add?nocopy=true', '--nocopy: it copies'],
+    ['add?fscache', '--fscache: it copies'],
+    ['add?to-files=/a', '--to-files: it has no mutable file system'],
+    ['add?fast-provide-root=1', '--fast-provide-root: it announces'],
+    ['version?encoding=text', 'encoding=text: it responds in JSON only'],
+    ['config/replace', '"config replace": its settings are in service.json']
+  ])('refuses %s, and stores nothing', async (target, reason) => {
+    const { post } = await startNode()
+    const response = await post(target, { body: form({ a: 'a' }) })
+    expect(await response.json()).toMatchObject({ Message: expect.stringContaining(reason), Type: 'error' })
+    expect(await lines(await post('refs/local'))).toEqual([])
+  })
+
+  it('reads integers as Go literals', async () => {
+    const { post } = await startNode()
+    const add = async (mode: string): Promise<unknown> =>
+      lines(await post(`add?mode=${mode}`, { body: form({ a: 'a' }) }))
+    expect(await add('0644')).toEqual(await add('420'))
+  })
+
   it('lists pins as one JSON document or as JSON lines', async () => {
     const { post, client } = await startNode()
     expect(await (await post('pin/ls')).json()).toEqual({})
@@ -185,7 +206,7 @@ describe('other commands', () => {
     const none = await post(`dag/get?arg=${cid.toString()}/a/x`)
     expect(await none.json()).toMatchObject({ Message: `no link named "x" under ${cid.toString()}` })
     expect(await (await post('resolve?arg=/ipns/example.com')).json()).toMatchObject({
-      Message: "this action must be run in online mode, try running 'ipfs daemon' first"
+      Message: expect.stringContaining('Set ipfs_node.profile')
     })
     expect(await (await post(`resolve/${cid.toString()}`)).json()).toEqual({ Path: `/ipfs/${cid.toString()}` })
   })

@@ -57,11 +57,26 @@ export interface BitswapComponents {
   isDeferred?: (id: string) => boolean
 }
 
+/** A number of blocks, and their size in bytes. */
+interface Traffic {
+  blocks: number
+  bytes: number
+}
+
+/** Counters since the start. */
 export interface BitswapStat {
   wantlist: CID[]
-  blocksReceived: number
-  /** Size of the received blocks, in bytes. */
-  dataReceived: number
+  received: Traffic
+  /** Blocks that arrived when they were not, or no longer, wanted. */
+  unwanted: Traffic
+  sent: Traffic
+  /** Bitswap messages that were received. */
+  messages: number
+}
+
+function count(traffic: Traffic, block: Uint8Array): void {
+  traffic.blocks++
+  traffic.bytes += block.length
 }
 
 /** Fetches blocks from other nodes by Bitswap, and serves them. */
@@ -75,8 +90,12 @@ export class BitswapExchange implements BlockBroker {
   readonly #peers = new Map<string, Peer>()
   readonly #onDisconnect = ({ detail }: CustomEvent<Connection>): void => this.#remove(detail.remotePeer)
   #topology: string | undefined
-  #blocksReceived = 0
-  #dataReceived = 0
+  readonly #counters = {
+    received: { blocks: 0, bytes: 0 },
+    unwanted: { blocks: 0, bytes: 0 },
+    sent: { blocks: 0, bytes: 0 },
+    messages: 0
+  }
 
   constructor(components: BitswapComponents) {
     this.#components = components
@@ -112,8 +131,7 @@ export class BitswapExchange implements BlockBroker {
   /** Fetches a block, and waits until a peer has it. @returns verified bytes */
   async retrieve(cid: CID, { signal }: AbortOptions = {}): Promise<Uint8Array> {
     const bytes = await this.#sharedWants.want(cid, signal)
-    this.#blocksReceived++
-    this.#dataReceived += bytes.length
+    count(this.#counters.received, bytes)
     return bytes
   }
 
@@ -135,11 +153,12 @@ export class BitswapExchange implements BlockBroker {
   }
 
   stat(): BitswapStat {
-    return {
-      wantlist: this.#wantManager.wantlist(),
-      blocksReceived: this.#blocksReceived,
-      dataReceived: this.#dataReceived
-    }
+    return { wantlist: this.#wantManager.wantlist(), ...structuredClone(this.#counters) }
+  }
+
+  /** Counts a block for another node, also one that another protocol carries. */
+  countSent(block: Uint8Array): void {
+    count(this.#counters.sent, block)
   }
 
   async #request(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
@@ -178,6 +197,7 @@ export class BitswapExchange implements BlockBroker {
     const { store, recovery, reputation, log, isDeferred } = this.#components
     return {
       store,
+      onSent: (block) => this.countSent(block),
       isDeferred: () => isDeferred?.(id) === true,
       recovery: recovery && {
         find: (cid) => recovery.find(cid),
@@ -230,10 +250,13 @@ export class BitswapExchange implements BlockBroker {
     if (!this.#components.reputation.spend(peer.id, cost))
       throw new Error('the limit for unrequested data was exceeded')
     const { wants, isFull, presences, blocks } = decodeMessage(bytes)
+    this.#counters.messages++
     // Hashing takes time, so blocks that cannot be wanted are ignored.
     const hashes = blocks.length === 0 ? undefined : this.#wantManager.wantedHashes()
     for (const block of blocks) {
-      if (hashes?.has(block.hash) === true) this.#wantManager.onBlock(peer, keyOfBlock(block), block.bytes)
+      const isWanted =
+        hashes?.has(block.hash) === true && this.#wantManager.onBlock(peer, keyOfBlock(block), block.bytes)
+      if (!isWanted) count(this.#counters.unwanted, block.bytes)
     }
     for (const { cid, have } of presences) this.#wantManager.onPresence(peer, keyOf(cid.multihash.bytes), have)
     if (wants.length > 0 || isFull) peer.responder.update(wants, isFull)

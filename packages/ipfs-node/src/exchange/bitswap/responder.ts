@@ -18,6 +18,8 @@ export interface ResponderComponents {
   recovery?: PeerRecovery | undefined
   /** Called for each want that is dropped because the peer has too many. */
   onOverflow?: () => void
+  /** Called for each block in a response. */
+  onSent?: (block: Uint8Array) => void
   /** True while the wants of the peer should stay in the queue, where it can cancel them. */
   isDeferred?: () => boolean
 }
@@ -37,6 +39,7 @@ interface QueuedWant {
 export class Responder {
   readonly #store: ServedStore
   readonly #onOverflow: ResponderComponents['onOverflow']
+  readonly #onSent: ResponderComponents['onSent']
   readonly #isDeferred: ResponderComponents['isDeferred']
   readonly #offers: RecoveryOffers | undefined
   readonly #sender: Pick<MessageSender, 'send'>
@@ -45,9 +48,13 @@ export class Responder {
   readonly #unmet = new Map<string, QueuedWant>()
   #isResponding = false
 
-  constructor({ store, recovery, onOverflow, isDeferred }: ResponderComponents, sender: Pick<MessageSender, 'send'>) {
+  constructor(
+    { store, recovery, onOverflow, onSent, isDeferred }: ResponderComponents,
+    sender: Pick<MessageSender, 'send'>
+  ) {
     this.#store = store
     this.#onOverflow = onOverflow
+    this.#onSent = onSent
     this.#isDeferred = isDeferred
     this.#offers = recovery && new RecoveryOffers(recovery, (key) => this.onBlockStored(key))
     this.#sender = sender
@@ -132,8 +139,9 @@ export class Responder {
     if (!isCurrent()) return
     if (found !== undefined) {
       this.#unmet.delete(key)
-      if (found === 'have') response.addPresence({ cid, have: true })
-      else response.addBlock(cid, found)
+      if (found === 'have') return response.addPresence({ cid, have: true })
+      response.addBlock(cid, found)
+      this.#onSent?.(found)
       return
     }
     this.#limitUnmet()

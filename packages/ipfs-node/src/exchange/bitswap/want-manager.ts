@@ -113,10 +113,10 @@ export class WantManager {
     return codes
   }
 
-  /** Call with a received block and the key of its multihash, computed from the bytes. */
-  onBlock(peer: WantPeer, key: string, bytes: Uint8Array): void {
+  /** Call with a received block and the key of its multihash, computed from the bytes. @returns whether it is wanted */
+  onBlock(peer: WantPeer, key: string, bytes: Uint8Array): boolean {
     const want = this.#wants.get(key)
-    if (want === undefined) return
+    if (want === undefined) return false
     this.#reputation.onDelivered(peer.id, bytes.length)
     this.#lastBlockAt.set(peer, performance.now())
     if (this.#peers.has(peer) && this.#isPreferred(peer)) this.#lastSender = peer
@@ -128,6 +128,7 @@ export class WantManager {
       this.#reputation.demote(sender.id)
       if (!this.#isPreferred(sender)) for (const other of this.#wants.values()) this.#drop(other, sender)
     }
+    return true
   }
 
   #isPreferred({ id }: WantPeer): boolean {

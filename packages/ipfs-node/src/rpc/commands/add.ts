@@ -8,19 +8,22 @@ import type { Command, RpcContext } from '../context.ts'
 import { describePart } from '../multipart.ts'
 import type { Options } from '../options.ts'
 import { assertDigestSize, digest, hashCode } from '../../dag/hashes.ts'
+import { FAST_PROVIDE } from '../unsupported.ts'
 import { WriteWindow } from '../write-window.ts'
 import { checkPinName } from './pin-name.ts'
 
-const UNSUPPORTED = ['nocopy', 'fscache', 'to-files'] as const
+const NO_FILESTORE = { refused: 'it copies all content into its repository. Omit the option' }
 
 /** `add`: adds files and directories. Each top-level entry is a separate DAG with its own pin. */
 export const add: Command = {
   file: 'path',
   options: {
+    ...FAST_PROVIDE,
     quiet: 'bool',
     quieter: 'bool',
     silent: 'bool',
     progress: 'bool',
+    p: '=progress',
     trickle: 'bool',
     t: '=trickle',
     'only-hash': 'bool',
@@ -39,15 +42,15 @@ export const add: Command = {
     profile: 'string',
     'hamt-threshold': 'int',
     'hamt-size-estimation': 'string',
-    nocopy: 'bool',
-    fscache: 'bool',
+    nocopy: NO_FILESTORE,
+    fscache: NO_FILESTORE,
     'cid-version': 'int',
     hash: 'string',
     inline: 'bool',
     'inline-limit': 'int',
     pin: 'bool',
     'pin-name': 'string',
-    'to-files': 'string',
+    'to-files': { refused: 'it has no mutable file system (MFS). To name the content, use --pin-name' },
     'preserve-mode': 'bool',
     'preserve-mtime': 'bool',
     mode: 'int',
@@ -159,10 +162,6 @@ async function* readEntries(context: RpcContext): AsyncGenerator<AddEntry> {
 }
 
 function addSettings(options: Options): Request {
-  for (const name of UNSUPPORTED) {
-    if (options.has(name) && options.bool(name) !== false)
-      throw new KuboError(`this node does not support the option ${name}`)
-  }
   const onlyHash = options.bool('only-hash') === true
   const pin = !onlyHash && options.bool('pin') !== false
   const pinName = options.string('pin-name') ?? ''

@@ -58,6 +58,7 @@ export const blockPut: Command = {
 
 /** `block/get` */
 export const blockGet: Command<ReadContext> = {
+  isBinary: true,
   args: { name: 'cid', min: 1, max: 1 },
   async run({ blocksOf, args: [path = ''], read, reply }) {
     const blocks = blocksOf(path)

@@ -1,8 +1,11 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import {
+  codecByCode,
   codecByName,
   decode,
+  decodeExactly,
   decoding,
+  encodeValue,
   parsePath,
   readCar,
   resolve,
@@ -11,14 +14,14 @@ import {
   walkDepthFirst,
   writeCar
 } from '@ipfs-cluster/dag/read'
-import type { BlockLease } from '@ipfs-cluster/dag/read'
+import type { BlockLease, Codec } from '@ipfs-cluster/dag/read'
 import { heapGrowth, Hold, timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import { encodeDagJson } from '../../dag/encode-json.ts'
 import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
 import { KuboError, messageOf, skipMissing } from '../../errors.ts'
 import { Mutex } from '../../store/mutex.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
+import { FAST_PROVIDE } from '../unsupported.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
 import type { ReceivedFile } from '../multipart.ts'
@@ -47,7 +50,9 @@ export const dagPut: Command = {
     using lease = node.leases.acquire()
     const buffers = blockBuffers(options)
     for await (const { body } of files()) {
-      const bytes = store.encode(input.decode((await buffers.read(body)).bytes))
+      const { bytes: given } = await buffers.read(body)
+      const bytes = await convert(given, () => timeSliced(() => decodeExactly(input, given)), store)
+      if (bytes.length > maxBlockSize(options)) throw blockTooLarge(maxBlockSize(options))
       const cid = CID.createV1(store.code, digest(bytes, hash))
       await node.blocks.put(cid, bytes, lease)
       if (options.bool('pin') === true) await node.pins.add(cid, 'recursive', { offline: true })
@@ -59,6 +64,7 @@ export const dagPut: Command = {
 
 /** `dag/get` */
 export const dagGet: Command<ReadContext> = {
+  isBinary: true,
   args: { name: 'ref', min: 1, max: 1 },
   options: { 'output-codec': 'string' },
   async run({ blocksOf, args: [path = ''], options, read, reply }) {
@@ -67,14 +73,20 @@ export const dagGet: Command<ReadContext> = {
     const { cid, remainder } = await resolve(blocks, path, read)
     const bytes = await blocks.get(cid, read)
     read.memory?.charge(bytes.length)
-    const encoded = await (async () => {
-      using _lock = bytes.length > LARGE_VALUE ? await largeValues.lock() : undefined
-      const value = valueAt(await decoding(cid, bytes, decode, read), cid, remainder)
-      return await (codec.name === 'dag-json' ? encodeDagJson(value) : timeSliced(() => codec.encode(value)))
-    })()
+    // The exact values take more memory, and make no difference to DAG-JSON.
+    const decoder = codec.name === 'dag-json' ? decode : () => decodeExactly(codecByCode(cid.code), bytes)
+    const select = async (): Promise<unknown> => valueAt(await decoding(cid, bytes, decoder, read), cid, remainder)
+    const encoded = await convert(bytes, select, codec)
     read.memory?.charge(encoded.length)
     await reply.stream([encoded])
   }
+}
+
+/** Encodes the value that `read` decodes from a block. */
+async function convert(block: Uint8Array, read: () => Promise<unknown>, codec: Codec): Promise<Uint8Array> {
+  using _lock = block.length > LARGE_VALUE ? await largeValues.lock() : undefined
+  const value = await read()
+  return await timeSliced(() => encodeValue(codec, value))
 }
 
 /** `dag/resolve` */
@@ -90,6 +102,7 @@ export const dagResolve: Command<ReadContext> = {
 export const dagImport: Command = {
   file: 'path',
   options: {
+    ...FAST_PROVIDE,
     'pin-roots': 'bool',
     'local-only': 'bool',
     silent: 'bool',
@@ -117,6 +130,7 @@ export const dagImport: Command = {
 
 /** `dag/export`: responds with a DAG as a CAR. */
 export const dagExport: Command<ReadContext> = {
+  isBinary: true,
   args: { name: 'root', min: 1, max: 1 },
   options: { progress: 'bool', p: '=progress', 'local-only': 'bool' },
   async run({ blocksOf, args: [path = ''], options, read, reply }) {

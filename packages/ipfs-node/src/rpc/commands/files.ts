@@ -9,14 +9,24 @@ import {
   resolve,
   resolveBlock,
   unixfsNode,
+  walk,
   writeTar
 } from '@ipfs-cluster/dag/read'
-import type { BlockReader, DirectoryEntry, UnixfsNode } from '@ipfs-cluster/dag/read'
-import { KuboError } from '../../errors.ts'
+import type { BlockReader, DagBlocks, DirectoryEntry, ReadOptions, UnixfsNode } from '@ipfs-cluster/dag/read'
+import type { CID } from 'multiformats/cid'
+import { KuboError, skipMissing } from '../../errors.ts'
 import type { Command, ReadContext } from '../context.ts'
+import { noMfs } from '../unsupported.ts'
 
 /** UnixFS types, as in responses of Kubo. */
 const TYPES = { directory: 1, file: 2, symlink: 4 } as const
+/** Bits of Go's `os.FileMode` for the types, and for the Unix bits setuid, setgid and sticky. */
+const GO_TYPES = { directory: 2 ** 31, file: 0, symlink: 2 ** 27 } as const
+const GO_SPECIAL_BITS = [
+  [0o4000, 2 ** 23],
+  [0o2000, 2 ** 22],
+  [0o1000, 2 ** 20]
+] as const
 /** Maximum memory for the entries of a response that is not streamed, in bytes. */
 const MAX_LISTING = 128 << 20
 /** Memory for an entry without its strings, in bytes. */
@@ -25,6 +35,7 @@ const ZERO_TIME = '0001-01-01T00:00:00Z'
 
 /** `cat`: responds with the contents of files, concatenated. */
 export const cat: Command<ReadContext> = {
+  isBinary: true,
   args: { name: 'ipfs-path', min: 1 },
   options: { offset: 'int', o: '=offset', length: 'int', l: '=length', progress: 'bool', p: '=progress' },
   async run(context) {
@@ -44,6 +55,7 @@ export const cat: Command<ReadContext> = {
 
 /** `get`: responds with a file or directory as a tar archive, or with a compressed file. */
 export const get: Command<ReadContext> = {
+  isBinary: true,
   args: { name: 'ipfs-path', min: 1, max: 1 },
   options: {
     output: 'string',
@@ -57,7 +69,7 @@ export const get: Command<ReadContext> = {
     progress: 'bool',
     p: '=progress'
   },
-  async run({ blocksOf, args: [path = ''], options, read, reply }) {
+  async run({ blocksOf, args: [path = ''], givenArgs: [given = ''], options, read, reply }) {
     const level = options.int('compression-level')
     const compress = options.bool('compress') === true
     if (compress && level !== undefined && (level < 1 || level > 9)) {
@@ -67,7 +79,7 @@ export const get: Command<ReadContext> = {
     const root = await unixfsNode(blocks, await resolveBlock(blocks, path, read), read)
     read.memory?.charge(root.blockSize)
     const length = await sizeOf(root)
-    const name = path.replace(/\/+$/, '').split('/').at(-1) ?? ''
+    const name = given.replace(/\/+$/, '').split('/').at(-1) ?? ''
     const archive = options.bool('archive') === true || !compress
     const content = archive ? writeTar(blocks, root, name, read) : readFile(blocks, root, read)
     if (!compress) return reply.stream(content, { contentType: 'application/x-tar', length })
@@ -90,15 +102,16 @@ export const ls: Command<ReadContext> = {
     l: '=long'
   },
   async run(context) {
-    const { args, options, reply, read } = context
+    const { args, givenArgs, options, reply, read } = context
     const stream = options.bool('stream') === true
     const objects: { Hash: string; Links: LsLink[] }[] = []
     let collected = 0
-    for (const path of args) {
+    for (const [i, path] of args.entries()) {
+      const Hash = givenArgs[i] ?? path
       const links: LsLink[] = []
       for await (const link of lsLinks(context, path)) {
         if (stream) {
-          await reply.emit({ Objects: [{ Hash: path, Links: [link] }] })
+          await reply.emit({ Objects: [{ Hash, Links: [link] }] })
           continue
         }
         links.push(link)
@@ -108,7 +121,7 @@ export const ls: Command<ReadContext> = {
         read.memory?.charge(2 * size)
       }
       links.sort((a, b) => (a.Name < b.Name ? -1 : a.Name > b.Name ? 1 : 0))
-      objects.push({ Hash: path, Links: links })
+      objects.push({ Hash, Links: links })
     }
     if (!stream) await reply.once({ Objects: objects })
   }
@@ -118,10 +131,9 @@ export const ls: Command<ReadContext> = {
 export const filesStat: Command<ReadContext> = {
   args: { name: 'path', min: 1, max: 1 },
   options: { hash: 'bool', size: 'bool', 'with-local': 'bool', format: 'string' },
-  async run({ blocksOf, args: [path = ''], read, reply, encode }) {
+  async run({ blocksOf, args: [path = ''], options, read, reply, encode }) {
+    if (!path.startsWith('/ipfs/')) throw noMfs('"files stat" of a path outside /ipfs/')
     const blocks = blocksOf(path)
-    if (!path.startsWith('/ipfs/'))
-      throw new KuboError('this node does not support the mutable file system (MFS): use a path such as /ipfs/CID')
     const { cid } = await resolve(blocks, parsePath(path), read)
     const node = await unixfsNode(blocks, cid, read)
     let [links, linkedSize] = [0, 0]
@@ -129,12 +141,17 @@ export const filesStat: Command<ReadContext> = {
       links++
       linkedSize += size
     }
+    const total = node.blockSize + linkedSize
+    const mode = goMode(node) || (node.type === 'symlink' ? GO_TYPES.symlink + 0o777 : 0)
     await reply.once({
       Hash: encode(cid),
-      Size: node.type === 'file' ? node.size : 0,
-      CumulativeSize: node.blockSize + linkedSize,
+      Size: contentSize(node),
+      CumulativeSize: total,
       Blocks: links,
-      Type: node.type === 'directory' ? 'directory' : 'file'
+      Type: node.type === 'directory' ? 'directory' : 'file',
+      ...(options.bool('with-local') === true && (await locality(blocks, cid, total, read))),
+      ...(node.mtime && { Mtime: Number(node.mtime.secs), MtimeNsecs: node.mtime.nsecs || undefined }),
+      ...(mode !== 0 && { Mode: mode.toString(8).padStart(4, '0') })
     })
   }
 }
@@ -157,11 +174,45 @@ interface LsLink {
 
 /** Approximate size of the response in bytes, for the progress bars of clients. */
 async function sizeOf(node: UnixfsNode): Promise<number> {
-  if (node.type === 'file') return node.size
-  if (node.type === 'symlink') return Buffer.byteLength(node.target)
+  if (node.type !== 'directory') return contentSize(node)
   let size = node.blockSize
   for await (const link of listLinks(node)) size += link.size
   return size
+}
+
+function contentSize(node: UnixfsNode): number {
+  if (node.type === 'symlink') return Buffer.byteLength(node.target)
+  return node.type === 'file' ? node.size : 0
+}
+
+/** Mode as Go's `os.FileMode`; 0 if the node has none. */
+function goMode({ mode = 0, type }: UnixfsNode): number {
+  if ((mode & 0o7777) === 0) return 0
+  const special = GO_SPECIAL_BITS.reduce((sum, [unix, go]) => sum + ((mode & unix) === 0 ? 0 : go), 0)
+  return GO_TYPES[type] + special + (mode & 0o777)
+}
+
+/** Time in the format of Go, which has up to nine decimals. */
+function goTime({ mtime }: UnixfsNode): string {
+  if (mtime === undefined) return ZERO_TIME
+  const fraction = `.${String(mtime.nsecs ?? 0).padStart(9, '0')}`.replace(/\.?0*$/, '')
+  return new Date(Number(mtime.secs) * 1000).toISOString().replace('.000', fraction)
+}
+
+/** Members of `files/stat` that report how much of a DAG of `total` bytes is stored. */
+async function locality(blocks: DagBlocks, root: CID, total: number, read: ReadOptions): Promise<object> {
+  const found = { bytes: 0, isComplete: true }
+  await walk(blocks, root, {
+    ...read,
+    offline: true,
+    onBlock: (_, size) => void (found.bytes += size),
+    onMissing: (cid, err) => {
+      skipMissing(cid, err)
+      found.isComplete = false
+    }
+  })
+  // The walk counts a repeated block once, but `total` counts it each time.
+  return { WithLocality: true, ...(found.isComplete ? { Local: true, SizeLocal: total } : { SizeLocal: found.bytes }) }
 }
 
 async function openFile({ blocksOf, read }: ReadContext, path: string): Promise<OpenFile> {
@@ -204,10 +255,10 @@ async function lsLink(context: ReadContext, blocks: BlockReader, { name, cid, si
   const child = await unixfsNode(blocks, cid, read)
   return {
     ...link,
-    Size: child.type === 'file' ? child.size : 0,
+    Size: contentSize(child),
     Type: TYPES[child.type],
     Target: child.type === 'symlink' ? child.target : '',
-    Mode: child.mode ?? 0,
-    ModTime: child.mtime === undefined ? ZERO_TIME : new Date(Number(child.mtime.secs) * 1000).toISOString()
+    Mode: goMode(child),
+    ModTime: goTime(child)
   }
 }

@@ -1,15 +1,14 @@
 import { arch, platform } from 'node:os'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { AGENT_VERSION, KUBO_VERSION, REPO_VERSION } from '../../defaults.ts'
 import { KuboError } from '../../errors.ts'
-import { checkConfig, getKey, setKey } from '../../repo/config.ts'
-import type { NodeConfig } from '../../repo/config.ts'
 import type { Swarm } from '../../exchange/swarm.ts'
+import { cidEncoder } from '../context.ts'
 import type { Command, RpcContext } from '../context.ts'
-import { blockBuffers } from './block.ts'
+import { unsupported, USE_SERVICE_JSON } from '../unsupported.ts'
 
-const OFFLINE_ID =
-  "'ipfs id' cannot query information on remote peers without a running daemon; if you only want to convert --peerid-base, pass --offline option"
-const NOT_ONLINE = "this command must be run in online mode. Try running 'ipfs daemon' first"
+const NOT_ONLINE =
+  'this command must be run in online mode, but the embedded IPFS node makes no connections. Check ipfs_node.profile in service.json'
 /** `Identify` of a peer in `swarm/peers` without the option `identify`. */
 const NO_IDENTITY = { ID: '', PublicKey: '', Addresses: null, AgentVersion: '', Protocols: null }
 const INBOUND = 1
@@ -20,20 +19,26 @@ const GO_ARCH: Record<string, string> = { x64: 'amd64', ia32: '386' }
 export const id: Command = {
   args: { name: 'peerid', min: 0, max: 1 },
   options: { format: 'string', f: '=format', 'peerid-base': 'string' },
-  async run({ node, args: [peer], signal, reply }) {
-    const { identity, swarm } = node
-    if (peer === undefined || peer === identity.peerId) {
-      await reply.once({
-        ID: identity.peerId,
-        PublicKey: identity.publicKey,
-        Addresses: swarm?.addresses() ?? null,
-        AgentVersion: AGENT_VERSION,
-        Protocols: swarm?.protocols() ?? null
-      })
+  async run(context) {
+    const {
+      node: { identity, swarm },
+      args: [peer = identity.peerId],
+      options,
+      signal,
+      reply
+    } = context
+    const ID = encodePeerId(peer, options.string('peerid-base'))
+    if (encodePeerId(peer) !== identity.peerId) {
+      await reply.once({ ...(await identityOf(online(context), peer, signal)), ID })
       return
     }
-    if (swarm === undefined) throw new KuboError(OFFLINE_ID)
-    await reply.once(await identityOf(swarm, peer, signal))
+    await reply.once({
+      ID,
+      PublicKey: identity.publicKey,
+      Addresses: swarm?.addresses() ?? null,
+      AgentVersion: AGENT_VERSION,
+      Protocols: swarm?.protocols() ?? null
+    })
   }
 }
 
@@ -59,11 +64,10 @@ export const swarmPeers: Command = {
     const verbose = options.bool('verbose') === true
     const wants = (name: string): boolean => verbose || options.bool(name) === true
     const peers = await Promise.all(
-      swarm.connections().map(async ({ remoteAddr, remotePeer, direction, streams }) => ({
+      swarm.connections().map(async ({ remoteAddr, remotePeer, direction, streams, rtt }) => ({
         Addr: remoteAddr.decapsulate(`/p2p/${remotePeer.toString()}`).toString(),
         Peer: remotePeer.toString(),
-        // Kubo reports this until it has measured the latency.
-        ...(wants('latency') ? { Latency: 'n/a' } : {}),
+        ...(wants('latency') ? { Latency: rtt === undefined ? 'n/a' : `${rtt}ms` } : {}),
         ...(wants('direction') ? { Direction: direction === 'inbound' ? INBOUND : OUTBOUND } : {}),
         ...(wants('streams') && streams.length > 0
           ? { Streams: streams.map(({ protocol }) => ({ Protocol: protocol })) }
@@ -92,7 +96,10 @@ export const swarmDisconnect: Command = {
   async run(context) {
     const swarm = online(context)
     const lines: string[] = []
-    for (const address of context.args) lines.push(`disconnect ${await swarm.disconnect(address)} success`)
+    for (const address of context.args) {
+      const { id: peer, wasConnected } = await swarm.disconnect(address)
+      lines.push(`disconnect ${peer} ${wasConnected ? 'success' : 'failure: not connected'}`)
+    }
     await context.reply.once({ Strings: lines })
   }
 }
@@ -104,77 +111,86 @@ export const swarmAddrs: Command = {
   }
 }
 
-/** `swarm/addrs/local` and `swarm/addrs/listen` */
+/** `swarm/addrs/local` */
 export const swarmAddrsLocal: Command = {
   options: { id: 'bool' },
   async run(context) {
     const addresses = online(context).addresses()
     const withId = context.options.bool('id') === true
     await context.reply.once({
-      Strings: withId ? addresses : addresses.map((text) => text.replace(/\/p2p\/[^/]+$/, ''))
+      Strings: withId ? addresses : addresses.map(withoutId)
     })
   }
 }
 
-/** `config`: reads or sets a value. */
+/** `config`: reads a value of {@link configOf}. */
 export const config: Command = {
   args: { name: 'key', min: 1, max: 2 },
-  options: { bool: 'bool', json: 'bool', 'expand-auto': 'bool' },
-  async run({ node: { repo }, args: [key = '', value], options, reply }) {
+  async run({ node, args: [key = '', value], reply }) {
+    if (value !== undefined) throw unsupported('changes through "config"', USE_SERVICE_JSON)
     if (/^identity(\.privkey)?$/i.test(key)) throw new KuboError('cannot show or change private key through API')
-    if (value === undefined) {
-      await reply.once({ Key: key, Value: getKey(repo.config, key) })
-      return
+    let found: unknown = configOf(node)
+    for (const name of key.split('.')) {
+      if (typeof found !== 'object' || found === null || !Object.hasOwn(found, name)) {
+        throw new KuboError(
+          `failed to get config value: ${key} not found in the embedded IPFS node: ${USE_SERVICE_JSON}`
+        )
+      }
+      found = Reflect.get(found, name)
     }
-    if (/^identity\./i.test(key)) throw new KuboError('cannot change the identity through API')
-    const parsed = configValue(value, options.bool('json') === true, options.bool('bool') === true)
-    const changed = structuredClone(repo.config)
-    setKey(changed, key, parsed)
-    await repo.saveConfig(checkConfig(changed))
-    await reply.once({ Key: key, Value: parsed })
+    await reply.once({ Key: key, Value: found })
   }
 }
 
-/** `config/show`: responds with the configuration without the private key. */
+/** `config/show` */
 export const configShow: Command = {
-  async run({ node: { repo }, reply }) {
-    const { Identity, ...rest } = repo.config
-    await reply.once({ Identity: { PeerID: Identity.PeerID }, ...rest })
+  async run({ node, reply }) {
+    await reply.once(configOf(node))
   }
 }
 
-/** `config/replace`: replaces the configuration except the identity. */
-export const configReplace: Command = {
-  file: 'file',
-  async run({ node: { repo }, options, files, reply }) {
-    for await (const { body } of files()) {
-      const { bytes } = await blockBuffers(options).read(body)
-      const text = Buffer.from(bytes).toString()
-      const replacement = configValue(text, true, false) as NodeConfig
-      await repo.saveConfig(checkConfig({ ...replacement, Identity: repo.config.Identity }))
-    }
-    await reply.end()
-  }
-}
-
-/** `bitswap/stat` */
+/** `bitswap/stat`. Blocks count whichever protocol has carried them. */
 export const bitswapStat: Command = {
   async run(context) {
-    const { node, reply } = context
-    if (node.swarm === undefined) throw new KuboError(`unable to run offline: ${NOT_ONLINE}`, { rpcCode: 1 })
-    const { wantlist, blocksReceived, dataReceived } = node.swarm.exchange.stat()
-    await reply.once({
-      Wantlist: wantlist.map((cid) => ({ '/': cid.toString() })),
-      Peers: [...new Set(node.swarm.connections().map(({ remotePeer }) => remotePeer.toString()))],
-      BlocksReceived: blocksReceived,
-      DataReceived: dataReceived,
-      DupBlksReceived: 0,
-      DupDataReceived: 0,
-      MessagesReceived: 0,
-      BlocksSent: 0,
-      DataSent: 0
+    const swarm = online(context)
+    const stat = swarm.exchange.stat()
+    await context.reply.once({
+      Wantlist: stat.wantlist.map((cid) => ({ '/': cid.toString() })),
+      Peers: [...new Set(swarm.connections().map(({ remotePeer }) => remotePeer.toString()))],
+      BlocksReceived: stat.received.blocks,
+      DataReceived: stat.received.bytes,
+      DupBlksReceived: stat.unwanted.blocks,
+      DupDataReceived: stat.unwanted.bytes,
+      MessagesReceived: stat.messages,
+      BlocksSent: stat.sent.blocks,
+      DataSent: stat.sent.bytes
     })
   }
+}
+
+/** The keys of Kubo's configuration with which clients find a node. The values are those in use, not those in its file. */
+function configOf({ identity, repo, swarm }: RpcContext['node']): object {
+  const { api, gateway = '' } = repo.addresses
+  return {
+    Identity: { PeerID: identity.peerId },
+    Addresses: { API: api, Gateway: gateway, Swarm: swarm?.addresses().map(withoutId) ?? [] }
+  }
+}
+
+function withoutId(address: string): string {
+  return address.replace(/\/p2p\/[^/]+$/, '')
+}
+
+/** @param base - `b58mh` for the usual form, or the name of a multibase for a CID. @throws KuboError */
+function encodePeerId(text: string, base = 'b58mh'): string {
+  let peer
+  try {
+    peer = peerIdFromString(text)
+  } catch (cause) {
+    throw new KuboError('invalid peer id', { cause })
+  }
+  if (base === 'b58mh' || base === 'v0') return peer.toString()
+  return cidEncoder({ string: () => base, bool: () => true })(peer.toCID())
 }
 
 /** Details of a peer in the format of `id`. */
@@ -187,14 +203,4 @@ async function identityOf(swarm: Swarm, peer: string, signal: AbortSignal): Prom
 export function online({ node }: RpcContext): Swarm {
   if (node.swarm === undefined) throw new KuboError(NOT_ONLINE)
   return node.swarm
-}
-
-function configValue(text: string, isJson: boolean, isBool: boolean): unknown {
-  if (isBool) return text === 'true'
-  if (!isJson) return text
-  try {
-    return JSON.parse(text) as unknown
-  } catch (err) {
-    throw new KuboError(`failed to unmarshal json. ${(err as Error).message}`, { cause: err })
-  }
 }

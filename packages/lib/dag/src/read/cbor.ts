@@ -1,5 +1,6 @@
 import { decodeOptions } from '@ipld/dag-cbor'
 import { decode, Token, Tokenizer, Type } from 'cborg'
+import type { DecodeOptions } from 'cborg'
 
 const OPTIONS = { ...decodeOptions, strict: false, allowIndefinite: true, allowNaN: true, allowInfinity: true }
 const MIN_INTEGER = -(2n ** 63n)
@@ -20,12 +21,12 @@ export function decodeCbor(bytes: Uint8Array): unknown {
 }
 
 /** Adds what cborg has no options for: it joins chunked strings, and ignores tags except on byte strings. */
-class KuboTokenizer extends Tokenizer {
+export class KuboTokenizer extends Tokenizer {
   #tagged: Token | undefined
 
-  constructor({ buffer, byteOffset, length }: Uint8Array) {
+  constructor({ buffer, byteOffset, length }: Uint8Array, options: DecodeOptions = {}) {
     // The slices of a Buffer would share its memory.
-    super(new Uint8Array(buffer, byteOffset, length), OPTIONS)
+    super(new Uint8Array(buffer, byteOffset, length), { ...OPTIONS, ...options })
   }
 
   override done(): boolean {

@@ -50,7 +50,7 @@ export function parsePath(text: string): ContentPath {
   const invalid = (why: string): KuboError => new KuboError(`invalid path ${JSON.stringify(text)}: ${why}`)
   if (root === '') throw invalid('path does not have enough components')
   if (namespace === 'ipns')
-    throw new KuboError('could not resolve name: only nodes with the profile "online" resolve names')
+    throw new KuboError(`cannot read the IPNS path ${JSON.stringify(text)} here: resolve the name, and use its CID`)
   if (namespace !== 'ipfs' && namespace !== 'ipld') throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
   try {
     return { namespace, root: parseCid(root), segments }
@@ -89,6 +89,7 @@ export async function resolveBlock(blocks: BlockReader, path: string, options: R
 export function valueAt(value: unknown, cid: CID, segments: readonly string[]): unknown {
   let current = value
   for (const segment of segments) {
+    if (current instanceof Map) current = Object.fromEntries(current)
     if (current === null || typeof current !== 'object' || !Object.hasOwn(current, segment)) {
       throw new NoLinkError(segment, cid)
     }
