@@ -24,8 +24,8 @@ export interface Kubo extends IpfsNode {
   readonly pid: number
   /** Kills it, like a power failure. */
   kill(): Promise<void>
-  /** Starts it again. */
-  start(): Promise<void>
+  /** Starts it again. @param env - further environment variables */
+  start(env?: Record<string, string>): Promise<void>
 }
 
 /** Starts a mock IPFS node: in a network namespace, if given, otherwise in this process. */
@@ -66,8 +66,8 @@ export async function startKubo(
   await run('config', '--json', 'Addresses.Swarm', JSON.stringify([`/ip4/127.0.0.1/tcp/${swarm}`]))
   for (const [key, value] of Object.entries(config)) await run('config', '--json', key, JSON.stringify(value))
   let daemon: Program
-  const start = async (): Promise<void> => {
-    daemon = new Program(bin, ['daemon'], options)
+  const start = async (env = {}): Promise<void> => {
+    daemon = new Program(bin, ['daemon'], { ...options, env: { ...options.env, ...env } })
     await daemon.waitFor(/Daemon is ready/, 60_000)
   }
   await start()

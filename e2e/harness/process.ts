@@ -18,7 +18,7 @@ export interface Outcome {
 export interface RunOptions {
   env?: Record<string, string>
   cwd?: string
-  stdin?: string
+  stdin?: string | Uint8Array
   /** Runs the program as this user and group, which needs root. */
   uid?: number
   /** Command prefix that replaces itself by the program, such as `nsenter`. */

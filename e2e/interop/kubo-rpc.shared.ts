@@ -51,3 +51,18 @@ export async function store(base: string, body: FormData, query = ''): Promise<s
   if (root === undefined) throw new Error(`cannot add: ${response.text}`)
   return root
 }
+
+/** Output of `ipfs commands --flags --enc=json`. */
+export interface Command {
+  Name: string
+  Options: { Names: string[] }[]
+  Subcommands: Command[]
+}
+
+/** Names of the options of each command below a parent. */
+export function flatten({ Subcommands }: Command, prefix = ''): [path: string, options: string[][]][] {
+  return Subcommands.flatMap((command): ReturnType<typeof flatten> => [
+    [prefix + command.Name, command.Options.map(({ Names }) => Names)],
+    ...flatten(command, `${prefix}${command.Name}/`)
+  ])
+}

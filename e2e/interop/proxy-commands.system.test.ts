@@ -13,17 +13,10 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
-import { files, objectsOf, rpc, store } from './kubo-rpc.shared.ts'
-import type { RpcResponse } from './kubo-rpc.shared.ts'
+import { files, flatten, objectsOf, rpc, store } from './kubo-rpc.shared.ts'
+import type { Command, RpcResponse } from './kubo-rpc.shared.ts'
 
 const CID_TEXT = /\b(Qm|ba)\w{40,}/
-
-/** Output of `ipfs commands --flags --enc=json`. */
-interface Command {
-  Name: string
-  Options: { Names: string[] }[]
-  Subcommands: Command[]
-}
 
 const SERVED = Object.keys(COMMAND_OPTIONS) as CommandPath[]
 
@@ -49,14 +42,6 @@ const VALUES: Readonly<Record<string, string>> = {
   'store-codec': 'dag-json',
   timeout: '5m',
   type: 'direct'
-}
-
-/** Names of the options of each command below a parent. */
-function flatten({ Subcommands }: Command, prefix = ''): [path: string, options: string[][]][] {
-  return Subcommands.flatMap((command): ReturnType<typeof flatten> => [
-    [prefix + command.Name, command.Options.map(({ Names }) => Names)],
-    ...flatten(command, `${prefix}${command.Name}/`)
-  ])
 }
 
 /** Parts of a response that must be equal: neither progress, order, empty members, nor the state of the repository. */
