@@ -66,7 +66,8 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
     const site = `root ${path}; types { text/html html; text/javascript js; }`
     app = `http://localhost:${await runNginx((listen) => `server { listen ${listen}; ${site} }`, resources)}`
 
-    peer = await Peer.init({ directory: path, env: { CLUSTER_IPFSPROXY_CORSALLOWEDORIGINS: app } })
+    const env = { CLUSTER_IPFSPROXY_CORSALLOWEDORIGINS: app, CLUSTER_IPFSPROXY_BASICAUTHCREDENTIALS: 'ops:secret' }
+    peer = await Peer.init({ directory: path, env })
     resources.defer(() => peer.dispose())
     await peer.start()
     const files = ['image', 'image.svg'].map((name) => join(path, name))
@@ -128,7 +129,7 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
 
   it('uploads through the proxy with a token', async () => {
     await ctl('user', 'add', 'alice')
-    const token = await ctl('token', 'create', '--user', 'alice')
+    const token = await ctl('token', 'create', '--user', 'alice', '--scope', 'add-only')
     const page = await open(app)
     const cid = await page.evaluate<string>(`upload('${peer.ipfsProxy}', '${token}')`)
     expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe('from a browser')
