@@ -2,6 +2,7 @@ import { isIPv6 } from 'node:net'
 import { ClusterError, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr, MultiaddrPart } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { HttpProxy } from '@ipfs-cluster/runtime/proxy'
 
 /** Address of a node's RPC API. */
 export interface Endpoint {
@@ -42,6 +43,11 @@ export function parseEndpoint(address: Multiaddr): Endpoint {
     dial: `tcp ${authority}`,
     ...(family === undefined ? {} : { family })
   }
+}
+
+/** Makes connection errors name the proxy, because that is the server that refuses a connection. */
+export function behindProxy(endpoint: Endpoint, { url, variable }: HttpProxy): Endpoint {
+  return { ...endpoint, dial: `tcp ${url.host} (the proxy in ${variable})` }
 }
 
 function unixEndpoint(socketPath: string): Endpoint {

@@ -34,7 +34,7 @@ export class FetchRefusedError extends Error {}
 
 /**
  * True if `fetch` connects to the node as configured, and can be guarded. It supports neither Unix sockets nor a choice
- * of the IP version, and it may send the credentials through a proxy.
+ * of the IP version, and its choice of a proxy depends on the program that embeds the peer.
  *
  * @param requestTimeout - milliseconds; 0 for none
  */

@@ -18,7 +18,7 @@ import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from './interfac
 
 export { Capacity } from './capacity.ts'
 export { IPFS_HTTP_DEFAULTS } from './defaults.ts'
-export { parseEndpoint } from './endpoint.ts'
+export { behindProxy, parseEndpoint } from './endpoint.ts'
 export type { Endpoint } from './endpoint.ts'
 export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'

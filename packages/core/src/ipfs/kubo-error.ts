@@ -94,6 +94,8 @@ const CONNECT_REASONS: Readonly<Record<string, string>> = {
 interface SystemError {
   code?: string
   message?: string
+  /** The name that could not be resolved, which can be that of a proxy. */
+  hostname?: string
   /** One error for each address, if there were several. */
   errors?: SystemError[]
 }
@@ -103,7 +105,7 @@ export function connectReason(cause: unknown, endpoint: Endpoint): string {
   const outer = (cause ?? {}) as SystemError
   const { code = '', message = String(cause) } = outer.errors?.[0] ?? outer
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
-    return `dial tcp: lookup ${new URL(endpoint.origin).hostname}: no such host`
+    return `dial tcp: lookup ${outer.hostname ?? new URL(endpoint.origin).hostname}: no such host`
   }
   const connect = CONNECT_REASONS[code]
   if (connect !== undefined) return `dial ${endpoint.dial}: ${connect}`

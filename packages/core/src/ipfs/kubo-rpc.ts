@@ -2,9 +2,11 @@ import type { Readable } from 'node:stream'
 import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
 import { messageOf, traced } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Tracer } from '@ipfs-cluster/runtime'
-import { Pool } from 'undici'
+import { openPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
+import type { OriginPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
 import type { Dispatcher } from 'undici'
 import { CallTimeout } from './call-timeout.ts'
+import { behindProxy } from './endpoint.ts'
 import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, KuboError, responseError, unavailableError } from './kubo-error.ts'
 import { ResponseCollector } from './response-collector.ts'
@@ -72,7 +74,7 @@ export class KuboRpc {
   readonly endpoint: Endpoint
   /** `ipfs_request_timeout` in milliseconds. */
   readonly requestTimeout: number
-  readonly #pool: Pool
+  readonly #pool: OriginPool
   /** Timeouts of the calls that another client is sending. */
   readonly #delegated = new Set<CallTimeout>()
   readonly #tracer: Tracer | undefined
@@ -84,10 +86,9 @@ export class KuboRpc {
       throw new ClusterError('ERR_IPFS_AUTH', 'invalid auth_secret: use bearer:TOKEN or basic:USER:PASSWORD')
     }
     this.#credentials = authorization === undefined ? {} : { authorization }
-    this.endpoint = endpoint
     this.#tracer = tracer
     this.requestTimeout = requestTimeout
-    this.#pool = new Pool(endpoint.origin, {
+    const { pool, proxy } = openPool(endpoint.origin, {
       // Each call has a CallTimeout instead.
       headersTimeout: 0,
       bodyTimeout: 0,
@@ -97,6 +98,8 @@ export class KuboRpc {
         ...(endpoint.family === undefined ? {} : { family: endpoint.family })
       }
     })
+    this.#pool = pool
+    this.endpoint = proxy === undefined ? endpoint : behindProxy(endpoint, proxy)
   }
 
   /** Starts the timeout of a call that the caller wants to restart or abort. */

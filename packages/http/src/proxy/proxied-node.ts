@@ -2,11 +2,12 @@ import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { connectReason, JsonObjects, parseEndpoint } from '@ipfs-cluster/core/ipfs'
+import { behindProxy, connectReason, JsonObjects, parseEndpoint } from '@ipfs-cluster/core/ipfs'
 import type { Endpoint } from '@ipfs-cluster/core/ipfs'
 import { withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { Pool } from 'undici'
+import { openPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
+import type { OriginPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
 import type { Dispatcher } from 'undici'
 import { userTokenOf } from '../auth/auth.ts'
 import type { HeaderList } from '../reply/reply.ts'
@@ -31,7 +32,7 @@ export type Credentials = Readonly<Record<string, string>>
 /** IPFS node behind the proxy. */
 export class ProxiedNode {
   readonly #endpoint: Endpoint
-  readonly #pool: Pool
+  readonly #pool: OriginPool
   readonly #authSecret: () => string | undefined
   readonly #cors: ProxyCors
 
@@ -42,9 +43,9 @@ export class ProxiedNode {
   constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined, cors: ProxyCors) {
     this.#cors = cors
     this.#authSecret = authSecret
-    this.#endpoint = parseEndpoint(address)
-    const { origin, socketPath, family } = this.#endpoint
-    this.#pool = new Pool(isHttps ? origin.replace(/^http:/, 'https:') : origin, {
+    const endpoint = parseEndpoint(address)
+    const { origin, socketPath, family } = endpoint
+    const { pool, proxy } = openPool(isHttps ? origin.replace(/^http:/, 'https:') : origin, {
       // The client decides how long to wait for a response.
       headersTimeout: 0,
       bodyTimeout: 0,
@@ -55,6 +56,8 @@ export class ProxiedNode {
         ...(family === undefined ? {} : { family })
       }
     })
+    this.#pool = pool
+    this.#endpoint = proxy === undefined ? endpoint : behindProxy(endpoint, proxy)
   }
 
   /** Credentials for the calls that the proxy makes on behalf of a request. */
