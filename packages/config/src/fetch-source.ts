@@ -21,6 +21,10 @@ const WEB_PAGE = /^\s*</
  * @throws ConfigError if it is unavailable, or refers to another one
  */
 export async function fetchSource(url: string, { signal }: AbortOptions = {}): Promise<string> {
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
+    const fault = { path: ['source'], found: redactUrl(url), allowed: 'a URL that starts with http:// or https://' }
+    throw new ConfigError(`could not fetch configuration from source: ${redactUrl(url)}`, fault)
+  }
   const { status, body } = await get(url, withTimeout(TIMEOUT, signal))
   const shown = redactUrl(url)
   const isPage = WEB_PAGE.test(body)

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { redactUrl } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, plainLine } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { applyEnvironment, clusterSectionOf, parseServiceConfig, sourceOf } from './service-config.ts'
 import type { Environment } from './env.ts'
@@ -56,10 +56,31 @@ export async function loadPeerConfig(
       ...notices,
       ...noticesOf(document.text, document.name),
       ...environmentNotices(config, env),
+      ...originNotices(config),
       ...(config.cluster.secret === undefined ? [NO_SECRET] : [])
     ],
     ...(source === undefined ? {} : { source: document.name })
   }
+}
+
+/** Reports CORS origins that no browser sends. The Go release accepts them, so they are not an error. */
+export function originNotices({ api }: ServiceConfig): string[] {
+  return Object.entries(api).flatMap(([name, section]) =>
+    ('corsAllowedOrigins' in section ? section.corsAllowedOrigins : [])
+      .filter((origin) => !canMatch(origin.toLowerCase()))
+      .map(
+        (origin) =>
+          `api.${name}.cors_allowed_origins: "${plainLine(redactUrl(origin))}" matches no origin. Use the form ` +
+          'https://app.example.org, without a path, a trailing slash or a default port'
+      )
+  )
+}
+
+function canMatch(origin: string): boolean {
+  if (origin.includes('*')) return !origin.endsWith('/')
+  // Extensions and apps have other schemes, for which a URL has no origin.
+  if (/^https?:/.test(origin)) return URL.parse(origin)?.origin === origin
+  return origin === 'none' || origin === 'null' || origin.includes('://')
 }
 
 /** Notice for a configuration without a secret. */

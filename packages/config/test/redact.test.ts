@@ -49,7 +49,7 @@ describe('secrets', () => {
   })
 
   it('in the URL of a setting are not shown', () => {
-    const env = { CLUSTER_TRACING_OTLPENDPOINT: 'http://collector/?key=MARK' }
+    const env = { CLUSTER_RESTAPI_CORSALLOWEDORIGINS: 'http://app/?key=MARK' }
     const config = applyEnvironment(defaults(), env)
     const settings = [...settingsOf(config, { document: { name: 'file', text: '{}' }, env })]
     expect(displayServiceConfig(config) + JSON.stringify(settings)).not.toContain('MARK')

@@ -3,6 +3,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import { identityFromJson } from '../identity.ts'
 import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
+import { baseUrl } from '../schema/urls.ts'
 import type { ConfigOf, Option } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
@@ -21,7 +22,7 @@ export const restapiSection = section<typeof restapi.options & { advertise_url: 
   ...restapi,
   options: {
     ...restapi.options,
-    advertise_url: option(text, {
+    advertise_url: option(baseUrl(), {
       default: '',
       written: 'filled',
       check: (value) =>

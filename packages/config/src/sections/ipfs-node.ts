@@ -1,6 +1,7 @@
-import { address, addresses, addressList, bool, byteSize, choice, int, list, path } from '../schema/kinds.ts'
+import { address, addresses, addressList, bool, byteSize, choice, int, path } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
+import { baseUrls } from '../schema/urls.ts'
 import { gatewayGroup } from './gateway.ts'
 import { s3Group } from './s3.ts'
 
@@ -63,17 +64,13 @@ export const ipfsNodeSection = section({
         'node uses `Bootstrap` from the `config` file in its repository. With the `online` profile, `Bootstrap` ' +
         'defaults to the public bootstrap peers.'
     }),
-    routers: option(list, {
+    routers: option(baseUrls(/\/routing\/v1(\/(providers|peers|ipns))?$/), {
       default: ['https://delegated-ipfs.dev', 'https://cid.contact'],
       absent: 'zero',
-      check: (value) =>
-        value.every((each) => /^https?:\/\/(?![^/]*@)[^,]+$/.test(each) && URL.canParse(each))
-          ? undefined
-          : 'each entry in ipfs_node.routers must be an HTTP URL without a password',
       doc:
         'URLs of lookup services (delegated routers) that tell the node where to find content. The node uses them ' +
         'in addition to the IPFS distributed hash table (DHT). Applies only to the `online` profile. The routers ' +
-        'can see which CIDs the node fetches. Use `[]` to disable them.'
+        'can see which CIDs the node fetches. A URL can end in `/routing/v1`. Use `[]` to disable them.'
     }),
     announce_strategy: option(choice(['auto', 'pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {
       default: 'auto',

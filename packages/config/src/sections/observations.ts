@@ -1,6 +1,7 @@
 import { address, bool, duration, float, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import type { ConfigOf } from '../schema/option.ts'
+import { baseUrl } from '../schema/urls.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 
 export type MetricsConfig = ConfigOf<typeof metricsSection>
@@ -51,11 +52,9 @@ export const tracingSection = section({
       failure: (reason) => `loadTracingOptions: JaegerAgentEndpoint multiaddr: ${reason}`,
       doc: 'Has no effect. To send traces to Jaeger, set `otlp_endpoint` to its OTLP port, 4318.'
     }),
-    otlp_endpoint: option(text, {
+    otlp_endpoint: option(baseUrl(/\/v1\/traces$/), {
       default: '',
       written: 'filled',
-      check: (value) => (value === '' || isHttpUrl(value) ? undefined : 'tracing.otlp_endpoint is invalid'),
-      range: 'an HTTP URL without a password',
       doc:
         'URL of a collector that accepts OTLP over HTTP. If empty, the peer uses `http://127.0.0.1:4318`. The ' +
         '`OTEL_EXPORTER_OTLP_*` environment variables take precedence.'
@@ -89,10 +88,3 @@ export const tracingSection = section({
     }
   ]
 })
-
-/** False for a URL with a password, which would appear in the log: `OTEL_EXPORTER_OTLP_HEADERS` takes credentials. */
-function isHttpUrl(value: string): boolean {
-  if (!URL.canParse(value)) return false
-  const { protocol, password } = new URL(value)
-  return /^https?:$/.test(protocol) && password === ''
-}

@@ -1,5 +1,6 @@
 import { byteSize, text } from '../schema/kinds.ts'
 import { group, option } from '../schema/option.ts'
+import { baseUrl } from '../schema/urls.ts'
 
 const MIN_CACHE_SIZE = 32 << 20
 
@@ -25,11 +26,9 @@ export const s3Group = group({
     range: 'a relative path of letters, digits, dots, hyphens and underscores',
     doc: 'Directory of this node in the bucket, such as `cluster/node1`. Each node needs its own prefix.'
   }),
-  endpoint: option(text, {
+  endpoint: option(baseUrl(), {
     default: '',
     written: 'filled',
-    check: matching('endpoint', /^https?:\/\/[^\s@?#]+$/),
-    range: 'an HTTP URL without credentials or a query',
     doc: 'URL of an S3-compatible service. If the URL is empty, the node uses Amazon S3.'
   }),
   region: option(text, {

@@ -76,7 +76,10 @@ export class PublicNetwork implements Startable {
     this.libp2p = libp2p
     this.#components = components
     this.#isAnnounceSet = init.announce.length > 0
-    const routers = [dhtRouter(libp2p), ...init.routers.map((url) => delegatedRouter(url))]
+    const routers = [
+      dhtRouter(libp2p),
+      ...init.routers.map((url) => delegatedRouter(url, (message) => components.log(message)))
+    ]
     this.search = new ProviderSearch({
       libp2p,
       routers,

@@ -5,6 +5,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { MAX_ROUTER_RESPONSE } from './defaults.ts'
 
+const NOT_FOUND = 'HTTP status 404: either it has no record, or its URL in ipfs_node.routers is wrong'
+
 /** Finds the providers of a block. */
 export interface Router {
   /** For messages. */
@@ -20,8 +22,13 @@ export function dhtRouter({ contentRouting }: Libp2p): Router {
 /**
  * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used: it crashes the process
  * if a search ends during a streamed response, and reads responses of any size.
+ *
+ * @param url - without `/routing/v1`
+ * @param log - receives one message if the first response suggests a wrong URL
  */
-export function delegatedRouter(url: string): Router {
+export function delegatedRouter(url: string, log: (message: string) => void = () => {}): Router {
+  let hasSucceeded = false
+  let hasLogged = false
   return {
     name: url,
     async *findProviders(cid, { signal }) {
@@ -31,9 +38,15 @@ export function delegatedRouter(url: string): Router {
         signal
       })
       if (!response.ok) await response.body?.cancel()
-      // Older routers return 404 if they have no record.
-      if (response.status === 404) return
+      if (response.status === 404) {
+        // Older routers return 404 if they have no record, but so does any server for a wrong URL.
+        if (hasSucceeded) return
+        if (!hasLogged) log(`the router ${url} has returned only ${NOT_FOUND}`)
+        hasLogged = true
+        throw new Error(NOT_FOUND)
+      }
       if (!response.ok) throw new Error(`HTTP status ${response.status}`)
+      hasSucceeded = true
       for await (const record of readRecords(response)) yield* parseRecord(record)
     }
   }

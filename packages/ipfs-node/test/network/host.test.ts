@@ -238,6 +238,7 @@ describe('a delegated router', () => {
 
   it.each([
     ['HTTP status 500', 500, ''],
+    ['its URL in ipfs_node.routers is wrong', 404, ''],
     ['the response is not JSON', 200, '<html>'],
     ['the response is too large', 200, ' '.repeat(MAX_ROUTER_RESPONSE + 1)]
   ])('fails with "%s"', async (message, status, body) => {
