@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { rawCid } from '../harness/cids.ts'
@@ -18,8 +18,6 @@ testPeerStores([
 it.each(['crdt', 'raft'])('removes nothing because of "state import", with %s', async (consensus) => {
   await using cluster = new TestCluster({ env: { CLUSTER_ACCESS_UNPINAFTER: '1s' } })
   const peer = await cluster.make(OUR_BINS, { init: ['--consensus', consensus] })
-  const config = join(peer.directory, 'peer/service.json')
-  writeFileSync(config, JSON.stringify({ access: {}, ...JSON.parse(readFileSync(config, 'utf8')) }))
   await cluster.join(peer)
   await peer.ctl('user', 'add', 'alice')
   const token = (await peer.ctl('token', 'create', '--user', 'alice')).stdout.trim()

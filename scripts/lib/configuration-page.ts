@@ -11,6 +11,9 @@ This reference lists every option in \`service.json\`. To create the file in the
 Each option has an environment variable that overrides the file. In a variable, separate list entries with commas, and
 write maps as \`key:value,key:value\`. Durations are strings such as \`1h30m\`, \`5s\` or \`200ms\`.
 
+A variable of \`access\` or of a plugin creates its section if the file has none, and \`CLUSTER_IPFSNODE_ENABLED\` creates
+\`ipfs_node\`. As in the Go release, variables of other absent sections have no effect. The peer logs a warning for each.
+
 APIs and informers (the components that publish metrics for allocation) run only if their section is in the file. Other
 components use their defaults if you omit their section.
 

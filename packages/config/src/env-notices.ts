@@ -20,6 +20,8 @@ const OTHER_VARIABLES = [
 /** Variables of the programs and the container image, whose prefix is easily shortened to `CLUSTER_`. */
 const PROGRAM_VARIABLES = ['PATH', 'LOG_LEVEL', 'CONSENSUS', 'DATASTORE'].map((name) => `IPFS_CLUSTER_${name}`)
 
+const FIX = 'Unset the variable, or add the section if this peer needs it'
+
 /** Characters of a name that are compared. */
 const MAX_NAME = 128
 
@@ -45,7 +47,7 @@ export function environmentNotices(config: ServiceConfig, env: Environment): str
       return [`${subject} is unknown and ignored; the nearest valid name is ${nearest(name, [...known.values()])}`]
     const component = known.get(name)?.component
     if (component === undefined || valueOf(config, component) !== undefined) return []
-    return [`${subject} is ignored: the configuration has no ${component.path.join('.')} section`]
+    return [`${subject} is ignored: the configuration has no ${component.path.join('.')} section. ${FIX}`]
   })
 }
 

@@ -1,7 +1,7 @@
 import { stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
-import { overrideFromEnv } from './env.ts'
+import { overrideFromEnv, variablesOf } from './env.ts'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'
 import { isObject, jsonKind } from './schema/go-type.ts'
@@ -59,17 +59,25 @@ export function parseServiceConfig(text: string, file: string): ServiceConfig {
 }
 
 /**
- * Applies environment variables to all components of a configuration.
+ * Applies environment variables to all components of a configuration. They create the absent sections that the Go
+ * release does not have. Its own absent components stay off, because its deployments can set variables for them.
  *
  * @throws ConfigError
  */
 export function applyEnvironment(config: ServiceConfig, env: Environment): ServiceConfig {
   const draft = new Draft()
   for (const component of COMPONENTS) {
-    const current = valueOf(config, component)
-    if (current !== undefined) draft.set(component, overrideFromEnv(component.section, current, env))
+    const { section } = component
+    const current = valueOf(config, component) ?? (isCreatedBy(env, component) ? defaultsOf(section) : undefined)
+    if (current !== undefined) draft.set(component, overrideFromEnv(section, current, env))
   }
   return draft.config
+}
+
+function isCreatedBy(env: Environment, { path, section }: Component): boolean {
+  // A variable that only tunes the embedded node must not start one beside Kubo.
+  if (path[0] === 'ipfs_node') return Boolean(env['CLUSTER_IPFSNODE_ENABLED'])
+  return section.byHand === true && variablesOf(section).some(({ name }) => env[name])
 }
 
 /**

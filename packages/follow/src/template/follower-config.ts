@@ -66,6 +66,8 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   config.cluster.followerMode = true
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false
+  // Variables can create these sections, but followers have no users, and choose their node in another way.
+  config.access = config.ipfsNode = undefined
   // Do not run code that the publisher chose.
   delete config.allocator.plugin
   delete config.informer.plugin

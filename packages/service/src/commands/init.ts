@@ -156,12 +156,12 @@ generate a new identity, delete identity.json first.
     const log = this.openLog()
     const isEmbedded = given.has('embedded-ipfs') ? flags['embedded-ipfs'] : given.has('ipfs-profile') || undefined
     const configure = (base: ServiceConfig): Promise<ServiceConfig> => configureMachine(base, flags, io.env)
-    const { config, addresses } = await join(flags.join, { directory, io, isEmbedded, configure })
+    const { config, addresses, requiresCredentials } = await join(flags.join, { directory, io, isEmbedded, configure })
     this.#logNotices(config, log)
     await this.#savePeerstore(addresses.map(readPeerAddress))
     // Last, because a join can be repeated until this file exists.
     await during('saving the configuration', () => this.#saveConfig(config, '', log))
-    this.#describe(config, flags, config.access !== undefined)
+    this.#describe(config, flags, requiresCredentials)
     this.#print('the cluster has accepted this peer. Start the daemon.')
   }
 

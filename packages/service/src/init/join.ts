@@ -25,13 +25,13 @@ export interface JoinInit {
  * Redeems an invitation. Checks everything that it can beforehand, so that a mistake does not use up the invitation.
  *
  * @param given - see `findInvitation`
- * @returns the configuration of the new peer, and the addresses of the others
+ * @returns the configuration of the new peer, the addresses of the others, and whether the cluster has users
  * @throws ExitError
  */
 export async function join(
   given: string,
   { directory, io, isEmbedded, configure }: JoinInit
-): Promise<{ config: ServiceConfig; addresses: readonly Multiaddr[] }> {
+): Promise<{ config: ServiceConfig; addresses: readonly Multiaddr[]; requiresCredentials: boolean }> {
   const token = await findInvitation(given, io)
   if (token === undefined)
     throw ExitError.during(
@@ -58,5 +58,5 @@ export async function join(
     protectNode(shared)
   }
   refuseOtherOrigins(shared)
-  return { config: await configure(shared), addresses }
+  return { config: await configure(shared), addresses, requiresCredentials: facts.requiresCredentials }
 }
