@@ -158,6 +158,21 @@ const REMOVAL_OVERRIDES = ['**', ...new Set(REMOVALS.flatMap(({ files }) => file
   }
 })
 
+/** HTTP clients that would bypass the proxy variables. `fetch` and undici's `request` follow them. */
+const NO_DIRECT_CLIENTS = [
+  { name: 'undici', allowImportNames: ['request', 'getGlobalDispatcher', 'interceptors', 'util'] },
+  ...['node:http', 'node:https'].map((name) => ({
+    name,
+    allowImportNames: ['createServer', 'Server', 'STATUS_CODES']
+  })),
+  { name: 'node:http2' },
+  { name: '@ipfs-cluster/client/socket', importNames: ['socketTransport'] }
+].map((path) => ({
+  ...path,
+  allowTypeImports: true,
+  message: 'Follow the proxy variables with fetch, openPool or openTransport (docs/architecture.md#outbound-http).'
+}))
+
 export default defineConfig({
   plugins: ['typescript', 'import'],
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
@@ -182,6 +197,19 @@ export default defineConfig({
       rules: { 'eslint-js/no-restricted-properties': ['error', ...NO_PINSET_WRITES] }
     },
     ...REMOVAL_OVERRIDES,
+    {
+      files: ['packages/*/src/**', 'packages/lib/*/src/**'],
+      excludeFiles: [
+        'packages/lib/runtime/src/proxy-dispatcher.ts',
+        'packages/ctl/src/connection/proxy.ts',
+        // The callers of this library choose the proxy.
+        'packages/client/src/transport/**',
+        // These connect only to the API of their own peer.
+        'packages/follow/src/api.ts',
+        'packages/service/src/doctor/health-checks.ts'
+      ],
+      rules: { 'no-restricted-imports': ['error', { paths: NO_DIRECT_CLIENTS }] }
+    },
     {
       // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.
       files: ['packages/api/src/**'],

@@ -70,6 +70,8 @@ const SCENARIOS: Record<string, Scenario> = {
     const peer = await cluster.make(OUR_BINS, {
       ...EMBEDDED,
       env: {
+        // The peer must still reach the collector and its node, which are on this machine.
+        HTTP_PROXY: '127.0.0.1:1',
         CLUSTER_LISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${webSocket}/ws`,
         CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${metrics}`,
         CLUSTER_TRACING_OTLPENDPOINT: `http://127.0.0.1:${traces}`,

@@ -3,7 +3,7 @@ import { redactUrl, redactUrlIn } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { endpointOf } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
-import { socketTransport } from '@ipfs-cluster/client/socket'
+import { openTransport } from '../connection/proxy.ts'
 
 /** True if an argument of `add` is a URL. */
 export function isWebUrl(path: string): boolean {
@@ -52,7 +52,7 @@ async function* fetchRedacted(url: URL): AsyncGenerator<Uint8Array, void, void> 
 }
 
 async function* fetchContent(url: URL): AsyncGenerator<Uint8Array, void, void> {
-  const transport = socketTransport({ endpoint: endpointOf(url) })
+  const transport = openTransport(endpointOf(url), process.env)
   const response = await transport.request({
     method: 'GET',
     path: url.pathname + url.search,

@@ -1,17 +1,17 @@
 import { isLoopback, TOKEN_PREFIX } from '@ipfs-cluster/api'
-import { clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
+import { authority, clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
 import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
-import { socketTransport } from '@ipfs-cluster/client/socket'
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io, TextSink } from '@ipfs-cluster/cli-kit'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
 import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
 import { DEFAULT_HOST } from '../globals.ts'
 import type { Globals } from '../globals.ts'
 import { hostAddress } from './host-address.ts'
 import { SavedLogin } from './logins.ts'
-import { describeProxy, proxyFor } from './proxy.ts'
+import { openTransport, proxyServerFor } from './proxy.ts'
 import { ENCODINGS } from '../output/form.ts'
 import type { Encoding } from '../output/form.ts'
 import { SavedContexts } from './contexts.ts'
@@ -191,9 +191,9 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
       continue
     }
     for (const endpoint of await resolve(host)) {
-      const proxy = await proxyFor(endpoint, env)
-      if (proxy !== undefined) log(`${originOf(endpoint)} ${describeProxy(proxy)}`)
-      transports.push(socketTransport({ endpoint, tls, ...(proxy && { proxy }) }))
+      const proxy = proxyServerFor(endpoint, env)
+      if (proxy !== undefined) log(`${originOf(endpoint)} through the proxy ${authority(proxy.endpoint)}`)
+      transports.push(openTransport(endpoint, env, tls))
     }
   }
   return transports
@@ -202,6 +202,8 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
 async function openPeerTransport({ address }: PeerHost, secret: Uint8Array | undefined): Promise<Transport> {
   // Loaded lazily, as it takes longer than everything else.
   const { libp2pTransport } = await import('@ipfs-cluster/client/libp2p')
+  // For WebSocket addresses.
+  await useProxyEnvironment()
   try {
     return libp2pTransport({ address, ...(secret && { secret }) })
   } catch (error) {

@@ -5,10 +5,9 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError, endpointOf } from '@ipfs-cluster/client'
 import type { Transport, TransportRequest, TransportResponse } from '@ipfs-cluster/client'
-import { socketTransport } from '@ipfs-cluster/client/socket'
 import { backoff } from '@ipfs-cluster/runtime'
 import { messageOf } from '../arguments/parse.ts'
-import { proxyFor } from '../connection/proxy.ts'
+import { openTransport } from '../connection/proxy.ts'
 import { trustedAuthorities } from '../connection/session.ts'
 import { explainSystemError } from '../system-error.ts'
 import { StallTimer } from './stall.ts'
@@ -57,9 +56,8 @@ export class Remote implements Transport {
       throw new ExitError(`error : the URL must not contain credentials or a query. Set ${init.authVariable} instead.`)
     url.pathname = url.pathname.replace(new RegExp(`(${suffix})?/*$`), '')
     const endpoint = endpointOf(url)
-    const proxy = await proxyFor(endpoint, init.env)
     const tls = await trustedAuthorities([endpoint], init)
-    return new Remote(url, socketTransport({ endpoint, tls, ...(proxy && { proxy }) }), await readAuth(init), init)
+    return new Remote(url, openTransport(endpoint, init.env, tls), await readAuth(init), init)
   }
 
   get origin(): string {

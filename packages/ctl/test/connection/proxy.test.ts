@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '@ipfs-cluster/client'
-import { proxyFor } from '../../src/connection/proxy.ts'
+import { proxyServerFor } from '../../src/connection/proxy.ts'
 import { run } from '../run.ts'
 
 /** Unused address (RFC 5737), which only the proxy can serve. */
@@ -61,38 +61,19 @@ describe('a proxy', () => {
   it('must be an HTTP proxy; the error does not contain the password', async () => {
     const { status, stderr } = await run(['--host', UNUSED, 'version'], { HTTP_PROXY: 'socks5://me:secret@x:1' })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error creating API client: cannot use the proxy socks5:\/\/REDACTED@x:1\. /)
+    expect(stderr).toMatch(/^error creating API client: cannot use the proxy socks5:\/\/REDACTED@x:1 in HTTP_PROXY: /)
   })
 })
 
-describe('proxyFor', () => {
-  it.each<[host: string, exceptions: string, isProxied: boolean]>([
-    ['/ip4/127.0.0.1/tcp/1', '', false],
-    ['/ip6/::1/tcp/1', '', false],
-    ['/dns4/localhost/tcp/1', '', false],
-    ['/unix/run/x.sock', '', false],
-    [UNUSED, '', true],
-    [UNUSED, '*', false],
-    [UNUSED, '10.0.0.0/8, 192.0.2.0/24', false],
-    [UNUSED, '192.0.2.0/33,192.0.2.0/x,2001:db8::/32', true],
-    [UNUSED, '192.0.2.1', false],
-    [UNUSED, '192.0.2.1:9095', true],
-    [UNUSED, '192.0.2.1:9094', false],
-    ['/ip6/2001:db8::1/tcp/1', '2001:db8::/32', false],
-    ['/dns4/a.example.org/tcp/1', 'example.org', false],
-    ['/dns4/example.org/tcp/1', '.example.org', true],
-    ['/dns4/a.example.org/tcp/1', '*.EXAMPLE.org', false],
-    ['/dns4/badexample.org/tcp/1', 'example.org', true]
-  ])('%s, NO_PROXY=%s: %j', async (host, exceptions, isProxied) => {
-    const env = { HTTP_PROXY: 'proxy:3128', NO_PROXY: exceptions }
-    const found = await proxyFor(parseEndpoint(host), env)
-    expect(found !== undefined).toBe(isProxied)
-    if (found !== undefined) expect(found.endpoint).toMatchObject({ host: 'proxy', port: 3128, isName: true })
-  })
-
-  it('ignores HTTP_PROXY in CGI scripts, where it is a request header', async () => {
-    const endpoint = parseEndpoint(UNUSED)
-    expect(await proxyFor(endpoint, { HTTP_PROXY: 'evil:1', REQUEST_METHOD: 'GET' })).toBeUndefined()
-    expect(await proxyFor(endpoint, { HTTPS_PROXY: 'proxy:1' })).toBeUndefined()
+describe('proxyServerFor', () => {
+  it.each<[host: string, isProxied: boolean]>([
+    ['/ip6/::1/tcp/1', false],
+    ['/unix/run/x.sock', false],
+    ['/ip6/2001:db8::1/tcp/1', true],
+    ['/dns4/example.org/tcp/1', false],
+    ['/dns4/example.org/tcp/2', true]
+  ])('%s: %j', (host, isProxied) => {
+    const found = proxyServerFor(parseEndpoint(host), { HTTP_PROXY: 'proxy:3128', NO_PROXY: 'example.org:1' })
+    expect(found?.endpoint.host).toBe(isProxied ? 'proxy' : undefined)
   })
 })

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import type { AgentOptions } from 'node:https'
 import { envDetector, detectResources, resourceFromAttributes } from '@opentelemetry/resources'
 import { ParentBasedSampler, TraceIdRatioBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
@@ -6,6 +8,7 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { TracingConfig } from '@ipfs-cluster/config'
 import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger, Startable, Tracer } from '@ipfs-cluster/runtime'
+import { agentOptionsFor } from '@ipfs-cluster/runtime/proxy'
 import { OtelTracer } from './otel-tracer.ts'
 import { spanQueue } from './span-queue.ts'
 
@@ -35,8 +38,11 @@ export interface TracerInit extends Omit<TracingConfig, 'enableTracing'> {
  */
 export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonly service: Startable } {
   const { env, log, otlpEndpoint } = init
-  const isSetInEnv = ['OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'].some((name) => env[name])
-  const collector = isSetInEnv || otlpEndpoint === '' ? {} : { url: `${otlpEndpoint.replace(/\/$/, '')}/v1/traces` }
+  const endpointInEnv = env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] || env['OTEL_EXPORTER_OTLP_ENDPOINT'] || ''
+  const isSetInEnv = endpointInEnv !== ''
+  // The exporter reports a malformed URL in a variable.
+  const target = URL.parse(endpointInEnv || otlpEndpoint) ?? DEFAULT_ENDPOINT
+  const collector = isSetInEnv || otlpEndpoint === '' ? {} : { url: `${otlpEndpoint}/v1/traces` }
   if (!isSetInEnv && otlpEndpoint === '') warnOfAgent(init.jaegerAgentEndpoint, log)
   // The URL in a variable may have a password.
   log.info(
@@ -51,7 +57,7 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
       'service.instance.id': init.peerId
     }).merge(detectResources({ detectors: [envDetector] })),
     sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(ratio) }),
-    spanProcessors: [spanQueue(new OTLPTraceExporter(collector), log, delay)]
+    spanProcessors: [spanQueue(new OTLPTraceExporter({ ...collector, ...throughProxy(target, env) }), log, delay)]
   })
   return {
     tracer: new OtelTracer(provider.getTracer('ipfs-cluster', VERSION), { isPublic: init.publicEndpoint }),
@@ -61,6 +67,17 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
         withDeadline(STOP_TIMEOUT, undefined, (signal) => abortable(provider.shutdown(), { signal })).catch(() => {})
     }
   }
+}
+
+/** Options for a collector behind a proxy. They replace the agent that the exporter creates with its TLS variables. */
+function throughProxy(collector: string | URL, env: TracerInit['env']): { httpAgentOptions?: AgentOptions } {
+  const { proxyEnv } = agentOptionsFor(collector, env)
+  if (proxyEnv === undefined) return {}
+  const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
+    const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`]
+    return path ? readFileSync(path) : undefined
+  })
+  return { httpAgentOptions: { keepAlive: true, proxyEnv, ca, cert, key } }
 }
 
 /** Number in a variable; undefined if there is none. */

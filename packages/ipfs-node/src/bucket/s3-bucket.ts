@@ -16,6 +16,7 @@ import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
 import { bucketUrls } from './addressing.ts'
 import type { Bucket, GetOptions, PruneOptions, S3Init } from './interface.ts'
+import { ProxyAwareHandler } from './request-handler.ts'
 import { adviceFor, errorCode, faultOf, isRejection, isWrongAddress, NOT_A_LISTING, statusOf } from './s3-errors.ts'
 import { NULL_VERSION, Versions } from './versions.ts'
 import type { Version } from './versions.ts'
@@ -223,6 +224,7 @@ export class S3Bucket implements Bucket {
 /** @param url - URL of the bucket. By default, the SDK derives that of Amazon S3 */
 function createClient(region: string | undefined, url?: string): S3Client {
   return new S3Client({
+    requestHandler: new ProxyAwareHandler(),
     ...(url !== undefined && { endpointProvider: () => ({ url: new URL(url) }) }),
     region: region || process.env.AWS_REGION || 'us-east-1',
     // Not every service has the newer checksums. Uploads carry Content-MD5, and the store verifies what it reads.

@@ -13,8 +13,8 @@ import type { ProxyServer } from './proxy.ts'
 export interface SocketTransportInit {
   readonly endpoint: Endpoint
   readonly tls?: TlsTrust
-  /** @default a direct connection */
-  readonly proxy?: ProxyServer
+  /** Chooses the proxy for the endpoint, and for each target of a redirect. @default direct connections */
+  readonly proxy?: (endpoint: Endpoint) => ProxyServer | undefined
 }
 
 /** One connection per request: see {@link socketTransport}. */
@@ -27,7 +27,7 @@ export class SocketTransport implements Transport {
   constructor(init: SocketTransportInit) {
     this.#endpoint = init.endpoint
     this.#trust = init.tls ?? {}
-    this.#proxy = init.proxy
+    this.#proxy = init.proxy?.(init.endpoint)
     this.origin = originOf(init.endpoint)
   }
 

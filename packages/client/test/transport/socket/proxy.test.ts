@@ -39,7 +39,7 @@ async function openProxy(refusal?: string): Promise<TestProxy> {
   const endpoint = parseEndpoint(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`)
   return {
     asked,
-    init: { proxy: { endpoint, authorization: 'Basic x' } },
+    init: { proxy: () => ({ endpoint, authorization: 'Basic x' }) },
     async [Symbol.asyncDispose]() {
       await new Promise((resolve) => server.close(resolve))
     }
@@ -76,7 +76,7 @@ describe('a socket transport with a proxy', () => {
     const time = new AbortController()
     await using silent = await serveRaw(() => time.abort(new DOMException('time is up', 'TimeoutError')))
     const endpoint = parseEndpoint('/ip4/192.0.2.1/tcp/9094', { tls: true })
-    const transport = socketTransport({ endpoint, proxy: { endpoint: parseEndpoint(silent.host) } })
+    const transport = socketTransport({ endpoint, proxy: () => ({ endpoint: parseEndpoint(silent.host) }) })
     await expect(transport.request({ ...GET, signal: time.signal })).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
   })
 
