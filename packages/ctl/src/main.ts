@@ -1,6 +1,9 @@
 /** The entry of the program `ipfs-cluster-ctl`. */
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+import { setCommandLine } from '@ipfs-cluster/runtime/process-name'
 import { openIo } from './io.ts'
+
+setCommandLine('ipfs-cluster-ctl', process.argv.slice(2))
 
 // Static imports would load oclif too early for a user without a home directory.
 const { runProgram, sanitize } = await importWithHome(async () => import('@ipfs-cluster/cli-kit'))

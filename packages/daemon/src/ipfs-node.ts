@@ -17,7 +17,7 @@ import { REFUSAL, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { NodeNetwork } from '@ipfs-cluster/core/peer'
-import { describeHolder, portHolder } from './port-holder.ts'
+import { describeHolder, hasVariable, portHolder } from './port-holder.ts'
 
 export interface IpfsNodeProcessInit {
   /** Arguments of Node.js: its options, the program, and the arguments of the program. */
@@ -270,8 +270,9 @@ export function ipfsNodeProcess(
   const withoutKey = config.profile === 'online' ? 'public' : 'private'
   return new IpfsNodeProcess(components, {
     args,
-    // Other accounts can read the arguments of a process, but not its environment.
-    env: { ...env, IPFS_NODE_AUTH_SECRET: authSecret },
+    // Other accounts can read the arguments of a process, but not its environment. The node hides its arguments, so
+    // IPFS_NODE_REPO identifies it.
+    env: { ...env, IPFS_NODE_AUTH_SECRET: authSecret, IPFS_NODE_REPO: repo },
     network: existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey,
     explainFailure: (lastLine) => addressInUse(lastLine, repo)
   })
@@ -302,7 +303,7 @@ function addressInUse(lastLine: string, repo: string): string | undefined {
   if (!lastLine.includes('address in use')) return undefined
   for (const [address, port] of lastLine.matchAll(/\/\w+\/[^/\s]+\/tcp\/(\d+)/g)) {
     const holder = portHolder(Number(port))
-    if (holder !== undefined && !holder.command.includes(repo)) {
+    if (holder !== undefined && !hasVariable(holder.pid, `IPFS_NODE_REPO=${repo}`)) {
       return `cannot listen on ${address}: address in use by ${describeHolder(holder)}`
     }
   }

@@ -30,6 +30,12 @@ export function describeHolder({ pid, command: [program = ''], directory }: Port
   return `process ${pid} (${basename(program)}${directory === '' ? '' : `, in ${directory}`})`
 }
 
+/** True if a process was started with an environment variable, given as `NAME=VALUE`. */
+export function hasVariable(pid: number, variable: string): boolean {
+  const environment = attempt(() => readFileSync(`/proc/${pid}/environ`, 'utf8'), '')
+  return environment.split('\0').includes(variable)
+}
+
 /** Sockets that listen on the port, in the form of the links in `/proc/PID/fd`. */
 function socketsIn(table: string, port: number): string[] {
   return attempt(() => readFileSync(table, 'utf8'), '')

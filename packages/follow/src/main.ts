@@ -1,6 +1,11 @@
 /** The entry of the program `ipfs-cluster-follow`. */
 import process from 'node:process'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+import { setCommandLine } from '@ipfs-cluster/runtime/process-name'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
+
+setCommandLine('ipfs-cluster-follow', process.argv.slice(2))
+await useProxyEnvironment()
 
 // Static imports would load oclif too early for a user without a home directory.
 const { exitProcess, processIo, sanitize } = await importWithHome(async () => import('@ipfs-cluster/cli-kit'))

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util'
 import { heapGrowth, WorkerRegistry } from '@ipfs-cluster/runtime'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
 import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
 import { SERVE_MODES } from './hosting/interface.ts'
@@ -47,10 +48,13 @@ const EXIT_USAGE = 2
 
 async function main(args: string[]): Promise<void> {
   const parent = process.send === undefined ? undefined : new Parent(process as Port)
+  // Paths in the arguments contain the names of the programs, so a search for the peer would find this process too.
+  if (parent !== undefined) process.title = 'ipfs-node'
   // Lets the process exit if the node cannot start.
   process.channel?.unref()
   const init = readArguments(args, parent)
   if (init === undefined) return
+  await useProxyEnvironment()
   const stopping = Promise.withResolvers<string>()
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopping.resolve(signal))
   heapGrowth.limit()

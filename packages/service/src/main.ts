@@ -1,6 +1,11 @@
 /** The entry of the program `ipfs-cluster-service`. */
 import process from 'node:process'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+import { setCommandLine } from '@ipfs-cluster/runtime/process-name'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
+
+setCommandLine('ipfs-cluster-service', process.argv.slice(2))
+await useProxyEnvironment()
 
 // Static imports would load oclif too early for a user without a home directory.
 const { exitProcess, processIo, runProgram, sanitize } = await importWithHome(
