@@ -3,9 +3,11 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
-import { Program } from '../harness/process.ts'
+import { Program, runProgram } from '../harness/process.ts'
+import { childOf } from '../harness/processes.ts'
 
 const UNITS = join(import.meta.dirname, '../../deploy/systemd')
 
@@ -45,9 +47,55 @@ needs('systemd', 'python').describe('the systemd units', () => {
     try {
       await peer.start()
       await listener.waitFor(/^READY=1$/m)
+      expect(peer.daemon.stderr).toContain('add NotifyAccess=all')
     } finally {
       await peer.dispose()
       await listener.stop('SIGKILL')
+    }
+  })
+})
+
+needs('systemd', 'python', 'procps', 'psmisc').describe('a unit for the Go release', () => {
+  const sandbox = ['python3', join(import.meta.dirname, '../harness/programs/sandbox.py')]
+
+  it('runs a peer that scripts find by its name, and stops it together with its node', async () => {
+    await using cluster = new TestCluster({})
+    const peer = await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    peer.wrapper = [...sandbox, 'SystemCallFilter=@system-service ~@privileged ~@resources']
+    await peer.start()
+    const { pid } = peer.daemon
+    const node = childOf(pid)
+    const find = (program: string, ...args: string[]): number[] => {
+      const { stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
+      return [pid, node].filter((each) => new RegExp(`\\b${each}\\b`).test(stdout + stderr))
+    }
+    expect(find('pgrep', '-f', '^ipfs-cluster-service daemon')).toEqual([pid])
+    expect(find('pgrep', '-f', 'ipfs-cluster')).toEqual([pid])
+    expect(find('pgrep', '-x', 'ipfs-cluster-se')).toEqual([pid])
+    expect(find('pidof', 'ipfs-cluster-service')).toEqual([pid])
+    expect(find('killall', '--verbose', '--signal', '0', 'ipfs-cluster-service')).toEqual([pid])
+    expect(find('pgrep', '-x', 'ipfs-node')).toEqual([node])
+
+    // The default KillMode signals all processes of the unit.
+    const stopped = peer.daemon.stop('SIGINT')
+    process.kill(node, 'SIGINT')
+    expect(await stopped).toBe(0)
+  })
+
+  it.each([
+    ['MemoryDenyWriteExecute=yes', 'MemoryDenyWriteExecute=no'],
+    ['LimitAS=1300000000', 'replace LimitAS='],
+    ['SystemCallFilter=@system-service ~@aio', 'SystemCallErrorNumber=EPERM'],
+    ['RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6', 'add AF_NETLINK to RestrictAddressFamilies=']
+  ])('with %s fails with the line to change', async (line, advice) => {
+    using directory = temporaryDirectory()
+    const options = { env: { HOME: directory.path }, prefix: [...sandbox, line] }
+    for (const [program, ...args] of [
+      ['ipfs-cluster-service', 'daemon'],
+      ['ipfs-cluster-follow', 'friends', 'run', '--embedded-ipfs', '--init', 'http://127.0.0.1:1']
+    ]) {
+      const { code, stdout, stderr } = await runProgram(join(OUR_BINS, program!), args, options)
+      expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(advice)])
     }
   })
 })

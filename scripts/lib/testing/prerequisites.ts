@@ -99,6 +99,8 @@ const PREREQUISITES = {
     }),
     implies: ['namespaces']
   },
+  procps: { ...debian('procps', 'pgrep'), isPossible: isLinux },
+  psmisc: { ...debian('psmisc', 'killall'), isPossible: isLinux },
   prlimit: { ...debian('util-linux', 'prlimit'), isPossible: isLinux },
   prometheus: debian('prometheus', 'prometheus', 'promtool'),
   python: debian('python3'),

@@ -5,7 +5,7 @@ import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/confi
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
-import { findInvitation, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
+import { checkSandbox, findInvitation, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
@@ -162,6 +162,7 @@ your own.
     const { env } = this.context
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
     const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
+    checkSandbox(env, logger.forComponent('service'))
     await using embedded = this.#embeddedNode(choice, logger, stop)
     const given = source === '' ? '' : withScheme(source)
     const url = (await embedded?.prepareSource(given)) ?? given

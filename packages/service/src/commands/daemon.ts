@@ -3,7 +3,7 @@ import { bool, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { loadPeerConfig } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { during, failure, loadDaemon, StopSignals } from '@ipfs-cluster/daemon'
+import { checkSandbox, during, failure, loadDaemon, StopSignals } from '@ipfs-cluster/daemon'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { notifySystemd } from '../daemon/systemd.ts'
@@ -39,6 +39,7 @@ export class Daemon extends ServiceCommand {
     const logger = this.openLog()
     const log = logger.forComponent('service')
     log.info('Initializing. For verbose output run with "-l debug". Please wait...')
+    checkSandbox(this.context.env, log)
     const bootstraps = readBootstraps(flags.bootstrap)
     const lock = await this.lock()
     try {
@@ -49,7 +50,7 @@ export class Daemon extends ServiceCommand {
       applyFlags(loaded, flags, bootstraps)
       const bootstrap = await withoutOwnAddress(bootstraps, loaded, log)
       const runDaemon = await loadDaemon()
-      const onReady = (): void => notifySystemd(this.context.env, log)
+      const onReady = (): void => void notifySystemd(this.context.env, log)
       return await runDaemon({ ...loaded, logger, stop, io: this.context, bootstrap, onReady })
     } catch (err) {
       if (stop.signal.aborted) return 0

@@ -1,0 +1,68 @@
+import { readFileSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+import { proxyFor } from '@ipfs-cluster/runtime/proxy'
+
+/** Threads of a peer and its embedded node, with a reserve. Node hangs without a message if it cannot create one. */
+const MIN_TASKS = 64
+
+/**
+ * Reports the restrictions of a systemd unit that the Go release tolerates but Node does not, and logs the outbound
+ * proxies. The launcher scripts report the restrictions that prevent Node from starting.
+ *
+ * @throws ExitError if the network interfaces cannot be listed, which libp2p requires
+ */
+export function checkSandbox(env: Io['env'], log: Logger): void {
+  try {
+    networkInterfaces()
+  } catch (cause) {
+    throw new ExitError(
+      `error listing the network interfaces: ${messageOf(cause)}\n` +
+        '  The peer needs netlink sockets. In its systemd unit, add AF_NETLINK to RestrictAddressFamilies=.',
+      1,
+      { cause }
+    )
+  }
+  const limits = {
+    TasksMax: read(`/sys/fs/cgroup${ownControlGroup()}/pids.max`),
+    LimitNPROC: /^Max processes\s+(\d+)/m.exec(read('/proc/self/limits'))?.[1] ?? ''
+  }
+  for (const [setting, text] of Object.entries(limits)) {
+    const limit = Number.parseInt(text)
+    if (limit < MIN_TASKS)
+      log.warn(
+        `the peer can hang, because it is limited to ${limit} threads: set ${setting}=${MIN_TASKS} or higher in its systemd unit`
+      )
+  }
+  for (const scheme of ['http', 'https']) logProxy(scheme, env, log)
+}
+
+/** Path of the control group of this process, such as `/system.slice/ipfs-cluster.service`; empty if unknown. */
+export function ownControlGroup(): string {
+  return /^0::(.*)$/m.exec(read('/proc/self/cgroup'))?.[1] ?? ''
+}
+
+function logProxy(scheme: string, env: Io['env'], log: Logger): void {
+  try {
+    const proxy = proxyFor(`${scheme}://example.invalid`, env)
+    if (proxy !== undefined)
+      log.info(
+        `sending ${scheme}:// requests through ${proxy.url.host} (${proxy.variable}), except as listed in NO_PROXY`
+      )
+  } catch (err) {
+    // Only the requests that need the proxy fail, and many peers send none.
+    log.warn(messageOf(err))
+  }
+}
+
+/** Empty on other systems than Linux, or if the sandbox hides the file. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}
