@@ -97,7 +97,7 @@ needs('garage', 'openssl').describe('the proxy variables', () => {
     hosts['web.example.test'] = 'content'
     const added = await peer.ctl('add', '-Q', '--wait', `${scheme}://web.example.test/file`)
     expect(await (await fetch(`${peer.gateway}/ipfs/${added.stdout.trim()}`)).text()).toBe('content')
-    await until(() => seen.includes('hook.example.test/events') && seen.includes('traces.example.test/v1/traces'))
+    await until(async () => seen.includes('hook.example.test/events') && seen.includes('traces.example.test/v1/traces'))
     expect(seen.filter((each) => each.includes('127.0.0.1'))).toEqual([])
     expect(peer.daemon.stderr).not.toMatch(/p(%40|@)ss/)
   })
@@ -117,7 +117,7 @@ needs('garage', 'openssl').describe('the proxy variables', () => {
     writeFileSync(join(peer.directory, 'peer/peerstore'), `${other}\n`)
     await peer.start()
     expect(seen).toContain('ipfs.example.test/api/v0/id')
-    await until(() => seen.includes('CONNECT 192.0.2.1:4002'))
+    await until(async () => seen.includes('CONNECT 192.0.2.1:4002'))
     await fetch(`${peer.ipfsProxy}/version`, { method: 'POST' })
     expect(seen).toContain('ipfs.example.test/api/v0/version')
 

@@ -77,7 +77,7 @@ export function applyEnvironment(config: ServiceConfig, env: Environment): Servi
 function isCreatedBy(env: Environment, { path, section }: Component): boolean {
   // A variable that only tunes the embedded node must not start one beside Kubo.
   if (path[0] === 'ipfs_node') return Boolean(env['CLUSTER_IPFSNODE_ENABLED'])
-  return section.byHand === true && variablesOf(section).some(({ name }) => env[name])
+  return (path[0] === 'access' || path[1] === 'plugin') && variablesOf(section).some(({ name }) => env[name])
 }
 
 /**

@@ -142,7 +142,7 @@ describe('service.json', () => {
       allocator: { plugin: { module: './c.mjs', options: { deep: [1, null] } } },
       informer: { plugin: { module: 'b.mjs', options: { a: 1 } } }
     })
-    expect(applyEnvironment(made, env).allocator.plugin).toBeUndefined()
+    expect(applyEnvironment(made, { CLUSTER_NUMPIN_METRICTTL: '1s' }).informer.numpin).toBeUndefined()
   })
 
   it.each([
