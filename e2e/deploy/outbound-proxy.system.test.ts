@@ -109,7 +109,11 @@ needs('garage', 'openssl').describe('the proxy variables', () => {
     const issuer = 'https://login.example.test'
     const cluster = stack.use(new TestCluster({ env }))
     const peer = await cluster.make(OUR_BINS, {
-      env: { CLUSTER_ACCESS_OIDC: JSON.stringify([{ issuer, client_id: 'cli', rules: [] }]) }
+      env: {
+        CLUSTER_ACCESS_OIDC: JSON.stringify([
+          { issuer, client_id: 'cli', rules: [{ claims: { sub: 'a' }, user: 'a' }] }
+        ])
+      }
     })
     hosts['ipfs.example.test'] = Number(peer.env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS']!.split('/')[4])
     Object.assign(peer.env, { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: node, CLUSTER_IPFSPROXY_NODEMULTIADDRESS: node })
