@@ -36,7 +36,7 @@ export function openPool(origin: string, options: PoolOptions): { pool: OriginPo
   })
   const withOrigin = agent.compose((dispatch) => (request, handler) => dispatch({ ...request, origin }, handler))
   // A composed dispatcher has all members of the agent, which its type omits.
-  return { pool: withOrigin as Dispatcher as ProxyAgent & OriginPool, proxy }
+  return { pool: withOrigin as ProxyAgent & OriginPool, proxy }
 }
 
 /** Replaces the global dispatcher. See `useProxyEnvironment`. */
