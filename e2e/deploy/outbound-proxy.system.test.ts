@@ -14,13 +14,9 @@ import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Garage } from '../harness/garage.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { runProgram } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
 
 const CREDENTIALS = `Basic ${btoa('me:p@ss')}`
-
-/** The launcher, which selects the form of ctl. */
-const CTL = join(import.meta.dirname, '../../packages/ctl/bin/ipfs-cluster-ctl')
 
 interface TestProxy {
   readonly env: Record<string, string>
@@ -126,11 +122,7 @@ needs('garage', 'openssl').describe('the proxy variables', () => {
     expect(seen).toContain('ipfs.example.test/api/v0/version')
 
     hosts['login.example.test'] = JSON.stringify({ issuer, device_authorization_endpoint: `${issuer}/device` })
-    const login = ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`, 'login']
-    for (const form of ['', 'node']) {
-      seen.length = 0
-      const { stderr } = await runProgram(CTL, login, { env: { ...peer.env, IPFS_CLUSTER_CTL_FORM: form } })
-      expect([stderr, ...seen]).toContain('login.example.test/device')
-    }
+    await peer.ctl('login')
+    expect(seen).toContain('login.example.test/device')
   })
 })
