@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { heapGrowth, WorkerRegistry } from '@ipfs-cluster/runtime'
-import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/global-proxy'
 import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
 import { SERVE_MODES } from './hosting/interface.ts'

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { setCommandLine } from '@ipfs-cluster/runtime/process-name'
-import { useProxyEnvironment } from '@ipfs-cluster/runtime/proxy'
+import { useProxyEnvironment } from '@ipfs-cluster/runtime/global-proxy'
 
 setCommandLine('ipfs-cluster-service', process.argv.slice(2))
 await useProxyEnvironment()

@@ -9,8 +9,6 @@ import type { Dispatcher } from 'undici'
 import { proxyFor } from './proxy.ts'
 import type { HttpProxy } from './proxy.ts'
 
-type Environment = Parameters<typeof proxyFor>[1]
-
 /** Connections to one server. */
 export type OriginPool = Pick<Pool, 'dispatch' | 'request' | 'destroy' | 'destroyed'>
 
@@ -40,10 +38,10 @@ export function openPool(origin: string, options: PoolOptions): { pool: OriginPo
 }
 
 /** Replaces the global dispatcher. See `useProxyEnvironment`. */
-export function setGlobalProxy(env: Environment): void {
+export function setGlobalProxy(): void {
   const agents = new Map<string, ProxyAgent>()
   const throughProxy: Dispatcher.DispatcherComposeInterceptor = (direct) => (request, handler) => {
-    const proxy = proxyFor(request.origin ?? '', env)
+    const proxy = proxyFor(request.origin ?? '')
     if (proxy === undefined) return direct(request, handler)
     // Proxies do not forward the upgrade to a WebSocket, so it needs a tunnel even without TLS.
     const proxyTunnel = Boolean(request.upgrade)

@@ -40,14 +40,9 @@ export function proxyFor(target: string | URL, env: Environment = process.env): 
   return parseProxy(variable, env[variable] ?? '')
 }
 
-/**
- * Makes `fetch`, `WebSocket` and undici's `request` follow {@link proxyFor} in the whole process, which includes the
- * requests of libraries. Loads nothing if no proxy is set.
- */
-export async function useProxyEnvironment(env: Environment = process.env): Promise<void> {
-  if (variableFor(false, env) === undefined && variableFor(true, env) === undefined) return
-  const { setGlobalProxy } = await import('./proxy-dispatcher.ts')
-  setGlobalProxy(env)
+/** True if the environment names a proxy for any request. */
+export function hasProxy(env: Environment): boolean {
+  return variableFor(false, env) !== undefined || variableFor(true, env) !== undefined
 }
 
 /**
