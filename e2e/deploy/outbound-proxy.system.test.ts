@@ -12,7 +12,7 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
-import { Garage } from '../harness/garage.ts'
+import { Garage } from '../harness/s3.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
