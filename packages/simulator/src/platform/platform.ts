@@ -9,7 +9,7 @@ import { cacheSignatures, installRandomness } from './randomness.ts'
 import { Scheduler } from './scheduler.ts'
 import type { Process } from './scheduler.ts'
 
-const FILE_CALLS = ['open', 'readFile', 'copyFile', 'stat', 'readdir', 'mkdir', 'rename', 'rm', 'rmdir'] as const
+const FILE_CALLS = ['open', 'readFile', 'stat', 'readdir', 'mkdir', 'rename', 'rm', 'rmdir'] as const
 const NETWORK_CALLS = ['connect', 'createServer'] as const
 
 type Calls<Name extends string> = Record<Name, (...args: never[]) => unknown>

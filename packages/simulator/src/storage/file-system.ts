@@ -41,11 +41,6 @@ export class FileSystem {
     if (bytes.length > 0) yield bytes
   }
 
-  async copyFile(from: string, to: string): Promise<void> {
-    const bytes = await this.readFile(from)
-    await (await this.open(to, 'w')).writeFile(bytes)
-  }
-
   async stat(path: string): Promise<{ size: number }> {
     return (await this.open(path)).stat()
   }

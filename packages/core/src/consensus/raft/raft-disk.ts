@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { copyFile, rename, rm, rmdir } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { open, rename, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
@@ -321,7 +322,7 @@ export class RaftDisk {
       `${messageOf(err)}. This peer continues without the damaged data and fetches the missing entries from other peers`
     )
     // Copied, because a directory without a log would found a new cluster after a crash.
-    if ((await namesIn(dataFolder)).includes(DATABASE)) await copyFile(database, join(dataFolder, DAMAGED_DATABASE))
+    if ((await namesIn(dataFolder)).includes(DATABASE)) await copy(database, join(dataFolder, DAMAGED_DATABASE))
     const { ballot } = await this.store.load()
     await this.state.clean()
     await this.store.write([{ type: 'saveBallot', ballot: { ...ballot, term: Math.max(1, ballot.term), isNew: true } }])
@@ -371,5 +372,15 @@ export class RaftDisk {
     await removeData(dataFolder)
     this.store.reset(EMPTY_LOG)
     this.#isRead = false
+  }
+}
+
+/** Node's `copyFile` calls `fchown`, for which the system call filter of a hardened systemd unit kills the process. */
+async function copy(from: string, to: string): Promise<void> {
+  const file = await open(to, 'w', 0o600)
+  try {
+    for await (const chunk of createReadStream(from)) await file.writeFile(chunk as Buffer)
+  } finally {
+    await file.close()
   }
 }
