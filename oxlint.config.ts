@@ -202,6 +202,7 @@ export default defineConfig({
       excludeFiles: [
         'packages/lib/runtime/src/proxy-dispatcher.ts',
         'packages/ctl/src/connection/proxy.ts',
+        'packages/ipfs-node/src/bucket/request-handler.ts',
         // The callers of this library choose the proxy.
         'packages/client/src/transport/**',
         // These connect only to the API of their own peer.

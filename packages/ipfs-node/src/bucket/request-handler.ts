@@ -1,26 +1,48 @@
-import { agentOptionsFor } from '@ipfs-cluster/runtime/proxy'
+import { Agent as HttpAgent } from 'node:http'
+import { Agent as HttpsAgent } from 'node:https'
+import { agentOptionsFor, ProxyError, proxyFor } from '@ipfs-cluster/runtime/proxy'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
+import { codeOf } from '../errors.ts'
+
+/** Codes of a failure to connect. With a proxy, they concern the proxy and not the service. */
+const NO_CONNECTION = /^(?:ECONNREFUSED|E(?:HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN|ERR_PROXY_TUNNEL)$/
 
 /**
  * Sends the requests of the AWS SDK, which ignores the proxy variables. Chooses the proxy for each request, because
  * requests for credentials go to other hosts than those for objects.
  */
 export class ProxyAwareHandler extends NodeHttpHandler {
-  /** By the URL of the proxy, of which there are at most two. */
+  /** By the variable that names the proxy. */
   readonly #proxied = new Map<string, NodeHttpHandler>()
 
+  /** @throws ProxyError if the proxy is unsupported or makes no connection */
   override async handle(...args: Parameters<NodeHttpHandler['handle']>): ReturnType<NodeHttpHandler['handle']> {
     const [{ protocol, hostname, port }] = args
-    const agent = agentOptionsFor(`${protocol}//${hostname}:${port ?? ''}`)
-    const key = agent.proxyEnv?.['HTTP_PROXY']
-    if (key === undefined) return super.handle(...args)
-    const handler = this.#proxied.get(key) ?? new NodeHttpHandler({ httpAgent: agent, httpsAgent: agent })
-    this.#proxied.set(key, handler)
-    return handler.handle(...args)
+    const origin = `${protocol}//${hostname}:${port ?? ''}`
+    const proxy = proxyFor(origin)
+    if (proxy === undefined) return super.handle(...args)
+    const handler = this.#proxied.get(proxy.variable) ?? handlerFor(origin)
+    this.#proxied.set(proxy.variable, handler)
+    try {
+      return await handler.handle(...args)
+    } catch (err) {
+      const code = codeOf(err) ?? ''
+      if (!NO_CONNECTION.test(code)) throw err
+      const advice = `Check the proxy ${proxy.url.host} in ${proxy.variable}, or add ${hostname} to NO_PROXY`
+      // The SDK retries by the code.
+      throw Object.assign(new ProxyError(advice), { code })
+    }
   }
 
   override destroy(): void {
     for (const handler of this.#proxied.values()) handler.destroy()
     super.destroy()
   }
+}
+
+/** Passes agents instead of their options, which the SDK would drop for a large upload (`Expect: 100-continue`). */
+function handlerFor(origin: string): NodeHttpHandler {
+  // The other options are the defaults of the SDK.
+  const options = { ...agentOptionsFor(origin), keepAlive: true, maxSockets: 50 }
+  return new NodeHttpHandler({ httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent(options) })
 }

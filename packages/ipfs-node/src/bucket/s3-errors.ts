@@ -1,4 +1,5 @@
 import type { S3ServiceException } from '@aws-sdk/client-s3'
+import { ProxyError } from '@ipfs-cluster/runtime/proxy'
 import { codeOf } from '../errors.ts'
 import type { BucketFault } from '../errors.ts'
 
@@ -62,6 +63,8 @@ export function faultOf(err: unknown): BucketFault {
 
 /** The next step for an operator. */
 export function adviceFor(err: unknown): string {
+  if (err instanceof ProxyError) return err.message
+  if (statusOf(err) === 407) return 'Check the credentials of the proxy in HTTP_PROXY'
   const code = errorCode(err)
   const advice = ADVICE.find(([pattern]) => pattern.test(code))?.[1] ?? ADVICE_BY_FAULT[faultOf(err)]
   return advice ?? 'Check that ipfs_node.s3.endpoint is the S3 API of a running service'

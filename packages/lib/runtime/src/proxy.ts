@@ -18,8 +18,10 @@ export interface HttpProxy {
   readonly authorization?: string
 }
 
-/** Thrown if a request needs a proxy whose URL is malformed or has an unsupported scheme. */
-export class ProxyError extends Error {}
+/** Thrown if a request needs a proxy whose URL is malformed or has an unsupported scheme, or that is unreachable. */
+export class ProxyError extends Error {
+  override readonly name = 'ProxyError'
+}
 
 /**
  * Returns the proxy from `HTTP_PROXY` or `HTTPS_PROXY`, or undefined if the host is this machine or is in `NO_PROXY`.
@@ -89,6 +91,12 @@ function isExcepted(host: string, port: number, entry: string): boolean {
 
 function parseProxy(variable: string, text: string): HttpProxy {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
+  // A password with such a character would become part of a wrong host, or of the path.
+  if (/[/?#].*@/s.test(text.replace('://', ''))) {
+    throw new ProxyError(
+      `cannot use the proxy in ${variable}: its credentials contain "/", "?" or "#". Percent-encode them.`
+    )
+  }
   if (url?.protocol !== 'http:') {
     throw new ProxyError(
       `cannot use the proxy ${redactUrl(text)} in ${variable}: only HTTP proxies are supported. ` +

@@ -47,4 +47,11 @@ describe('proxyFor', () => {
     expect(() => proxyFor('http://a', { HTTP_PROXY: proxy })).toThrow(/^(?!.*secret).* in HTTP_PROXY: only HTTP/)
     expect(proxyFor('http://localhost', { HTTP_PROXY: proxy })).toBeUndefined()
   })
+
+  it.each(['http://me:123#secret@p:1', 'me:a/secret@p:1', 'http://me:?secret@p'])(
+    'refuses the password in %s',
+    (proxy) => {
+      expect(() => proxyFor('http://a', { HTTP_PROXY: proxy })).toThrow(/^(?!.*secret).* Percent-encode/)
+    }
+  )
 })
