@@ -142,6 +142,15 @@ it.each<[string, Canned]>([
   await expect(deviceLogin()).rejects.toThrow(expected)
 })
 
+it.each([
+  ['a form', 'a8Q%7Eb+c.d%25', 'REDACTED'],
+  ['decoded Basic credentials', 'a8Q%7Eb+c%2Ed%25', 'REDACTED'],
+  ['a Basic header', `Basic ${btoa('web:a8Q%7Eb+c%2Ed%25')}`, 'Basic REDACTED']
+])('hides a secret that the provider repeats from %s', async (_name, repeated, shown) => {
+  responses['/device'] = [400, { error: 'invalid_client', error_description: repeated }]
+  await expect(deviceLogin(providerOf({ client_secret: 'a8Q~b c.d%' }))).rejects.toThrow(`"invalid_client: ${shown}"`)
+})
+
 it('quotes the error in a redirect', async () => {
   const login = browserLogin(providerOf(), 'error=access_denied&error_description=Not+assigned')
   await expect(login).rejects.toThrow('"access_denied: Not assigned". Log in again')

@@ -252,8 +252,9 @@ class Issuer {
       let text = typeof description === 'string' ? `${code}: ${description}` : code
       // The caller is anonymous, and a provider may repeat the request in its error.
       for (const secret of [this.config.clientSecret, this.config.deviceClientSecret]) {
-        if (secret !== '') text = text.replaceAll(secret, 'REDACTED').replaceAll(encodeURIComponent(secret), 'REDACTED')
+        if (secret !== '') text = text.replace(inAnyEncoding(secret), 'REDACTED')
       }
+      text = text.replace(/\bBasic [\w+/]{16,}=*/g, 'Basic REDACTED')
       if (['server_error', 'temporarily_unavailable'].includes(code)) return this.#unavailable(quoted(text))
       return unauthorized(`the provider refused the login with ${quoted(text)}. ${FIXES.get(code) ?? 'Log in again'}`)
     }
@@ -279,6 +280,16 @@ function issuerInMetadata(error: unknown): string | undefined {
   if (!(error instanceof openid.ClientError) || error.code !== 'OAUTH_JSON_ATTRIBUTE_COMPARISON_FAILED')
     return undefined
   return (error.cause as { body?: { issuer?: string } } | undefined)?.body?.issuer
+}
+
+/** Matches a text with any of its characters percent-encoded. Forms, URLs and Basic headers encode different ones. */
+function inAnyEncoding(text: string): RegExp {
+  const characters = Array.from(text, (character) => {
+    const encoded = Buffer.from(character).toString('hex').replace(/../g, '%$&')
+    const literal = character === ' ' ? '[ +]' : character.replace(/[\\^$.*+?()[\]{}|]/, '\\$&')
+    return `(?:${encoded}|${literal})`
+  })
+  return new RegExp(characters.join(''), 'gi')
 }
 
 /** Makes text of a provider or of a client safe for a terminal and a log. */
