@@ -57,6 +57,7 @@ export async function loadPeerConfig(
       ...noticesOf(document.text, document.name),
       ...environmentNotices(config, env),
       ...originNotices(config),
+      ...nodeNotices(config),
       ...(config.cluster.secret === undefined ? [NO_SECRET] : [])
     ],
     ...(source === undefined ? {} : { source: document.name })
@@ -73,6 +74,32 @@ export function originNotices({ api }: ServiceConfig): string[] {
           `api.${name}.cors_allowed_origins: "${plainLine(redactUrl(origin))}" matches no origin. Use the form ` +
           'https://app.example.org, without a path, a trailing slash or a default port'
       )
+  )
+}
+
+/** Reports settings of the embedded node that lack the setting which makes them work. */
+export function nodeNotices({ ipfsNode, ipfsConnector }: ServiceConfig): string[] {
+  if (ipfsNode?.enabled !== true) return []
+  const notices = []
+  const { apiMultiaddress, s3 } = ipfsNode
+  if (s3.bucket === '' && s3.endpoint + s3.region + s3.takeOver !== '') {
+    notices.push('ipfs_node.s3 is ignored, so blocks stay on the local disk. Set its bucket and prefix')
+  }
+  const { nodeMultiaddress } = ipfsConnector.ipfshttp
+  if (!canReach(nodeMultiaddress, apiMultiaddress)) {
+    notices.push(
+      `the embedded IPFS node listens at ${apiMultiaddress}, but the peer connects to ${nodeMultiaddress}. Set ` +
+        'ipfs_connector.ipfshttp.node_multiaddress and api.ipfsproxy.node_multiaddress to the address of the node'
+    )
+  }
+  return notices
+}
+
+function canReach(dialed: string, listening: string): boolean {
+  const [, protocol = '', host, , port] = dialed.split('/')
+  const [, , ownHost, , ownPort] = listening.split('/')
+  return (
+    port === ownPort && (host === ownHost || protocol.startsWith('dns') || ownHost === '0.0.0.0' || ownHost === '::')
   )
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { applyEnvironment, defaultServiceConfig } from '../src/service-config.ts'
-import { originNotices } from '../src/load.ts'
+import { nodeNotices, originNotices } from '../src/load.ts'
 import type { ServiceConfig } from '../src/layout.ts'
 
 const base = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode: true })
@@ -42,6 +42,17 @@ it('removes the path that the client appends', () => {
   })
   expect(ipfsNode?.routers).toEqual(['http://a', 'http://b/prefix'])
   expect(observations.tracing.otlpEndpoint).toBe('http://c')
+})
+
+it.each<[Record<string, string>, string?]>([
+  [{ CLUSTER_IPFSNODE_S3_ENDPOINT: 'https://s3.example.org/blocks' }, 'ipfs_node.s3 is ignored'],
+  [{ CLUSTER_IPFSNODE_APIMULTIADDRESS: '/ip4/127.0.0.1/tcp/5002' }, 'the peer connects to /ip4/127.0.0.1/tcp/5001'],
+  [{ CLUSTER_IPFSNODE_APIMULTIADDRESS: '/ip4/10.0.0.1/tcp/5001' }, 'the peer connects to /ip4/127.0.0.1/tcp/5001'],
+  [{ CLUSTER_IPFSNODE_APIMULTIADDRESS: '/ip4/0.0.0.0/tcp/5001' }],
+  [{ CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/dns4/localhost/tcp/5001' }],
+  [{ CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/dns4/kubo/tcp/5002', CLUSTER_IPFSNODE_ENABLED: 'false' }]
+])('reports whether the embedded node works with %j', (env, notice = undefined) => {
+  expect(nodeNotices(applyEnvironment(base, env))).toEqual(notice ? [expect.stringContaining(notice)] : [])
 })
 
 it('reports the CORS origins that no browser sends', () => {
