@@ -46,7 +46,9 @@ export async function* readLines(source: AsyncIterable<Uint8Array | string>): As
     const lines = (pending + chunk).split('\n')
     pending = lines.pop() ?? ''
     if (pending.length > MAX_LINE) {
-      throw new ExitError(`error : line ${number + lines.length + 1} is too long. Put each entry on its own line`)
+      throw new ExitError(
+        `error : line ${number + lines.length + 1} is too long. Put each entry on its own line, as "ipfs pin ls --stream" does`
+      )
     }
     for (const text of lines) {
       const line = lineOf(text)

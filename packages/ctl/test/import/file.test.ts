@@ -52,6 +52,7 @@ it.each<[string, string | Buffer, string[]]>([
 it.each<[string, string | Buffer, string]>([
   ['ipfs add', `added ${A} site/index.html`, 'add -Q'],
   ['ipfs add --enc=json', lines({ Name: 'a', Hash: A, Size: '4' }), 'not a pin'],
+  ['a list in Keys', lines({ Keys: [A] }), 'not a pin'],
   ['ipfs ls', `${A} 1234 index.html`, 'several columns'],
   ['ipfs ls of a file', `${A} 262144`, 'several columns'],
   ['ipfs ls with a directory', `${A} - images/`, 'several columns'],

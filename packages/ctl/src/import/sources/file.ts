@@ -110,7 +110,8 @@ function entriesOfObject(text: string): Entries {
   const { Keys, Cid, Type, Status, Name, cid, mode = 'recursive' } = fields
   // `ipfs pin ls --enc=json`, without and with --stream, and `ipfs pin remote ls --enc=json`.
   if (Object.keys(fields).length === 0) return []
-  if (Keys !== undefined) return Object.entries(fieldsOf(Keys)).flatMap(([key, pin]) => entriesOfKubo(key, pin))
+  if (Keys === null || (typeof Keys === 'object' && !Array.isArray(Keys)))
+    return Object.entries(fieldsOf(Keys)).flatMap(([key, pin]) => entriesOfKubo(key, pin))
   if (Cid !== undefined && Type !== undefined) return entriesOfKubo(Cid, fields)
   if (Cid !== undefined && Status !== undefined) return [entryOf(Cid, Name)]
   // Other objects have a `cid` too, such as a status or an added file, and would become recursive pins.
