@@ -28,5 +28,5 @@ export function aliasProblem({ follow, followError, versions: [newest] }: Alias)
   if (newest?.state === 'failed') return `version ${newest.version} has failed: ${newest.reason}`
   if (newest?.state !== 'pending' || Date.now() - newest.created.toMilliseconds() < STUCK_AFTER * 60_000)
     return undefined
-  return `version ${newest.version} has lacked replicas for more than ${STUCK_AFTER} minutes`
+  return `version ${newest.version} has been pending for more than ${STUCK_AFTER} minutes`
 }

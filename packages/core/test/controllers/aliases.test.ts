@@ -85,21 +85,22 @@ async function setUp(creator = SELF) {
   const deploy = (cid: CID, settings: Partial<Deployment> = {}, name = 'www', allocations?: PeerId[]) =>
     aliases.deploy(parseAliasName(name), cid, { options: defaultPinOptions(), ...settings }, { allocations })
   const problem = async () => aliasProblem((await base.table.describe())[0]!)
-  return { ...base, world, requests, changes, deploy, problem }
+  return { ...base, world, aliases, requests, changes, deploy, problem }
 }
 
-/** A directory with a `_redirects` file, inline in its CID. */
+/** A directory with a `_redirects` file and a page `i`, inline in its CID. */
 function siteWith(rules: string): CID {
   const Hash = CID.createV1(0x55, identity.digest(Buffer.from(rules)))
-  return CID.createV1(
-    dagPb.code,
-    identity.digest(dagPb.encode({ Data: Uint8Array.of(8, 1), Links: [{ Name: '_redirects', Hash }] }))
-  )
+  const Links = [
+    { Name: '_redirects', Hash },
+    { Name: 'i', Hash: A }
+  ]
+  return CID.createV1(dagPb.code, identity.digest(dagPb.encode({ Data: Uint8Array.of(8, 1), Links })))
 }
 
 it('never switches to a site that a gateway cannot serve', async () => {
   const { world, deploy, changes, table } = await setUp()
-  const [valid, invalid] = [siteWith('/* /index.html 200'), siteWith('/a /b 301!')]
+  const [valid, invalid] = [siteWith('/* /i 200'), siteWith('/a /b 301!')]
   world.replicated = [valid, invalid]
   await deploy(valid)
   await expect(deploy(invalid, {}, 'www', [SELF])).rejects.toThrow('_redirects: line 1: forced redirects')
@@ -119,6 +120,40 @@ it('never switches to a site that a gateway cannot serve', async () => {
   expect(changes).toEqual([valid])
 })
 
+it.each([
+  ['/* https://a.example/:splat 200', 'not a proxy'],
+  ['/* /missing 200', 'does not exist']
+])('refuses a site whose routes all depend on the rule %s', async (rules, problem) => {
+  const { deploy } = await setUp()
+  await expect(deploy(siteWith(rules), {}, 'www', [SELF])).rejects.toThrow(problem)
+})
+
+it.each(['/a/* https://a.example 200\n/* /%69?x 200', '/* /:splat.html 200', '/* / 200', '/* /missing 404'])(
+  'accepts a site with the rules %j',
+  async (rules) => {
+    const { world, deploy, changes } = await setUp()
+    world.replicated = [siteWith(rules)]
+    await deploy(siteWith(rules), {}, 'www', [SELF])
+    expect(changes).toEqual(world.replicated)
+  }
+)
+
+it('explains a version that cannot be read, and prunes it after the next one', async () => {
+  const { world, deploy, aliases, table } = await setUp()
+  const unreadable = siteWith('/a /b')
+  world.replicated = [A, B, unreadable]
+  world.getBlock.mockRejectedValue(new Error('unreachable'))
+  await deploy(A)
+  await deploy(unreadable)
+  expect((await aliases.get(parseAliasName('www'))).versions[0]).toMatchObject({
+    state: 'retrying',
+    reason: expect.stringContaining('unreachable')
+  })
+  await deploy(B, { keep: 1 })
+  await advance(MINUTE)
+  expect(table.history('www').versions.map(({ cid }) => cid)).toEqual([B])
+})
+
 it.each([SELF, OTHER])('switches only when a version of the peer %s is replicated', async (creator) => {
   const { world, deploy, changes, table, problem } = await setUp(creator)
   world.replicated = [A]
@@ -126,7 +161,7 @@ it.each([SELF, OTHER])('switches only when a version of the peer %s is replicate
   await deploy(B, { keep: 1 })
   await advance(11 * MINUTE)
   expect(changes).toEqual([A])
-  expect(await problem()).toMatch(/lacked replicas/)
+  expect(await problem()).toMatch(/been pending/)
   world.replicated = [A, B]
   await advance(MINUTE)
   expect(changes).toEqual([A, B])

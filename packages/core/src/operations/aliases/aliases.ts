@@ -87,11 +87,7 @@ export class Aliases {
   async get(alias: AliasName, { signal }: AbortOptions = {}): Promise<Alias> {
     const { table } = this.#components
     const [pending] = table.history(fullName(alias)).pending
-    const obstacle =
-      pending &&
-      (await withDeadline(CONFIRM_TIMEOUT, signal, (end) => this.#findObstacle(pending, { signal: end })).catch(
-        (err: unknown): Obstacle => ({ reason: `could not count the replicas: ${messageOf(err)}` })
-      ))
+    const obstacle = pending && (await this.#explain(fullName(alias), pending, signal))
     const [described] = await table.describe([fullName(alias)])
     if (described === undefined) throw unknownAlias(alias)
     for (const version of described.versions) {
@@ -100,6 +96,22 @@ export class Aliases {
       if (obstacle.hasError === true) version.state = 'retrying'
     }
     return described
+  }
+
+  /** @returns why a version is still pending; undefined if it is about to switch or to fail */
+  async #explain(name: string, version: Version, signal: AbortSignal | undefined): Promise<Obstacle | undefined> {
+    const obstacle = await withDeadline(CONFIRM_TIMEOUT, signal, (end) =>
+      this.#findObstacle(version, { signal: end })
+    ).catch((err: unknown): Obstacle => ({ reason: `could not count the replicas: ${messageOf(err)}` }))
+    if (obstacle !== undefined) return obstacle
+    try {
+      await withDeadline(CONFIRM_TIMEOUT, signal, (end) => this.#siteProblem(name, version.cid, { signal: end }))
+      return undefined
+    } catch (err) {
+      // A slow read is no error yet.
+      const hasError = !(err instanceof DOMException)
+      return { reason: `could not read the content to check its _redirects file: ${messageOf(err)}`, hasError }
+    }
   }
 
   /**
@@ -262,17 +274,29 @@ export class Aliases {
 
   /** Marks the replicated versions of an alias as ready, and prunes it. Several peers can do so at the same time. */
   async reconcile(name: string, options: AbortOptions): Promise<void> {
-    const { table, requests } = this.#components
-    for (const version of table.history(name).pending) {
-      if ((await this.#findObstacle(version, options)) !== undefined) continue
-      const failure = await this.#siteProblem(name, version.cid, options)
-      await requests.update(version, (stored) => {
-        if (stored.alias?.readyAt.isZero !== true) return stored
-        return failure === undefined
-          ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } }
-          : { ...stored, failure }
-      })
+    const errors: unknown[] = []
+    for (const version of this.#components.table.history(name).pending) {
+      // A version that cannot be read must neither hold up the others, nor its own removal.
+      await this.#activate(name, version, options).catch((err: unknown) => errors.push(err))
+      options.signal?.throwIfAborted()
     }
+    await this.#prune(name, options)
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async #activate(name: string, version: Version, options: AbortOptions): Promise<void> {
+    if ((await this.#findObstacle(version, options)) !== undefined) return
+    const failure = await this.#siteProblem(name, version.cid, options)
+    await this.#components.requests.update(version, (stored) => {
+      if (stored.alias?.readyAt.isZero !== true) return stored
+      return failure === undefined
+        ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } }
+        : { ...stored, failure }
+    })
+  }
+
+  async #prune(name: string, options: AbortOptions): Promise<void> {
+    const { table, requests } = this.#components
     if (table.history(name).obsolete.length === 0 || !(await this.#components.removalGate.allows(options))) return
     for (const version of table.history(name).obsolete) {
       const isObsolete = (): boolean => table.history(name).obsolete.some(({ id }) => id === version.id)
