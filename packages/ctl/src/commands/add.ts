@@ -211,8 +211,8 @@ metadata of the pin are not encrypted.
         throw error
       } finally {
         line.clear()
-        // A script must not take the last file for the snapshot.
-        if (isComplete || snapshot === undefined || !flags.quieter) report.finish()
+        // A script must not take the last file for the snapshot or the version.
+        if (isComplete || !flags.quieter || (snapshot === undefined && !params.alias)) report.finish()
         output.end()
       }
       if (!flags.wait) return

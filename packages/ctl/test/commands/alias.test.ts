@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
@@ -131,4 +131,13 @@ it.each([
 ])('refuses %s', async (line, status, text) => {
   expect(await ctl(line.replace('FILE', await file('file')))).toEqual(failure(status, text))
   expect(await outputOf('alias ls')).not.toContain('bad ')
+})
+
+it('prints no CID with -Q for a site that is refused', async () => {
+  const site = join(directory, 'site')
+  await mkdir(site)
+  await writeFile(join(site, '_redirects'), '/a /b 301!')
+  const refusal = await ctl(`add -Q -r --alias refused ${site}`)
+  expect(refusal).toEqual(failure(2, '_redirects'))
+  expect(refusal.text).not.toMatch(/^Qm/m)
 })
