@@ -14,10 +14,12 @@ const DEFAULT_ALLOWED_HEADERS = ['accept', 'authorization', 'content-type', 'x-r
  */
 export class ProxyCors {
   readonly #cors: Cors | undefined
+  readonly #allowsCredentials: boolean
 
   constructor(init: CorsInit) {
     const { corsAllowedOrigins = [], corsAllowedHeaders: headers = [] } = init
     const corsAllowedHeaders = headers.length > 0 ? headers : DEFAULT_ALLOWED_HEADERS
+    this.#allowsCredentials = init.corsAllowCredentials ?? false
     this.#cors = corsAllowedOrigins.length > 0 ? new Cors({ ...init, corsAllowedHeaders }) : undefined
   }
 
@@ -30,12 +32,21 @@ export class ProxyCors {
   intercept(request: IncomingMessage): Reply | undefined {
     if (this.#cors === undefined || !this.governs(request)) return undefined
     const preflight = this.#cors.preflight(request)
-    if (preflight !== undefined || this.#cors.accepts(request)) return preflight
-    const { method = '', headers } = request
-    const message =
-      `rejected a cross-origin request from ${headers.origin ?? ''}: ipfsproxy.cors_allowed_origins must list the ` +
-      `origin, and ipfsproxy.cors_allowed_methods must allow ${method}`
-    return failure(proxyErrorBody, 403, message)
+    if (preflight !== undefined) return preflight
+    const { origin = '', authorization = '' } = request.headers
+    const refuse = (advice: string): Reply =>
+      failure(proxyErrorBody, 403, `rejected a cross-origin request from ${origin}: ${advice}`)
+    if (!this.#cors.accepts(request)) {
+      return refuse(
+        `ipfsproxy.cors_allowed_origins must list the origin, and ipfsproxy.cors_allowed_methods must allow ${request.method ?? ''}`
+      )
+    }
+    // Browsers add stored passwords to a form of any page, without a preflight. They never add tokens.
+    if (/^basic\b/i.test(authorization) && !this.#allowsCredentials && !this.#cors.lists(origin))
+      return refuse(
+        '"*" does not allow passwords. Send a Bearer token, or add the origin to ipfsproxy.cors_allowed_origins'
+      )
+    return undefined
   }
 
   /** Replaces the CORS headers among those of the node. Browsers reject a response that has one of them twice. */

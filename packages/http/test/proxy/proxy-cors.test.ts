@@ -53,6 +53,16 @@ describe('the CORS settings of the proxy', () => {
     expect(await fromPage({ ...ALLOWED, ...CLOSED }, APP)).toEqual([401, [APP]])
   })
 
+  it.each([
+    [{ corsAllowedOrigins: ['*'] }, 403],
+    [{ corsAllowedOrigins: ['*', APP] }, 200],
+    [{ corsAllowedOrigins: ['*'], corsAllowCredentials: true }, 200]
+  ])('%j answer a page that may use a stored password with %d', async (init, status) => {
+    await using proxy = await serveProxy({ ...init, ...CLOSED })
+    const headers = { Origin: APP, Authorization: `Basic ${btoa('admin:secret')}` }
+    expect((await proxy.send('pin/ls', { headers })).status).toBe(status)
+  })
+
   it('hide only allowed pages from the node', async () => {
     await using proxy = await serveProxy(ALLOWED)
     const headers = { Referer: 'https://evil.example/', 'User-Agent': 'Mozilla/5.0' }
