@@ -26,13 +26,14 @@ const TEXTUAL = /^text\/|^application\/(pdf|postscript|eps|rtf)$/
 /** Control characters that text does not have (https://mimesniff.spec.whatwg.org/#binary-data-byte). */
 const BINARY = /[\u0000-\u0008\u000b\u000e-\u001a\u001c-\u001f]/
 
-/** Text formats, which `file-type` does not cover, by their start after white space and comments. The first match applies. */
+/** Text formats, which `file-type` does not cover, by their start without white space and comments. The first match applies. */
 const TEXT_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^<svg\s[^>]*xmlns\s*=\s*["']http:\/\/www\.w3\.org\/2000\/svg["']/, 'image/svg+xml'],
-  [/^<\?xml.*(<!doctype\s+html|<html\s)/is, 'application/xhtml+xml'],
-  [/^<(\?xml|!DOCTYPE svg).*<svg[\s>]/s, 'image/svg+xml'],
-  [/^<\?xml.*<rss[\s>]/s, 'application/rss+xml'],
-  [/^<\?xml.*<feed\s[^>]*www\.w3\.org\/2005\/Atom/s, 'application/atom+xml'],
+  // Only the root element counts, because feeds and drawings embed other formats.
+  [/^<\?xml(?:(?!<\w).)*<html[\s>]/is, 'application/xhtml+xml'],
+  [/^<(\?xml|!DOCTYPE svg)(?:(?!<\w).)*<svg[\s>]/s, 'image/svg+xml'],
+  [/^<\?xml(?:(?!<\w).)*<rss[\s>]/s, 'application/rss+xml'],
+  [/^<\?xml(?:(?!<\w).)*<feed\s[^>]*www\.w3\.org\/2005\/Atom/s, 'application/atom+xml'],
   [/^<\?xml\s/i, 'text/xml'],
   // https://mimesniff.spec.whatwg.org/#rules-for-identifying-an-unknown-mime-type
   [/^<(!doctype html|html|head|script|iframe|h1|div|font|table|a|style|title|b|body|br|p)[\s>]/i, 'text/html'],
@@ -62,7 +63,7 @@ async function sniff(start: Uint8Array, isComplete: boolean): Promise<string> {
   const detected = (await fileTypeFromBuffer(start).catch(() => undefined))?.mime ?? UNKNOWN
   if (BINARY.test(text) || TEXTUAL.test(detected)) return SYNONYMS.get(detected) ?? detected
   if (isJson(text, isComplete)) return 'application/json'
-  const body = text.replace(/^(\s|<!--.*?-->)*/s, '')
+  const body = text.replace(/<!--.*?-->/gs, '').trimStart()
   return withCharset(TEXT_FORMATS.find(([pattern]) => pattern.test(body))?.[1] ?? 'text/plain', charset)
 }
 
