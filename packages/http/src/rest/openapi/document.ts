@@ -152,7 +152,7 @@ function requestBody({ contentType, doc, type, optional = false }: BodyDoc, defi
 
 /**
  * In OpenAPI 3.1, `schema` describes the whole body, so a client would parse a stream as one document. The schema of each
- * item is in an extension, which stands in for the `itemSchema` of version 3.2.
+ * line is in an extension, because `itemSchema` requires version 3.2.
  */
 function mediaType(contentType: string, schema: JsonObject): JsonObject {
   if (!STREAM_TYPES.includes(contentType)) return { schema }
