@@ -1,5 +1,5 @@
 // Entry point of `npm start` and `npm test`, which must work in a fresh clone. It installs the packages that the command
-// needs, then runs the command with the Node that is among them (docs/decisions/0001-runtime.md).
+// needs, then runs the command with the Node that is among them (docs/dev/decisions/0001-runtime.md).
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-/** `npm run simulate`: runs clusters on virtual time (docs/how-to/simulate.md). */
+/** `npm run simulate`: runs clusters on virtual time (docs/dev/simulator.md). */
 import { processIo } from '@ipfs-cluster/cli-kit'
 import { main } from '@ipfs-cluster/simulator/cli'
 

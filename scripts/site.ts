@@ -1,5 +1,5 @@
 /**
- * `npm run site`: builds the documentation site into `dist/site` (docs/decisions/0053-documentation-site.md).
+ * `npm run site`: builds the documentation site into `dist/site` (docs/dev/decisions/0053-documentation-site.md).
  *
  * - `--serve` then serves the site, and prints its URL.
  * - `--base PATH` sets the path under which the site is published. The default is `/`.

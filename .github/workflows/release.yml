@@ -1,5 +1,5 @@
 name: release
-# Creates a draft release when `lerna version` pushes a tag. See docs/releasing.md and scripts/release.ts.
+# Creates a draft release when `lerna version` pushes a tag. See docs/dev/releasing.md and scripts/release.ts.
 on:
   push:
     tags: ['v*']

@@ -35,7 +35,7 @@ export async function shell(peer: Peer, script: string, env: Record<string, stri
 /** Verifies that the script in the guide restores `data` from a CID with `age`, and that no file of the peer contains the marker. */
 export async function expectEncryptedData(peer: Peer, CID: string): Promise<void> {
   const { code = '' } =
-    readExamples('docs/how-to/encrypt-content.md').find(({ section }) => section.includes('age program')) ?? {}
+    readExamples('docs/how-to/snapshots.md').find(({ section }) => section.includes('age program')) ?? {}
   const restore = `
     $CTL get --no-decrypt -o encrypted $CID
     KEY=key.txt

@@ -156,7 +156,7 @@ describe('npm start --users', () => {
       const adapted = script.replace('.quickstart', state).replaceAll('ipfs-cluster-ctl', `$& --host ${hosts[0]}`)
       return runProgram('sh', ['-ec', adapted], { cwd: root, env })
     }
-    const created = await shell(readExamples('docs/how-to/team.md')[1]!.code)
+    const created = await shell(readExamples('docs/how-to/users.md')[1]!.code)
     expect(created).toMatchObject({ code: 0, stderr: '' })
     const add = `dist/bin/ipfs-cluster-ctl --token ${created.stdout.trim().split('\n').at(-1)} add`
     expect(await shell(`${add} README.md`)).toMatchObject({ code: 0 })

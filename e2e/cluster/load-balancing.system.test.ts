@@ -30,7 +30,7 @@ async function startBalancer(
     dns.send(encode({ type: 'response', id, questions, answers }), port, address)
   })
   await once(dns.bind(0, '127.0.0.1'), 'listening')
-  const guide = readFileSync(join(root, 'docs/how-to/load-balancing.md'), 'utf8')
+  const guide = readFileSync(join(root, 'docs/how-to/networks.md'), 'utf8')
   const server = /^server \{.*?^\}/ms
     .exec(guide)![0]
     .replaceAll(/ssl_certificate.*/g, '')

@@ -9,7 +9,7 @@ import type { Peer } from '../harness/peer.ts'
 import { pin, pinnedCids } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
-// These tests follow docs/how-to/revoke-a-peer.md and the guides that it links to.
+// These tests follow docs/how-to/secure.md and the guides that it links to.
 
 it('CRDT: revokes a peer without a restart although all are trusted', async () => {
   await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })

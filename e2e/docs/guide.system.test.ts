@@ -361,7 +361,7 @@ async function checkRecovery(): Promise<void> {
 /** Saves the modules of the plugin guide, and merges its settings into service.json. */
 async function installPlugins(machine: string): Promise<void> {
   await machines.run(machine, 'cd /var/lib/ipfs-cluster')
-  for (const { language, code } of readExamples('docs/how-to/plugins.md')) {
+  for (const { language, code } of readExamples('docs/how-to/embedding.md')) {
     if (language === 'js') await machines.write(machine, /\S+\.mjs/.exec(code)?.[0] ?? '', code)
     if (language !== 'json') continue
     await machines.write(machine, 'service.json', await machines.run(machine, `jq '. * ${code}' service.json`))

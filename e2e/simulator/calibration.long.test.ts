@@ -1,4 +1,6 @@
-/** Compares the libp2p simulation with real daemons (docs/research/calibration.md). Waits are measurement windows. */
+/**
+ * Compares the libp2p simulation with real daemons (docs/dev/research/calibration.md). Waits are measurement windows.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { loadPlan, stepsOf } from '@ipfs-cluster/simulator'
 import type { Plan, Scenario } from '@ipfs-cluster/simulator'

@@ -1,4 +1,4 @@
-// Loads tests with Node's own module loader, as the programs load their code (docs/decisions/0046-test-suites.md).
+// Loads tests with Node's own module loader, as the programs load their code (docs/dev/decisions/0046-test-suites.md).
 //
 // Jest's loader compiles up to 2,000 modules again for each test file. Here, a worker loads the libraries and the
 // sources once. Test files and their helpers are still loaded for each file: a query makes their URLs unique.

@@ -181,7 +181,7 @@ holders check the whole tree.
 
 ## Targets
 
-The first two tables have the only performance targets. [Decision 29](decisions/0029-dependency-policy.md) explains when speed justifies our own
+The first two tables have the only performance targets. [Decision 29](dev/decisions/0029-dependency-policy.md) explains when speed justifies our own
 code instead of a library.
 
 ## Run the benchmarks

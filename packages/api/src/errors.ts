@@ -304,7 +304,7 @@ export const ERRORS = {
   /** A plugin failed to load or does not implement the required interface. */
   ERR_PLUGIN: {
     status: 500,
-    next: 'Fix the plugin or remove it from service.json, then restart the peer. See docs/how-to/plugins.md.'
+    next: 'Fix the plugin or remove it from service.json, then restart the peer. See docs/how-to/embedding.md.'
   },
   /** A placement policy no longer has the version that the request expects. */
   ERR_POLICY_CHANGED: { status: 412, next: 'Read the policy again, and repeat your change.' },

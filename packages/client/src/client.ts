@@ -316,8 +316,8 @@ export class ClusterClient {
   }
 
   /**
-   * Finds the blocks that an add with the format `blocks` has to include (docs/spec/rest.md#incremental-uploads). Not
-   * available on Go peers.
+   * Finds the blocks that an add with the format `blocks` has to include (docs/dev/spec/rest.md#incremental-uploads).
+   * Not available on Go peers.
    *
    * @param params - those of the add. Without `holders`, the peer selects them, and `cids` are a sample of the content
    */

@@ -63,7 +63,7 @@ export interface RequestOptions {
 const DEFAULT_MAX_ANSWER = 256 * 1024 * 1024
 const encoder = new TextEncoder()
 
-/** Sends requests and decodes responses by the rules common to all routes (docs/spec/rest.md#2-common-rules). */
+/** Sends requests and decodes responses by the rules common to all routes (docs/dev/spec/rest.md#2-common-rules). */
 export class Requester {
   readonly #transport: Transport
   readonly #init: RequesterInit

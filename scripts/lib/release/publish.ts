@@ -74,7 +74,7 @@ export async function publish(release: Release, publication: Publication): Promi
   verifyRelease(release, PLATFORMS)
   for (const { name, repository } of manifests().values()) {
     if (repository === undefined) {
-      throw new Error(`${name} has no repository field, which npm requires for provenance. See docs/releasing.md`)
+      throw new Error(`${name} has no repository field, which npm requires for provenance. See docs/dev/releasing.md`)
     }
   }
   const isPublished = (name: string): boolean =>

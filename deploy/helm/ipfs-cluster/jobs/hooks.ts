@@ -1,6 +1,6 @@
 /**
  * The Helm hooks of the chart. The Node of the peer image evaluates this file, so it can import only built-in modules.
- * See docs/decisions/0073-helm-scaling.md.
+ * See docs/dev/decisions/0073-helm-scaling.md.
  */
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'

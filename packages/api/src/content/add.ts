@@ -71,7 +71,7 @@ export const REDUNDANCY_CODES = {
   max: { data: 10, parity: 4 }
 } as const satisfies Record<Exclude<Redundancy, 'none'>, ErasureCode>
 
-/** Parameters of an add: how content becomes blocks, and where they go (docs/spec/rest.md#6-post-add). */
+/** Parameters of an add: how content becomes blocks, and where they go (docs/dev/spec/rest.md#6-post-add). */
 export interface AddParams extends PinOptions, ImportOptions {
   /** Stores blocks on the contacted peer only, which becomes an allocation. */
   local: boolean
@@ -86,7 +86,10 @@ export interface AddParams extends PinOptions, ImportOptions {
   redundancy: Redundancy | ErasureCode
   /** If true, results are streamed. If false, they are sent as one array at the end. */
   streamChannels: boolean
-  /** `blocks` is a DAG that the client has built, without the blocks that its holders have (docs/spec/rest.md#incremental-uploads). */
+  /**
+   * `blocks` is a DAG that the client has built, without the blocks that its holders have
+   * (docs/dev/spec/rest.md#incremental-uploads).
+   */
   format: 'unixfs' | 'car' | 'blocks'
   /**
    * Trusted peers that have blocks of the content. They are preferred if they are eligible. Go peers ignore it.

@@ -1,6 +1,6 @@
 /**
  * Control state is the part of a pin that peers write for each other: moves, replacements and leases. It is stored in
- * the metadata, the only place where Go peers keep data that is new to them (docs/spec/wire.md#control-state).
+ * the metadata, the only place where Go peers keep data that is new to them (docs/dev/spec/wire.md#control-state).
  *
  * `pin update` on a Go peer copies the metadata to another pin, and possibly back. The state therefore names the `cid`
  * and the `pinUpdate` of its pin, and is ignored on any other. It is also ignored as a whole if a value is malformed.

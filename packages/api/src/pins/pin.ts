@@ -8,7 +8,8 @@ export type PinMode = 'direct' | 'recursive'
 
 /**
  * Type of a pin. `pin` is ordinary data. The next three types make up sharded content
- * (docs/spec/wire.md#33-pin-types-and-sharding). Unknown types decode to `bad-type`, and `all` exists only in filters.
+ * (docs/dev/spec/wire.md#33-pin-types-and-sharding). Unknown types decode to `bad-type`, and `all` exists only in
+ * filters.
  */
 export type PinType = 'bad-type' | 'pin' | 'meta-pin' | 'clusterdag-pin' | 'shard-pin' | 'all'
 

@@ -14,7 +14,7 @@ export type TrackerStatus =
   | 'sharded'
   | 'unexpectedly_unpinned'
 
-/** The number of each status on the wire: bits, so that a filter is their sum (docs/spec/wire.md#24-types). */
+/** The number of each status on the wire: bits, so that a filter is their sum (docs/dev/spec/wire.md#24-types). */
 export const TrackerStatusBits: Readonly<Record<TrackerStatus, number>> = {
   undefined: 0,
   cluster_error: 2,

@@ -14,7 +14,7 @@ const LABEL_LENGTH = 48
 
 type Changes = Pick<ClusterAccess, 'addUser' | 'changeUser' | 'createToken'>
 
-/** Maps the identities of OpenID Connect providers to users. See docs/decisions/0058-openid-connect.md. */
+/** Maps the identities of OpenID Connect providers to users. See docs/dev/decisions/0058-openid-connect.md. */
 export class Identities {
   readonly #records: Records
   readonly #users: Users

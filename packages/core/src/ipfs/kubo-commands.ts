@@ -1,7 +1,7 @@
 /**
  * The connector's infrequent calls. `kubo-rpc-client` sends them wherever its transport, the global `fetch`, can reach the
- * node, and `KuboRpc` elsewhere (docs/decisions/0026-kubo-rpc-client.md). Import this file when it is needed: starting a
- * peer and pinning do not need the library.
+ * node, and `KuboRpc` elsewhere (docs/dev/decisions/0026-kubo-rpc-client.md). Import this file when it is needed:
+ * starting a peer and pinning do not need the library.
  */
 import { ClusterError, cidToText, encodeQuery } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'

@@ -1,4 +1,7 @@
-/** Overwrites damaged blocks through the RPC API of Kubo, without unpinning anything (docs/decisions/0068-verify.md). */
+/**
+ * Overwrites damaged blocks through the RPC API of Kubo, without unpinning anything
+ * (docs/dev/decisions/0068-verify.md).
+ */
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline, yieldIfDue } from '@ipfs-cluster/runtime'

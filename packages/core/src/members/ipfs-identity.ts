@@ -41,7 +41,7 @@ export class IpfsIdentity {
 
 /**
  * True if other hosts may reach an address: a name, or an IP address that is neither loopback, link-local nor
- * multicast. Private ranges count as reachable (docs/spec/wire.md#5-metrics).
+ * multicast. Private ranges count as reachable (docs/dev/spec/wire.md#5-metrics).
  */
 export function isReachable(address: Multiaddr): boolean {
   const [, protocol, value = ''] = address.split('/')

@@ -33,7 +33,7 @@ const MAX_PING_ADDRESSES = 128
 
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
-/** Encodes a ping, without empty fields (docs/spec/wire.md#5-metrics). */
+/** Encodes a ping, without empty fields (docs/dev/spec/wire.md#5-metrics). */
 export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork }: PingValue): string {
   return JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),

@@ -76,7 +76,9 @@ export class Ownership {
   }
 }
 
-/** Sorts peers by the distance of their hashes to that of a key, as Go peers do (docs/spec/wire.md#95-repinning). */
+/**
+ * Sorts peers by the distance of their hashes to that of a key, as Go peers do (docs/dev/spec/wire.md#95-repinning).
+ */
 export function byDistance(key: Uint8Array, peers: readonly PeerId[]): PeerId[] {
   if (peers.length < 2) return [...peers]
   const target = hash(key)

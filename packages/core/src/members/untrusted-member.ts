@@ -47,7 +47,7 @@ export class StreamBackoff {
 
 /**
  * A member that this peer does not trust, such as a follower of a public cluster. Every call has a deadline and a limit of
- * replies, and the member can only describe itself (docs/concepts/threat-model.md#requests-to-other-peers).
+ * replies, and the member can only describe itself (docs/concepts/security.md#requests-to-other-peers).
  */
 export class UntrustedMember implements Member {
   readonly #components: UntrustedMemberComponents

@@ -34,7 +34,8 @@ interface Goal {
 }
 
 /**
- * Dials known peers until there are enough connections, most often right after the start (docs/spec/wire.md#91-start).
+ * Dials known peers until there are enough connections, most often right after the start
+ * (docs/dev/spec/wire.md#91-start).
  */
 export class Bootstrapper implements Startable {
   readonly #init: BootstrapperInit

@@ -65,8 +65,8 @@ const CONNECTIONS_PER_MIB = 1
 const MIB = 1024 * 1024
 
 /**
- * Creates a libp2p host that is compatible with Go peers of v1.1.6 (docs/spec/wire.md#13-transports-security-muxer).
- * It does not listen yet.
+ * Creates a libp2p host that is compatible with Go peers of v1.1.6
+ * (docs/dev/spec/wire.md#13-transports-security-muxer). It does not listen yet.
  *
  * @param listen - addresses on which it will listen by means of its service `listening`
  */

@@ -33,7 +33,7 @@ export interface PinView {
 export interface StoredPin {
   /** Key of the pin in the pinset: its CID in upper case base32, without slash and padding. */
   readonly key: string
-  /** The protobuf message (docs/spec/wire.md#31-protobuf). */
+  /** The protobuf message (docs/dev/spec/wire.md#31-protobuf). */
   readonly value: Uint8Array
 }
 

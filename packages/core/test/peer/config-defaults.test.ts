@@ -15,7 +15,7 @@ import * as pintracker from '../../src/tracker/defaults.ts'
 
 const made = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })
 
-/** Components can be used without a service.json, so some defaults are declared twice, see docs/decisions/0010. */
+/** Components can be used without a service.json, so some defaults are declared twice, see docs/dev/decisions/0010. */
 describe('defaults of components match those of their configuration sections', () => {
   it.each([
     [made.cluster.replicationFactorMin, DEFAULT_REPLICATION_FACTOR],

@@ -10,7 +10,7 @@ import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/h
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { testCid } from '../tracker/fakes.ts'
 
-const docs = await readFile(new URL('../../../../docs/how-to/plugins.md', import.meta.url), 'utf8')
+const docs = await readFile(new URL('../../../../docs/how-to/embedding.md', import.meta.url), 'utf8')
 
 /** Code blocks of one language in the documentation. */
 function blocks(language: string): string[] {

@@ -1,6 +1,7 @@
 /**
- * Incremental uploads (docs/spec/rest.md#incremental-uploads). The client builds the DAG with the importer of the peers, and
- * sends only the blocks that the holders lack. It keeps no state, so the same command resumes an interrupted upload.
+ * Incremental uploads (docs/dev/spec/rest.md#incremental-uploads). The client builds the DAG with the importer of the
+ * peers, and sends only the blocks that the holders lack. It keeps no state, so the same command resumes an interrupted
+ * upload.
  *
  * Import this module dynamically, so that small uploads do not load the importer.
  */

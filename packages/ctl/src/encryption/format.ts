@@ -1,4 +1,4 @@
-/** Recognizes encrypted content without loading the age library (docs/decisions/0056-client-side-encryption.md). */
+/** Recognizes encrypted content without loading the age library (docs/dev/decisions/0056-client-side-encryption.md). */
 
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'

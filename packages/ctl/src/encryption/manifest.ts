@@ -1,5 +1,5 @@
 /**
- * The manifest of an encrypted directory (docs/decisions/0056-client-side-encryption.md).
+ * The manifest of an encrypted directory (docs/dev/decisions/0056-client-side-encryption.md).
  *
  * Such a directory is a flat UnixFS directory. It has an age file with a random name for each distinct file, and one for
  * the manifest. The manifest is text that a shell can read. Its first line has a digest of the recipients. Each further line

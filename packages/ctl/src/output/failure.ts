@@ -13,7 +13,7 @@ export interface FailureReport {
 }
 
 /**
- * Formats the error of a request (docs/spec/ctl.md#6-errors-and-exit-codes). Scripts parse the block on standard
+ * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). Scripts parse the block on standard
  * output; hints go to standard error.
  *
  * @returns undefined for other errors

@@ -60,7 +60,7 @@ export interface AuthInit {
 
 /**
  * Authenticates and authorizes requests. Administrators from service.json use a password or a JWT
- * (docs/spec/rest.md#7-authentication-cors-tls-libp2p). Users send a token as Bearer, or as the password of Basic.
+ * (docs/dev/spec/rest.md#7-authentication-cors-tls-libp2p). Users send a token as Bearer, or as the password of Basic.
  */
 export class Auth {
   readonly #init: AuthInit

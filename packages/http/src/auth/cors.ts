@@ -9,7 +9,7 @@ const VARY_PREFLIGHT: HeaderList = ['Vary', 'Origin, Access-Control-Request-Meth
 /** The `cors_*` settings of an API. */
 export type CorsInit = Pick<HttpApiInit, Extract<keyof HttpApiInit, `cors${string}`>>
 
-/** Cross-origin requests, with the rules of the Go release (docs/spec/rest.md#7-authentication-cors-tls-libp2p). */
+/** Cross-origin requests, with the rules of the Go release (docs/dev/spec/rest.md#7-authentication-cors-tls-libp2p). */
 export class Cors {
   readonly #origins: OriginSet
   readonly #methods: ReadonlySet<string>

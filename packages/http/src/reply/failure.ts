@@ -9,7 +9,7 @@ import type { RouteDoc } from '../routing/route.ts'
 /** Body of an error response; each API has its own form. */
 export type ErrorBody = (status: number, message: string) => string
 
-/** `{"code":404,"message":"not found"}`, the error object of the REST API (docs/spec/rest.md#2-common-rules). */
+/** `{"code":404,"message":"not found"}`, the error object of the REST API (docs/dev/spec/rest.md#2-common-rules). */
 export const restErrorBody: ErrorBody = (status, message) => `{"code":${status},"message":${quote(message)}}\n`
 
 /**

@@ -47,7 +47,7 @@ export interface ApiDefinition<C> {
 
 /**
  * Handles the requests of an API in this order: authentication, CORS, cross-origin pages, form of the path, route
- * (docs/spec/rest.md#1-request-pipeline).
+ * (docs/dev/spec/rest.md#1-request-pipeline).
  */
 export class ApiHandler<C> implements RequestHandler<C> {
   readonly name: string

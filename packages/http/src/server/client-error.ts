@@ -9,7 +9,8 @@ interface ParserError extends Error {
 const REQUEST_LINE = /^[!#$%&'*+.^_`|~\w-]+ \S+ HTTP\/1\.[01]\r?\n/
 
 /**
- * Responds to input that node:http cannot parse, with the texts of the Go release (docs/spec/rest.md#2-common-rules).
+ * Responds to input that node:http cannot parse, with the texts of the Go release
+ * (docs/dev/spec/rest.md#2-common-rules).
  */
 export function respondToClientError(error: ParserError, socket: Socket): void {
   if (error.code === 'ECONNRESET' || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') socket.destroySoon()

@@ -5,7 +5,7 @@ import { StreamSocket } from './stream-socket.ts'
 
 /**
  * Protocol of go-libp2p-http: HTTP/1.1 with a stream for each connection
- * (docs/spec/rest.md#7-authentication-cors-tls-libp2p).
+ * (docs/dev/spec/rest.md#7-authentication-cors-tls-libp2p).
  */
 export const LIBP2P_HTTP = '/libp2p-http'
 

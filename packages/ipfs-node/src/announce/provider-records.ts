@@ -32,7 +32,7 @@ const MIN_SUCCESS = 0.25
 
 /**
  * Stores provider records in the DHT, many per lookup. `provide()` of `@libp2p/kad-dht` needs a lookup and 20 streams for
- * each record, and keeps all of them in memory (docs/decisions/0050-public-network.md).
+ * each record, and keeps all of them in memory (docs/dev/decisions/0050-public-network.md).
  */
 export class ProviderRecords {
   readonly #components: ProviderRecordsComponents

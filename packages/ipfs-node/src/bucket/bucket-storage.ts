@@ -54,7 +54,7 @@ export interface BucketStorageInit {
 
 type Activity = 'lease' | 'upload' | 'read' | 'audit' | 'restore' | 'evict'
 
-/** Keeps the segments of a store in a bucket (docs/decisions/0072-blocks-in-s3.md). */
+/** Keeps the segments of a store in a bucket (docs/dev/decisions/0072-blocks-in-s3.md). */
 export class BucketStorage implements RemoteStorage {
   readonly objects = new Map<number, StoredObject>()
   /** Size of a segment in bytes, such that the backlog holds at least four. */

@@ -1,4 +1,4 @@
-/** A manifest lists the blocks of an object. For the format, see docs/decisions/0072-blocks-in-s3.md. */
+/** A manifest lists the blocks of an object. For the format, see docs/dev/decisions/0072-blocks-in-s3.md. */
 import { createHash } from 'node:crypto'
 import { isPbLeaf } from '@ipfs-cluster/dag/read'
 import type { BlockStore } from '../store/block-store.ts'

@@ -34,8 +34,8 @@ export interface VersionRequests {
 }
 
 /**
- * Makes overwrites and deletions free their space in a versioned bucket (docs/decisions/0072-blocks-in-s3.md). If the
- * service refuses that, they still succeed, and a warning is logged.
+ * Makes overwrites and deletions free their space in a versioned bucket (docs/dev/decisions/0072-blocks-in-s3.md). If
+ * the service refuses that, they still succeed, and a warning is logged.
  */
 export class Versions {
   readonly #requests: VersionRequests

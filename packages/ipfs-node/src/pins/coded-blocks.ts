@@ -14,7 +14,7 @@ export interface CodedPlace {
   readonly shard: number
 }
 
-/** DAG-CBOR node of a shard, see docs/decisions/0025-erasure-coding.md. */
+/** DAG-CBOR node of a shard, see docs/dev/decisions/0025-erasure-coding.md. */
 interface ShardNode {
   readonly code: { readonly data: number; readonly parity: number }
   readonly index: number

@@ -4,7 +4,7 @@
  * Reed-Solomon codes for DAGs. Content survives the loss of some peers, and takes less space than replicas of it. The DAG
  * stays the same: its blocks are distributed over data shards, from which parity shards are computed. A shard is a node
  * that links to its blocks, so that any IPFS node can pin it, and a manifest links to the shards
- * (docs/decisions/0025-erasure-coding.md).
+ * (docs/dev/decisions/0025-erasure-coding.md).
  *
  * This package does no I/O. Callers store the blocks that an encoder yields, and pass functions that read blocks.
  *

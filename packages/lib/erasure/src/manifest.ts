@@ -15,8 +15,8 @@ export interface Manifest {
 }
 
 /**
- * Encodes a manifest: a cluster DAG (docs/spec/wire.md#33-pin-types-and-sharding) with the additional entry `erasure`.
- * Peers without support for erasure codes use it to unpin all parts of an item, as for other sharded items.
+ * Encodes a manifest: a cluster DAG (docs/dev/spec/wire.md#33-pin-types-and-sharding) with the additional entry
+ * `erasure`. Peers without support for erasure codes use it to unpin all parts of an item, as for other sharded items.
  */
 export function encodeManifest({ code: { data, parity }, groups }: Manifest): Block {
   const shards = Object.fromEntries(groups.flat().map((cid, i) => [String(i), cid]))

@@ -1,6 +1,8 @@
 import type { MethodName } from './service.ts'
 
-/** Protocol for calls between cluster peers, with one stream per call (docs/spec/wire.md#21-streams-and-headers). */
+/**
+ * Protocol for calls between cluster peers, with one stream per call (docs/dev/spec/wire.md#21-streams-and-headers).
+ */
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
 /** The same for methods that the Go release does not have, used only with peers that support it. */

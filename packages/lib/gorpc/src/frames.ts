@@ -4,7 +4,9 @@ import * as msgpack from './msgpack/index.ts'
 
 const NIL = Uint8Array.of(0xc0)
 
-/** Encodes the replies of one call: each is a header and a value (docs/spec/wire.md#22-unary-and-streaming-calls). */
+/**
+ * Encodes the replies of one call: each is a header and a value (docs/dev/spec/wire.md#22-unary-and-streaming-calls).
+ */
 export class ReplyEncoder<R> {
   readonly #id: ServiceId
   readonly #codec: msgpack.MsgpackCodec<R>

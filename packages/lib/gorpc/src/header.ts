@@ -15,7 +15,7 @@ export const serviceIdMsgpack: msgpack.MsgpackCodec<ServiceId> = struct<ServiceI
 
 /** First value of a request. */
 export interface RequestHeader extends ServiceId {
-  /** Span of the caller; empty outside of traces, and for Go peers (docs/spec/wire.md#27-persistent-streams). */
+  /** Span of the caller; empty outside of traces, and for Go peers (docs/dev/spec/wire.md#27-persistent-streams). */
   traceparent: string
 }
 
@@ -25,7 +25,7 @@ export const requestHeaderMsgpack: msgpack.MsgpackCodec<RequestHeader> = struct<
   traceparent: optional('Traceparent', text)
 })
 
-/** Origin of an error; client errors are never sent (docs/spec/wire.md#21-streams-and-headers). */
+/** Origin of an error; client errors are never sent (docs/dev/spec/wire.md#21-streams-and-headers). */
 export const ErrorType = { APPLICATION: 0, SERVER: 1, CLIENT: 2, AUTHORIZATION: 3 } as const
 
 /** Precedes each reply. */

@@ -122,7 +122,7 @@ export class ServerCall {
     if (argument === undefined) throw new Refusal(ErrorType.APPLICATION, 'EOF')
     const context = this.#begin(method)
     // A caller that closes its direction before the reply has cancelled the call
-    // (docs/spec/wire.md#22-unary-and-streaming-calls).
+    // (docs/dev/spec/wire.md#22-unary-and-streaming-calls).
     const cancel = (): void => this.#cancel()
     this.#values.drain().then(cancel, cancel)
     const encoder = new ReplyEncoder(this.#id, method.reply)

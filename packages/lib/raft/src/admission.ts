@@ -28,7 +28,7 @@ interface Poll {
 
 /**
  * Decides whose Raft requests count: those of members. A new or lagging server may not know its leader as a member, so
- * it admits others on evidence, while it has no leader (docs/decisions/0023-raft-membership.md).
+ * it admits others on evidence, while it has no leader (docs/dev/decisions/0023-raft-membership.md).
  */
 export class Admission {
   readonly #init: AdmissionInit

@@ -6,7 +6,7 @@ const { boolean, decodeMsgpack, encodeMsgpack, field, int, list, optional, readV
 type Codec<T> = msgpack.MsgpackCodec<T>
 type Fields<T> = msgpack.MsgpackFields<T>
 
-/** Indexed by the byte before each request ([spec](../../../../docs/spec/wire.md)). */
+/** Indexed by the byte before each request ([spec](../../../../docs/dev/spec/wire.md)). */
 const REQUEST_TYPES = ['append', 'vote', 'snapshot', 'timeoutNow', 'preVote'] as const
 
 /** Protocol versions that current Go peers accept; they send the last one. */

@@ -62,7 +62,7 @@ export interface RaftTransportInit {
   handleRequest: (from: PeerId, request: Request, snapshot?: IncomingSnapshot) => Promise<Response>
 }
 
-/** Requests between servers over libp2p, compatible with Go peers ([spec](../../../../docs/spec/wire.md)). */
+/** Requests between servers over libp2p, compatible with Go peers ([spec](../../../../docs/dev/spec/wire.md)). */
 export class RaftTransport implements Startable {
   readonly #init: RaftTransportInit
   readonly #links = new Map<string, Link>()

@@ -93,6 +93,6 @@ describe('the error of a plugin', () => {
   it('names the plugin and suggests a fix', () => {
     const error = pluginError({ part: 'informer', module: './a.mjs' }, 'no answer')
     expect(error.message).toBe('informer plugin ./a.mjs: no answer')
-    expect(error.next).toContain('docs/how-to/plugins.md')
+    expect(error.next).toContain('docs/how-to/embedding.md')
   })
 })

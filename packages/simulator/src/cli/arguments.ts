@@ -31,7 +31,7 @@ Examples:
   npm run simulate -- packages/simulator/scenarios/fuzz.yaml --seeds 20
 
 Exit status: 0 passed, 1 a run failed, 2 input or output error, 130 interrupted
-Guide: docs/how-to/simulate.md`
+Guide: docs/dev/simulator.md`
 
 export interface Arguments {
   file: string | undefined

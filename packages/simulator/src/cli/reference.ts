@@ -58,7 +58,7 @@ export function simulatorPage(): string {
 <!-- Generated from packages/simulator/src by npm run docs. Do not edit. -->
 
 This reference lists the input and output of \`npm run simulate\`. For an introduction, see
-[Simulate a cluster](../how-to/simulate.md).
+[Simulate a cluster](../dev/simulator.md).
 
 ## Settings
 

@@ -138,7 +138,7 @@ export class MetricsAllocator implements Allocator {
   }
 }
 
-/** Peers that have published every metric (docs/spec/wire.md#112-candidates). */
+/** Peers that have published every metric (docs/dev/spec/wire.md#112-candidates). */
 function measuredPeers(metrics: readonly (readonly Metric[])[]): MeasuredPeer[] {
   const byPeer = new Map<PeerId, Metric[]>()
   for (const list of metrics) {

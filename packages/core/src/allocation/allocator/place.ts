@@ -44,7 +44,7 @@ export interface Placement {
 }
 
 /**
- * Determines allocations with as few changes as the replication factors allow (docs/spec/wire.md#113-decision).
+ * Determines allocations with as few changes as the replication factors allow (docs/dev/spec/wire.md#113-decision).
  *
  * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` for factors that no pin can have
  */

@@ -18,7 +18,7 @@ interface Partition {
 }
 
 /**
- * Ranks peers (docs/spec/wire.md#114-order-of-candidates). Groups such as regions contribute one peer each in turn.
+ * Ranks peers (docs/dev/spec/wire.md#114-order-of-candidates). Groups such as regions contribute one peer each in turn.
  * Groups, and peers without one, are sorted by weight, then by the total weight of their peers, then by value. Ties are
  * sorted by peer ID; in the Go release, their order is random.
  */

@@ -25,7 +25,7 @@ export interface SpaceGuardComponents extends FreeSpaceComponents {
   nameOf: (peer: PeerId) => string
 }
 
-/** Keeps content away from peers where it does not fit (docs/decisions/0060-capacity-aware-placement.md). */
+/** Keeps content away from peers where it does not fit (docs/dev/decisions/0060-capacity-aware-placement.md). */
 export class SpaceGuard {
   readonly free: FreeSpace
   readonly #components: SpaceGuardComponents

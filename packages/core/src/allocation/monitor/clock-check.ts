@@ -23,8 +23,8 @@ interface Suspicion {
 
 /**
  * Detects peers whose clocks differ enough to do harm: the expiry of a metric is on the clock of its sender
- * (docs/spec/wire.md#5-metrics), so a peer that is behind never counts as a member, and one that is ahead still does
- * long after it is down.
+ * (docs/dev/spec/wire.md#5-metrics), so a peer that is behind never counts as a member, and one that is ahead still
+ * does long after it is down.
  */
 export class ClockCheck {
   readonly #ttl: bigint

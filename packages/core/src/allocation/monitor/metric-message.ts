@@ -2,7 +2,7 @@ import type { Metric } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { msgpack } from '../../state/codec/index.ts'
 
-/** Topic for metrics, the same in every cluster (docs/spec/wire.md#5-metrics). */
+/** Topic for metrics, the same in every cluster (docs/dev/spec/wire.md#5-metrics). */
 export const METRICS_TOPIC = 'monitor.metrics'
 
 /** Precedes the metrics of peers up to v0.13.3. */

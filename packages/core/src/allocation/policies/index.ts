@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Named placement policies (docs/decisions/0059-placement-policies.md). `rules.ts` has the pure functions that decide
- * which peers can store a pin. `Policies` stores the policies as replicated records.
+ * Named placement policies (docs/dev/decisions/0059-placement-policies.md). `rules.ts` has the pure functions that
+ * decide which peers can store a pin. `Policies` stores the policies as replicated records.
  */
 export type * from './interface.ts'
 export { Policies, policyConflict, unknownPolicy } from './policies.ts'

@@ -61,7 +61,7 @@ const LOG_TEXTS: LogTexts = {
   unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them',
   pruned:
     'the datastore no longer has the full history, so the Go release cannot open it. ' +
-    'To switch back, see "Return to the full history" in docs/how-to/compact-history.md'
+    'To switch back, see "Return to the full history" in docs/how-to/capacity.md'
 }
 
 /** CRDT consensus: the pinset is a replicated set, in which the key of a pin is its CID. */

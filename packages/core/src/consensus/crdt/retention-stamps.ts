@@ -1,6 +1,6 @@
 /**
  * Merges the retention of a pin like a multi-value register, so that keeping wins between concurrent writes, and a later
- * write can still shorten an expiry (docs/decisions/0015-conflict-resolution.md).
+ * write can still shorten an expiry (docs/dev/decisions/0015-conflict-resolution.md).
  *
  * A write that sets the retention has a *stamp*: a random ID, and the IDs of the writes that it has seen. The writes that
  * no other has seen compete, and the longest retention applies. A new permanent pin needs no stamp, and its hash is its ID.

@@ -7,7 +7,7 @@ import { encodePin } from '../../state/codec/index.ts'
 import { moveOf, withLabels } from '../../state/index.ts'
 
 /**
- * Position of a value in the history of a pin (docs/decisions/0015-conflict-resolution.md).
+ * Position of a value in the history of a pin (docs/dev/decisions/0015-conflict-resolution.md).
  *
  * A pin as a user created it is an original. Every later change of it is a revision: the changed pin with this record in
  * an additional protobuf field. The counters tell which of two concurrent revisions has the newer placement, and which

@@ -24,7 +24,7 @@ const codec = struct<{ pin: Pin | undefined; type: number }>({ ...fields, pin: f
 
 /**
  * A Go peer decodes each command into the object of the previous one: omitted members keep their value, and metadata is
- * merged. The pin is therefore sent twice, first as nil, which clears that object (docs/spec/wire.md#66-commands).
+ * merged. The pin is therefore sent twice, first as nil, which clears that object (docs/dev/spec/wire.md#66-commands).
  */
 const clearingCodec = struct<OpFields>({ reset: field('c', absentable(pinCodec)), ...fields })
 

@@ -34,7 +34,7 @@ const IMPORT_INDEX = 2
 
 /**
  * Log, vote and snapshots in the data directory, and the pinset that results from them. The directory is the only
- * source of truth ([decision](../../../../../docs/decisions/0051-raft-storage.md)). Works without other peers.
+ * source of truth ([decision](../../../../../docs/dev/decisions/0051-raft-storage.md)). Works without other peers.
  */
 export class RaftDisk {
   readonly store: RaftLogStore

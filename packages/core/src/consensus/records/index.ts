@@ -3,7 +3,7 @@
  *
  * Replicated records: data that trusted peers share beside the pinset, such as users, tokens and pin requests. The
  * records form a CRDT with either consensus, and never reach followers or Go peers
- * (docs/decisions/0055-users-and-records.md).
+ * (docs/dev/decisions/0055-users-and-records.md).
  */
 export { findWebhookError } from './check-webhook.ts'
 export * from './kinds.ts'

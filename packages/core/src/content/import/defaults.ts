@@ -4,7 +4,9 @@ export const QUEUE_BYTES = 1024 * 1024
 /** Maximum number of roots that are pinned in one commit, whose size is limited to 1 MiB. */
 export const ROOTS_AT_ONCE = 1000
 
-/** Maximum number of links of a node that lists the blocks of a shard (docs/spec/wire.md#33-pin-types-and-sharding). */
+/**
+ * Maximum number of links of a node that lists the blocks of a shard (docs/dev/spec/wire.md#33-pin-types-and-sharding).
+ */
 export const MAX_SHARD_LINKS = 5984
 
 /** Maximum number of blocks of a shard, whose CIDs are kept in memory while it is filled. */

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Verifies the blocks that IPFS nodes store for pins, on request and periodically. Damaged blocks are copied from other
- * replicas, or rebuilt from other shards (docs/decisions/0068-verify.md).
+ * replicas, or rebuilt from other shards (docs/dev/decisions/0068-verify.md).
  *
  * @example
  * const replicas = new LocalReplicas({ ...components, finder, shards, damaged: new DamagedPins(components) })

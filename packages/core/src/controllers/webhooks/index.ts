@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Detects when pins are complete or have failed, and delivers events to webhooks at least once
- * (docs/decisions/0069-webhooks.md).
+ * (docs/dev/decisions/0069-webhooks.md).
  */
 export type { ClusterWebhooks } from './interface.ts'
 export { remoteWebhookPeer, webhookService } from './rpc.ts'

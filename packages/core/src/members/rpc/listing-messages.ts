@@ -5,7 +5,7 @@ import type { MemberEntry, StatusSource } from '../../tracker/index.ts'
 import { detailedEntry, infoOf, settledStatuses } from '../../tracker/index.ts'
 
 // Peers of this implementation list their pins in messages of many: a settled pin is its key, its time and one byte, a
-// fraction of what the call of the Go release sends (docs/decisions/0031-compact-status-messages.md).
+// fraction of what the call of the Go release sends (docs/dev/decisions/0031-compact-status-messages.md).
 
 /** Pins to list, sorted by key. */
 export interface ListingQuery {

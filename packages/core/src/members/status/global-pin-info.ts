@@ -12,7 +12,7 @@ export function emptyGlobalPinInfo(cid: CID, name: string = ''): GlobalPinInfo {
 
 /**
  * Adds the status on one peer. The fields that all peers have in common are those of the last peer without
- * `cluster_error` (docs/spec/wire.md#26-semantics-of-remote-methods).
+ * `cluster_error` (docs/dev/spec/wire.md#26-semantics-of-remote-methods).
  */
 export function addPinInfo(global: GlobalPinInfo, info: PinInfo): void {
   if (info.status !== 'cluster_error') {

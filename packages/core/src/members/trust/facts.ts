@@ -1,6 +1,6 @@
 /**
  * The cluster facts: the trusted and revoked peers, their tags, and the access requirements
- * (docs/decisions/0077-joining.md).
+ * (docs/dev/decisions/0077-joining.md).
  *
  * In an *exchange*, a peer reads the facts of another, and sends its own if they add anything. Each side merges them only if
  * it trusts the other, so followers read facts but cannot add any. A change is sent to all trusted peers at once. Periodic exchanges

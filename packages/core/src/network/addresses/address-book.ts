@@ -30,7 +30,9 @@ const MAX_PEERS = 10_000
 /** Characters of the discovered addresses of one peer, which chooses them itself: about 60 addresses. */
 const MAX_DISCOVERED_LENGTH = 2048
 
-/** Priority of a peer that could not be dialled, so that others come first (docs/spec/wire.md#16-peerstore-file). */
+/**
+ * Priority of a peer that could not be dialled, so that others come first (docs/dev/spec/wire.md#16-peerstore-file).
+ */
 export const UNREACHED_PRIORITY = 9999
 
 /** Known peers with their addresses and dial priority: 0 comes before 1. Synchronous, unlike libp2p's peer store. */

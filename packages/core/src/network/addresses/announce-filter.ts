@@ -3,7 +3,7 @@ import { multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 
 /**
- * Selects the addresses that this peer announces (docs/spec/wire.md#13-transports-security-muxer).
+ * Selects the addresses that this peer announces (docs/dev/spec/wire.md#13-transports-security-muxer).
  *
  * @param denied - whole addresses, or masks such as `/ip4/10.0.0.0/ipcidr/8`, which exclude all addresses of a network
  * @returns a predicate for addresses without their `/p2p/` part

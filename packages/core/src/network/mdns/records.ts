@@ -4,7 +4,7 @@ import type { ResponseOutgoingPacket } from 'multicast-dns'
 import type { KnownPeer } from '../addresses/peerstore-file.ts'
 import { splitPeer } from '../addresses/peerstore-file.ts'
 
-/** Service name of cluster peers in a local network, of any cluster (docs/spec/wire.md#15-mdns). */
+/** Service name of cluster peers in a local network, of any cluster (docs/dev/spec/wire.md#15-mdns). */
 export const SERVICE = '_ipfs-cluster-discovery._udp.local'
 
 /** Seconds for which records may be cached. */

@@ -58,7 +58,7 @@ export interface AutoNatServerInit {
 
 /**
  * Tests for other peers whether they can be dialled. A Go peer offers its relay only after a positive result
- * (docs/decisions/0049-nat-traversal.md).
+ * (docs/dev/decisions/0049-nat-traversal.md).
  */
 export class AutoNatServer {
   readonly #init: AutoNatServerInit

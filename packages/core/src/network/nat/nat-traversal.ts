@@ -6,9 +6,9 @@ import type { NatComponents, NatTraversalInit, PublicConnection } from './interf
 import type { Traversal } from './traversal.ts'
 
 /**
- * libp2p service for AutoNAT, relay reservations, hole punching and UPnP (docs/decisions/0049-nat-traversal.md). They
- * are loaded and started with the first connection that crosses the public network, so a cluster on loopback or in a
- * LAN runs none of them.
+ * libp2p service for AutoNAT, relay reservations, hole punching and UPnP (docs/dev/decisions/0049-nat-traversal.md).
+ * They are loaded and started with the first connection that crosses the public network, so a cluster on loopback or in
+ * a LAN runs none of them.
  */
 export class NatTraversal implements Startable {
   readonly #components: NatComponents

@@ -53,7 +53,7 @@ const NO_SCORES = {
 }
 
 /**
- * Gossipsub options that match Go peers of v1.1.6 (docs/spec/wire.md#47-broadcasts-and-pubsub).
+ * Gossipsub options that match Go peers of v1.1.6 (docs/dev/spec/wire.md#47-broadcasts-and-pubsub).
  *
  * @param isSubscribed - true if this peer is subscribed to the topic
  */

@@ -28,7 +28,7 @@ export function forward(gossip: ValidatingGossipSub, { msgId, propagationSource 
 }
 
 /**
- * Passes on the messages of one topic with few duplicates (docs/decisions/0044-idle-metrics-gossip.md).
+ * Passes on the messages of one topic with few duplicates (docs/dev/decisions/0044-idle-metrics-gossip.md).
  *
  * A message that comes directly from its publisher has probably reached the neighbors too. They receive only its ID
  * (`IHAVE`), and request the message if they lack it (`IWANT`). Other messages are forwarded in full after a random

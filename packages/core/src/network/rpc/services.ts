@@ -21,8 +21,8 @@ const statusFilter = int
 const ID_REPLY = { maxReplyBytes: 4 * 1024 * 1024 }
 
 /**
- * All methods of the Go release v1.1.6 with their policies (docs/spec/wire.md#25-methods-and-policy). Closed methods
- * are never called remotely; they are declared so that a peer that tries gets the right error.
+ * All methods of the Go release v1.1.6 with their policies (docs/dev/spec/wire.md#25-methods-and-policy). Closed
+ * methods are never called remotely; they are declared so that a peer that tries gets the right error.
  */
 export const SERVICES = {
   Cluster: defineService('Cluster', {

@@ -6,7 +6,7 @@ import type { IpfsPinStatus } from '../../ipfs/interface.ts'
 const { boolean, cid, field, float, int, int64, Kind, list, nullable, optional, peerId, record } = msgpack
 const { struct, text } = msgpack
 
-// Types of the RPC, in addition to those of the msgpack codec (docs/spec/wire.md#24-types).
+// Types of the RPC, in addition to those of the msgpack codec (docs/dev/spec/wire.md#24-types).
 
 export const peerIdsMsgpack: msgpack.MsgpackCodec<PeerId[] | null> = nullable(list(peerId))
 

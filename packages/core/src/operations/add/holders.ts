@@ -1,5 +1,5 @@
 /**
- * Incremental uploads, which omit the blocks that their holders have (docs/spec/rest.md#incremental-uploads).
+ * Incremental uploads, which omit the blocks that their holders have (docs/dev/spec/rest.md#incremental-uploads).
  *
  * 1. The client sends a sample of its CIDs. The peer *selects* the eligible peers that have most of them.
  * 2. During the upload, the client *queries* each batch of CIDs, and sends the blocks that none of these holders has.

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Aliases: names with a current CID and a history. Each version is a pin request, so aliases and users can share
- * content (docs/decisions/0070-aliases.md).
+ * content (docs/dev/decisions/0070-aliases.md).
  */
 export { AliasTable } from './alias-table.ts'
 export { Aliases } from './aliases.ts'

@@ -57,7 +57,7 @@ export interface ConfirmationsComponents extends MetaPinSources {
 
 /**
  * Asks peers for evidence that content is stored, before anything that could be its last replica is removed
- * (docs/decisions/0047-safe-release.md).
+ * (docs/dev/decisions/0047-safe-release.md).
  *
  * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
  * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. Peers of this

@@ -104,7 +104,7 @@ export function checkChange({ type }: Pin, changes: PinChanges): void {
 }
 
 /**
- * Checks the fields of a pin that depend on its type (docs/spec/wire.md#33-pin-types-and-sharding).
+ * Checks the fields of a pin that depend on its type (docs/dev/spec/wire.md#33-pin-types-and-sharding).
  *
  * @throws ClusterError `ERR_BAD_PIN`
  */

@@ -152,7 +152,7 @@ export class Pinning {
 
   /**
    * Pins a pin, whose type may be set already. Its allocations are kept if there are any, unless every peer holds the
-   * pin (docs/spec/wire.md#111-checks-before-allocation).
+   * pin (docs/dev/spec/wire.md#111-checks-before-allocation).
    */
   async put(desired: Pin, options: AllocateOptions = {}): Promise<Pin> {
     this.checkWritable()

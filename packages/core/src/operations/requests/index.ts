@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Pin requests: each user has their own name, metadata and expiry for a CID, and the content stays pinned until its last
- * request is removed (docs/decisions/0055-users-and-records.md).
+ * request is removed (docs/dev/decisions/0055-users-and-records.md).
  */
 export type * from './interface.ts'
 export { ownedEvents } from './owned-events.ts'

@@ -3,7 +3,7 @@ import type { PinType } from '@ipfs-cluster/api'
 /** Pin types, indexed by their protobuf number. */
 export const PIN_TYPES: readonly PinType[] = ['bad-type', 'pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 
-/** Field numbers of a pin and of its options in protobuf (docs/spec/wire.md#31-protobuf). */
+/** Field numbers of a pin and of its options in protobuf (docs/dev/spec/wire.md#31-protobuf). */
 export const PinField = {
   CID: 1,
   TYPE: 2,

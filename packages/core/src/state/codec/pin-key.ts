@@ -19,7 +19,7 @@ const BASE32_UPPER = /^[A-Z2-7]+$/
 
 /**
  * Key of a pin in the pinset: the CID in upper case base32, without slash and padding
- * (docs/spec/wire.md#45-datastore-layout).
+ * (docs/dev/spec/wire.md#45-datastore-layout).
  */
 export function pinKey(cid: CID): string {
   return encodeBase32Upper(cid.bytes)

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * A volunteer is a follower with a storage budget. It stores a share of the pins that are allocated to every peer
- * (docs/decisions/0061-volunteers.md).
+ * (docs/dev/decisions/0061-volunteers.md).
  */
 export { coverageOf, reportedShares, shareInformer } from './coverage.ts'
 export type { ShareComponents, VolunteerInit } from './interface.ts'

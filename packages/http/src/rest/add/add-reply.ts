@@ -18,7 +18,7 @@ const HEADERS: HeaderList = ['Cache-Control', 'no-cache', 'Connection', 'close']
 const MAX_LIST = 128 * 1024 * 1024
 
 /**
- * Adds the files of an upload (docs/spec/rest.md#6-post-add).
+ * Adds the files of an upload (docs/dev/spec/rest.md#6-post-add).
  *
  * @param encode - encodes an object as a line
  * @throws ClusterError `ERR_BAD_REQUEST` if the request is not an upload

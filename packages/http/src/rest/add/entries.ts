@@ -22,7 +22,7 @@ export function readBoundary(contentType: string | undefined): string {
 
 /**
  * Converts the parts of an upload to entries. The path is percent-encoded in `filename`, and the content type
- * distinguishes directories and symlinks (docs/spec/rest.md#6-post-add). Mode and mtime are in the field name.
+ * distinguishes directories and symlinks (docs/dev/spec/rest.md#6-post-add). Mode and mtime are in the field name.
  */
 export async function* toEntries(parts: AsyncIterable<Part>): AsyncGenerator<AddEntry, void, undefined> {
   for await (const { headers, body } of parts) {

@@ -41,7 +41,7 @@ const redundancyLevel: QueryGroup<Redundancy> = {
   }
 }
 
-/** Routes that add content (docs/spec/rest.md#6-post-add). */
+/** Routes that add content (docs/dev/spec/rest.md#6-post-add). */
 export const addRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
     name: 'add',

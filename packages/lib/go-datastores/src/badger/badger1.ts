@@ -18,7 +18,7 @@ const ROW_HEADER = 10
 /** Bytes that are read and hashed at a time. */
 const CHUNK = 256 * 1024
 
-/** Badger 1.6 (docs/spec/datastores.md#53-badger-16). Numbers are big-endian. */
+/** Badger 1.6 (docs/dev/spec/datastores.md#53-badger-16). Numbers are big-endian. */
 export const badger1: BadgerFormat = { version: 4, logEnding: '.vlog', readTable, entryLength, readEntry, readPointer }
 
 function* readTable(file: DataFile, { sha256 }: Table): Generator<Version> {

@@ -12,7 +12,7 @@ import type { Version } from './version.ts'
 
 const Compression = { NONE: 0, SNAPPY: 1, ZSTD: 2 } as const
 
-/** Badger 3 (docs/spec/datastores.md#52-badger-3). */
+/** Badger 3 (docs/dev/spec/datastores.md#52-badger-3). */
 export const badger3: BadgerFormat = { version: 8, logEnding: '.mem', readTable, entryLength, readEntry, readPointer }
 
 function* readTable(file: DataFile, { compression }: Table): Generator<Version> {

@@ -21,7 +21,8 @@ export interface LogOptions {
 }
 
 /**
- * Reads a log, without unfinished transactions (docs/spec/datastores.md#51-both-versions). Values are read on demand.
+ * Reads a log, without unfinished transactions (docs/dev/spec/datastores.md#51-both-versions). Values are read on
+ * demand.
  *
  * @returns the entries in table order
  */

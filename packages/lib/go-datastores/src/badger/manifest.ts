@@ -33,7 +33,7 @@ export interface Manifest {
 }
 
 /**
- * Reads a manifest (docs/spec/datastores.md#51-both-versions).
+ * Reads a manifest (docs/dev/spec/datastores.md#51-both-versions).
  *
  * @param format - expected format version
  */

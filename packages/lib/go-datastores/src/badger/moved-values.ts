@@ -4,7 +4,7 @@ import type { ValueLogs } from './value-logs.ts'
 import { Meta } from './version.ts'
 import type { Version } from './version.ts'
 
-/** Key prefix of values that garbage collection has moved (docs/spec/datastores.md#53-badger-16). */
+/** Key prefix of values that garbage collection has moved (docs/dev/spec/datastores.md#53-badger-16). */
 const PREFIX = '!badger!move'
 
 /** Finds moved values in a single pass. Must be called in key order. */

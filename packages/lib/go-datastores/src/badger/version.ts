@@ -1,4 +1,4 @@
-/** Meta bits of a stored value (docs/spec/datastores.md#51-both-versions). */
+/** Meta bits of a stored value (docs/dev/spec/datastores.md#51-both-versions). */
 export const Meta = { REMOVED: 1, POINTER: 2, TRANSACTION: 64, END_OF_TRANSACTION: 128 } as const
 
 /** Bytes after the key of an entry: its version, inverted so that the newest comes first. */

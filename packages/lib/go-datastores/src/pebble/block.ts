@@ -19,7 +19,7 @@ export function readHandle(reader: ByteReader): Handle {
   return { offset: reader.varint(), length: reader.varint() }
 }
 
-/** Reads a block and decompresses it (docs/spec/datastores.md#44-tables). */
+/** Reads a block and decompresses it (docs/dev/spec/datastores.md#44-tables). */
 export function readBlock(file: DataFile, { offset, length }: Handle): Buffer {
   const bytes = file.read(offset, length + TRAILER_SIZE)
   if (mask(crc32c(bytes, 0, length + 1)) !== bytes.readUInt32LE(length + 1)) {

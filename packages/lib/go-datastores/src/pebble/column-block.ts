@@ -10,8 +10,8 @@ const COLUMN_SIZE = 5
 const HAS_BASE = 128
 
 /**
- * Decodes a column block (docs/spec/datastores.md#46-column-blocks). All accessors throw a RangeError if the block is
- * malformed.
+ * Decodes a column block (docs/dev/spec/datastores.md#46-column-blocks). All accessors throw a RangeError if the block
+ * is malformed.
  */
 export class ColumnBlock {
   readonly rows: number

@@ -12,7 +12,7 @@ export interface PebbleDirectory {
 }
 
 /**
- * Finds the current manifest (docs/spec/datastores.md#41-files). `CURRENT` is used only without markers: upgraded
+ * Finds the current manifest (docs/dev/spec/datastores.md#41-files). `CURRENT` is used only without markers: upgraded
  * directories keep an outdated one.
  */
 export function readDirectory(location: string): PebbleDirectory {

@@ -13,7 +13,7 @@ const NEWEST_FORMAT = 24
 
 /**
  * Reads a Pebble database from the oldest to the newest changes: tables from the lowest level up, then logs
- * (docs/spec/datastores.md#49-reading-order).
+ * (docs/dev/spec/datastores.md#49-reading-order).
  */
 export function* readPebble(location: string): Generator<readonly Change[]> {
   const { format, manifest, names } = readDirectory(location)

@@ -1,6 +1,6 @@
 import { unsupported } from '../errors.ts'
 
-/** Kinds of entries (docs/spec/datastores.md#47-kinds-of-entries). */
+/** Kinds of entries (docs/dev/spec/datastores.md#47-kinds-of-entries). */
 const REMOVED = new Set([0, 7, 23])
 const SET = new Set([1, 18])
 

@@ -5,7 +5,7 @@ import { readRecords } from './record-log.ts'
 
 const COMPARER = 'leveldb.BytewiseComparator'
 
-/** Tags of the fields of an edit (docs/spec/datastores.md#43-manifest). */
+/** Tags of the fields of an edit (docs/dev/spec/datastores.md#43-manifest). */
 const Tag = {
   COMPARER: 1,
   LOG_NUMBER: 2,

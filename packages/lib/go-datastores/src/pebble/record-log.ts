@@ -29,7 +29,7 @@ export interface RecordLogOptions {
 }
 
 /**
- * Reads the records of a log or manifest (docs/spec/datastores.md#42-record-logs).
+ * Reads the records of a log or manifest (docs/dev/spec/datastores.md#42-record-logs).
  *
  * @returns true if the last record is torn
  * @throws UnreadableDatastoreError for an unexpected torn end, and for a damaged chunk before intact ones

@@ -8,7 +8,7 @@ export interface Row {
 
 /**
  * Decodes a row block, whose keys are stored without the prefix that they share with the previous one
- * (docs/spec/datastores.md#45-row-blocks).
+ * (docs/dev/spec/datastores.md#45-row-blocks).
  */
 export function* rowsOf(block: Buffer): Generator<Row> {
   if (block.length < 4) throw new RangeError('a block has no entries')

@@ -45,7 +45,7 @@ interface Entry {
   readonly value: () => Buffer
 }
 
-/** Reads the newest change of each key in a table, in key order (docs/spec/datastores.md#44-tables). */
+/** Reads the newest change of each key in a table, in key order (docs/dev/spec/datastores.md#44-tables). */
 export function* readTable(file: DataFile): Generator<readonly Change[]> {
   const footer = readFooter(file)
   const { version } = footer

@@ -10,7 +10,7 @@ import type { RecordLogOptions } from './record-log.ts'
 /** Bytes before the changes of a record: 8 sequence number, 4 number of changes. */
 const HEADER_SIZE = 12
 
-/** Reads the changes of a write-ahead log, the oldest first (docs/spec/datastores.md#48-write-ahead-logs). */
+/** Reads the changes of a write-ahead log, the oldest first (docs/dev/spec/datastores.md#48-write-ahead-logs). */
 export function* readWriteAheadLog(file: DataFile, options: RecordLogOptions): Generator<readonly Change[]> {
   for (const record of readRecords(file, options)) {
     yield decoding(file.name, () => [...changesOf(record, file.name)])

@@ -2,7 +2,7 @@ import { BytesBuilder } from '@ipfs-cluster/runtime'
 
 /**
  * Encodes msgpack in the old format that the Go release uses by default: no separate type for bytes, no 8-bit text
- * lengths, no extensions (docs/spec/wire.md#23-msgpack).
+ * lengths, no extensions (docs/dev/spec/wire.md#23-msgpack).
  */
 export class MsgpackWriter {
   readonly #out = new BytesBuilder()

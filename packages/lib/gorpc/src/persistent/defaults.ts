@@ -1,6 +1,6 @@
 /**
  * Prefix of a protocol whose streams are persistent; the name of the protocol of each exchange follows
- * (docs/spec/wire.md#27-persistent-streams).
+ * (docs/dev/spec/wire.md#27-persistent-streams).
  */
 export const PERSISTENT_PREFIX = '/ipfscluster-ts/persistent/1.0.0'
 

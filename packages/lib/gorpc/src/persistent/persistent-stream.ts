@@ -21,7 +21,7 @@ export interface PersistentStreamInit {
   onClosed: () => void
 }
 
-/** A stream that carries one exchange after the other (docs/spec/wire.md#27-persistent-streams). */
+/** A stream that carries one exchange after the other (docs/dev/spec/wire.md#27-persistent-streams). */
 export class PersistentStream {
   readonly #stream: ByteStream
   readonly #writer: FrameWriter

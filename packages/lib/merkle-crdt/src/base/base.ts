@@ -37,8 +37,9 @@ export interface BaseChanges {
 }
 
 /**
- * The combined effect of a set of blocks, which can replace them (docs/decisions/0074-history-compaction.md). It has their
- * IDs and the additions that they do not revoke. So if it has the ID but not the addition, the addition was revoked.
+ * The combined effect of a set of blocks, which can replace them (docs/dev/decisions/0074-history-compaction.md). It
+ * has their IDs and the additions that they do not revoke. So if it has the ID but not the addition, the addition was
+ * revoked.
  */
 export class BaseReader {
   protected readonly rowPrefix: string

@@ -6,7 +6,8 @@ import * as Digest from 'multiformats/hashes/digest'
 
 /**
  * Key of a block in the datastore: its multihash in upper case base32, without slash and padding
- * (docs/spec/wire.md#41-topic-keys-and-block-names). The codec is not part of it, since all these blocks are dag-pb.
+ * (docs/dev/spec/wire.md#41-topic-keys-and-block-names). The codec is not part of it, since all these blocks are
+ * dag-pb.
  */
 export type BlockId = string
 

@@ -31,7 +31,8 @@ export interface DagPosition {
 }
 
 /**
- * Builds a block (docs/spec/wire.md#43-delta-blocks): the links sorted by their bytes, each with an empty name and size
+ * Builds a block (docs/dev/spec/wire.md#43-delta-blocks): the links sorted by their bytes, each with an empty name and
+ * size
  * 0, since all of that is hashed.
  */
 export function makeBlock(delta: Delta, heads: readonly CID[]): DeltaBlock {

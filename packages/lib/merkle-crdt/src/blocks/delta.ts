@@ -29,7 +29,7 @@ export interface Delta {
 const DeltaField = { ELEMENTS: 1, TOMBSTONES: 2, PRIORITY: 3, NONCE: 100 } as const
 const ElementField = { KEY: 1, ID: 2, VALUE: 3 } as const
 
-/** Encodes the protobuf message (docs/spec/wire.md#42-deltas). */
+/** Encodes the protobuf message (docs/dev/spec/wire.md#42-deltas). */
 export function encodeDelta(delta: Delta): Uint8Array {
   const writer = new ProtobufWriter()
   for (const { key, value } of delta.elements) {

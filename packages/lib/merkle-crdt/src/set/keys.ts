@@ -2,7 +2,7 @@ import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { BlockId } from '../blocks/block-id.ts'
 
 /**
- * Keys of a replica in the datastore (docs/spec/wire.md#45-datastore-layout). `key` is a key of the set and `id`
+ * Keys of a replica in the datastore (docs/dev/spec/wire.md#45-datastore-layout). `key` is a key of the set and `id`
  * identifies a delta block, both without leading and trailing slashes.
  */
 export class CrdtKeys {

@@ -67,9 +67,9 @@ interface KeyState {
 }
 
 /**
- * Merges a delta into an add-wins observed-remove set with one value per key (docs/spec/wire.md#44-merging). The result
- * does not depend on the order or number of merges: of the additions that are not revoked, the one with the greatest
- * height wins, then the bytewise greatest value.
+ * Merges a delta into an add-wins observed-remove set with one value per key (docs/dev/spec/wire.md#44-merging). The
+ * result does not depend on the order or number of merges: of the additions that are not revoked, the one with the
+ * greatest height wins, then the bytewise greatest value.
  *
  * If a delta has several elements of one key, the last counts. The Go release also takes the last when it merges, but
  * the greatest when it looks for a successor after a tombstone; taking the last in both cases keeps the result

@@ -7,7 +7,7 @@ import { MAX_WAITING_HEADS } from '../defaults.ts'
 /** First byte of a bare CIDv1, which is no valid protobuf tag. */
 const CID_V1 = 0x01
 
-/** Encodes a message that announces heads (docs/spec/wire.md#47-broadcasts-and-pubsub). */
+/** Encodes a message that announces heads (docs/dev/spec/wire.md#47-broadcasts-and-pubsub). */
 export function encodeBroadcast(heads: readonly CID[]): Uint8Array {
   return Broadcast.encode({ heads: heads.map(({ bytes }) => ({ cid: bytes })) })
 }

@@ -22,9 +22,9 @@ export interface PrivateStreamInit {
 }
 
 /**
- * Exchanges nonces, and encrypts everything after them (docs/spec/wire.md#12-secret-and-private-network). The connection
- * is aborted if the other side has another secret or none; libp2p alone would report a broken connection, often only
- * after a timeout.
+ * Exchanges nonces, and encrypts everything after them (docs/dev/spec/wire.md#12-secret-and-private-network). The
+ * connection is aborted if the other side has another secret or none; libp2p alone would report a broken connection,
+ * often only after a timeout.
  */
 export async function privateStream(
   connection: MultiaddrConnection,

@@ -21,7 +21,7 @@ export interface OwnAddresses {
 /**
  * Confirms addresses of this peer without probing: those it listens on, and those at which another peer has reached it.
  * libp2p confirms public addresses only after unrelated peers have dialled them, which do not exist in a private
- * network. Go peers trust one observation too (docs/spec/wire.md#13-transports-security-muxer).
+ * network. Go peers trust one observation too (docs/dev/spec/wire.md#13-transports-security-muxer).
  */
 export function ownAddresses(): (components: OwnAddressesComponents) => OwnAddresses {
   return ({ addressManager, transportManager, events }) => {

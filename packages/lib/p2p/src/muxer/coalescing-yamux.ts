@@ -20,7 +20,7 @@ import { OptimisticStream, protocolRequest } from './optimistic-stream.ts'
 
 /**
  * Yamux for many short calls: it coalesces writes, negotiates protocols optimistically, and aborts dead connections
- * (docs/decisions/0014-rpc-write-coalescing.md).
+ * (docs/dev/decisions/0014-rpc-write-coalescing.md).
  *
  * @param keepAliveInterval - milliseconds between pings
  */

@@ -1,4 +1,4 @@
-/** DHT of private networks, the only one that cluster peers have (docs/spec/wire.md#14-dht). */
+/** DHT of private networks, the only one that cluster peers have (docs/dev/spec/wire.md#14-dht). */
 export const DHT_PROTOCOL = '/ipfs/lan/kad/1.0.0'
 
 /** Milliseconds between keep-alive pings on a connection. Two consecutive ones may be missed. */

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * A yamux muxer for many short calls (docs/decisions/0014-rpc-write-coalescing.md).
+ * A yamux muxer for many short calls (docs/dev/decisions/0014-rpc-write-coalescing.md).
  */
 export { DHT_PROTOCOL } from './defaults.ts'
 export { coalescingYamux, muxerOf } from './coalescing-yamux.ts'

@@ -39,7 +39,7 @@ export interface Ballot {
    * lost, so its vote says nothing about the log of a candidate.
    */
   readonly isNew?: true
-  /** ID of the cluster that the log belongs to; absent while unknown (docs/decisions/0023-raft-membership.md). */
+  /** ID of the cluster that the log belongs to; absent while unknown (docs/dev/decisions/0023-raft-membership.md). */
   readonly cluster?: string
 }
 

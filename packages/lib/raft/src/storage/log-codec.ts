@@ -20,8 +20,8 @@ export const optionalBytes: msgpack.MsgpackCodec<Uint8Array> = {
 }
 
 /**
- * Unix nanoseconds as Go's 15-byte binary time ([spec](../../../../../docs/spec/wire.md)). Other encodings are ignored,
- * since nothing depends on it.
+ * Unix nanoseconds as Go's 15-byte binary time ([spec](../../../../../docs/dev/spec/wire.md)). Other encodings are
+ * ignored, since nothing depends on it.
  */
 const binaryTime: msgpack.MsgpackCodec<bigint | undefined> = {
   write(writer, value) {

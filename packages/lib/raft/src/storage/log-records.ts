@@ -1,4 +1,7 @@
-/** The records of `raft.db`: those of Go peers ([spec](../../../../../docs/spec/wire.md)), and additions that they ignore. */
+/**
+ * The records of `raft.db`: those of Go peers ([spec](../../../../../docs/dev/spec/wire.md)), and additions that they
+ * ignore.
+ */
 import { crc32 } from 'node:zlib'
 import { ClusterError } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'

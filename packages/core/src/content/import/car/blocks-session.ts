@@ -7,8 +7,8 @@ import type { AddEntry, EntrySession, SessionInit } from '../interface.ts'
 import { verified } from './car-reader.ts'
 
 /**
- * Imports an incremental upload (docs/spec/rest.md#incremental-uploads). Each entry is a CAR. Only the last one names a
- * root, and ends with its block.
+ * Imports an incremental upload (docs/dev/spec/rest.md#incremental-uploads). Each entry is a CAR. Only the last one
+ * names a root, and ends with its block.
  */
 export class BlocksSession implements EntrySession {
   readonly #init: SessionInit

@@ -3,8 +3,9 @@ import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '../../../ipfs/interface.ts'
 
 /**
- * Lists links in a dag-cbor node, a map with the keys `"0"`, `"1"` ... (docs/spec/wire.md#33-pin-types-and-sharding).
- * Too many links for one node are spread over nodes of a second level.
+ * Lists links in a dag-cbor node, a map with the keys `"0"`, `"1"` ...
+ * (docs/dev/spec/wire.md#33-pin-types-and-sharding). Too many links for one node are spread over nodes of a second
+ * level.
  *
  * @returns the root node, then those of the second level
  */

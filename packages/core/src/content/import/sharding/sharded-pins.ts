@@ -35,7 +35,7 @@ interface AddedChildPin extends ChildPin {
 }
 
 /**
- * Creates the pins of a sharded pin (docs/spec/rest.md#6-post-add): each shard is pinned on its peers, the cluster
+ * Creates the pins of a sharded pin (docs/dev/spec/rest.md#6-post-add): each shard is pinned on its peers, the cluster
  * DAG, which lists the shards, on all peers, and the sharded pin as a reference to the cluster DAG.
  */
 export class ShardedPins {

@@ -40,7 +40,7 @@ import type { MsgpackCodec, MsgpackFields } from '@ipfs-cluster/gorpc/msgpack'
 import { pinMode, pinType, trackerStatus } from './pin-kinds.ts'
 import type { CID } from 'multiformats/cid'
 
-// Types exchanged by peers, with the keys of Go's codec tags (docs/spec/wire.md#24-types).
+// Types exchanged by peers, with the keys of Go's codec tags (docs/dev/spec/wire.md#24-types).
 
 /** A CID that may be null. */
 const cidOrNull: MsgpackCodec<CID | null> = nullable(cid)

@@ -38,7 +38,7 @@ interface PendingWant {
 const MAX_STREAMS = 8
 
 /**
- * Bitswap between the peers of a cluster (docs/spec/wire.md#48-bitswap): blocks are requested from connected peers
+ * Bitswap between the peers of a cluster (docs/dev/spec/wire.md#48-bitswap): blocks are requested from connected peers
  * only, and served to every peer that requests them.
  */
 export class Bitswap implements Startable {

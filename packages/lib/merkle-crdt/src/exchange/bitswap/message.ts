@@ -28,7 +28,7 @@ export interface Payload {
   readonly bytes: Uint8Array
 }
 
-/** A message of bitswap (docs/spec/wire.md#48-bitswap). Any part may be empty. */
+/** A message of bitswap (docs/dev/spec/wire.md#48-bitswap). Any part may be empty. */
 export interface BitswapMessage {
   readonly wants: readonly WantEntry[]
   /** The wants replace earlier ones instead of adding to them. */
