@@ -71,13 +71,13 @@ const DRILL_CONTENT = `
   ctl() { ipfs-cluster-ctl "$@"; }
   for user in primary:viewer alice:user; do
     ctl user add \${user%:*} --role \${user#*:}
-    ctl token create --user \${user%:*} > \${user%:*}.token
+    ctl token add --user \${user%:*} > \${user%:*}.token
   done
   head -c 2M /dev/urandom > coded
   for name in private notes old page; do head -c 300K /dev/urandom > $name; done
   sha256sum coded private notes page > SHA256SUMS
-  ctl policy set everywhere --rmin 3
-  ctl key new --key-file key.txt
+  ctl policy add everywhere --rmin 3
+  ctl key add --key-file key.txt
   ctl add -Q --name coded --erasure --data-shards 2 --parity-shards 1 coded > coded.cid
   ctl add -Q --name private --policy everywhere --encrypt --key-file key.txt private > private.cid
   ctl --token $(cat alice.token) add -Q --name notes notes > notes.cid
@@ -85,7 +85,7 @@ const DRILL_CONTENT = `
   ctl --token $(cat alice.token) add --alias www --name second --wait page`
 
 /** Timeout for one guide, in milliseconds. */
-const TIMEOUT = 240_000
+const TIMEOUT = 480_000
 
 let machines: GuideMachines
 
@@ -93,35 +93,8 @@ let machines: GuideMachines
 const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promise<unknown>>>>> = {
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
-  'how-to/add-a-peer': { 'Invite the peer': () => install('node4') },
-  'how-to/backup': {
-    'Create a backup': fillCluster,
-    'Copy the content offsite': async () => {
-      await exposeApis('node1')
-      await machines.write('node1', 'offsite.token', await createToken('node4', 'viewer'))
-    },
-    'Restore from the trash': removePin,
-    'Restore from a backup': removePin,
-    'Recover from total loss': () => machines.run('node1', 'ipfs-cluster-ctl pin ls --name hello | grep hello'),
-    'Restore the pins and users': replaceAllMachines,
-    'Restore the content': () => machines.run('node1', 'export CLUSTER_TOKEN=$(cat ops.token)')
-  },
-  'how-to/cluster-of-clusters': {
-    'Create the parent peers': () => deployAlone('node4')
-  },
-  'how-to/collaborative-cluster': { 'Publish the configuration': () => machines.run('node1', 'nginx') },
-  'how-to/cron': { 'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today') },
-  'how-to/erasure-coding': { 'Add the content': () => machines.run('node1', 'head -c 2M /dev/urandom > backup.tar') },
-  'how-to/follow-a-cluster': { 'Start the follower': () => install('node4') },
-  'how-to/gateway': {
-    'Serve browsers and other nodes without public services': () => machines.run('node1', GATEWAY_HOST),
-    'Replace the default routers and bootstrap peers': async () => {
-      await deployAlone('node5')
-      await machines.write('node5', 'gateway.crt', await machines.run('node1', 'cat gateway.crt'))
-      await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${GATEWAY_CLIENT}`)
-    }
-  },
-  'how-to/home-directories': {
+  'how-to/snapshots': {
+    'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today'),
     'Set up the workstations': async () => {
       for (const [machine, user] of Object.entries({ node4: 'bob', node5: 'carol' })) {
         await install(machine)
@@ -133,7 +106,25 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
       machines.run('node1', 'mkdir -p /srv/home/bob/notes; echo Buy milk > /srv/home/bob/notes/todo.txt'),
     'Leave the cluster': checkPrivacy
   },
-  'how-to/leave-a-pinning-service': {
+  'how-to/users': {
+    'Register the service in Kubo': () =>
+      machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
+  },
+  'how-to/erasure-coding': {
+    'Add the content': async () => {
+      await addPeer('node4')
+      await machines.run('node1', 'head -c 2M /dev/urandom > backup.tar')
+    }
+  },
+  'how-to/gateway': {
+    'Serve browsers and other nodes without public services': () => machines.run('node1', GATEWAY_HOST),
+    'Replace the default routers and bootstrap peers': async () => {
+      await deployAlone('node5')
+      await machines.write('node5', 'gateway.crt', await machines.run('node1', 'cat gateway.crt'))
+      await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${GATEWAY_CLIENT}`)
+    }
+  },
+  'how-to/import-pins': {
     'Preview the import': async () => {
       await deployAlone('node4')
       await exposeApis('node4')
@@ -143,40 +134,58 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
         'echo logo > logo; for name in hello logo; do ipfs-cluster-ctl add --name $name --wait $name; done'
       )
       await machines.write('node1', 'service.token', await createToken('node4', 'admin'))
-    }
-  },
-  'how-to/mirror-a-node': {
+    },
     'Write the script': async () => {
       await machines.run('node5', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs${MIRRORED_NODE}`)
       await machines.write('node1', 'kubo.token', 'secret')
     }
   },
-  'how-to/pinning-service': {
-    'Register the service in Kubo': () =>
-      machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
+  'how-to/collaborative-cluster': {
+    'Publish the configuration': () => machines.run('node1', 'nginx'),
+    'Start the follower': () => install('node4')
   },
-  'how-to/plugins': { 'Enable the plugins': () => Promise.all(NODES.map(installPlugins)) },
-  'how-to/private-network': { 'Install the key': () => copy('swarm.key', 'swarm.key') },
-  'how-to/quorum-loss': {
-    'Choose the most up-to-date survivor': () => Promise.all(['node2', 'node3'].map((name) => machines.destroy(name)))
-  },
-  'how-to/raft': {
-    'Create the first peer': () => Promise.all(NODES.map(install)),
-    'Verify the cluster': () => followSections(DEPLOYMENT_GUIDE, SETUP.slice(1))
-  },
-  'how-to/replace-a-peer': {
+  'how-to/embedding': { 'Enable the plugins': () => Promise.all(NODES.map(installPlugins)) },
+
+  // The guides about operations.
+  'how-to/peers': {
+    'Invite the peer': () => install('node4'),
     'Identify the failed peer': () => machines.destroy('node2'),
     'Add the new machine': () => install('node2')
   },
-  'how-to/reverse-proxy': { 'Configure nginx': () => machines.run('node2', PROXY_HOST) },
-  'how-to/tls': {
+  'how-to/backup': {
+    'Create a backup': async () => {
+      await deployAlone('node4')
+      await exposeApis('node4')
+      await fillCluster()
+    },
+    'Copy the content offsite': async () => {
+      await exposeApis('node1')
+      await machines.write('node1', 'offsite.token', await createToken('node4', 'viewer'))
+    },
+    'Restore from the trash': removePin,
+    'Restore from a backup': removePin,
+    'Recover from total loss': () => machines.run('node1', 'ipfs-cluster-ctl pin ls --name hello | grep hello'),
+    'Restore the pins and users': replaceAllMachines,
+    'Restore the content': () => machines.run('node1', 'export CLUSTER_TOKEN=$(cat ops.token)')
+  },
+  'how-to/secure': {
     'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt'),
-    'Save a context': () => copy('ops.token', 'ops.token')
+    'Save a context': () => copy('ops.token', 'ops.token'),
+    'Configure nginx': () => machines.run('node2', PROXY_HOST),
+    'Install the key': () => copy('swarm.key', 'swarm.key')
+  },
+  'how-to/networks': { 'Create the parent peers': () => deployAlone('node4') },
+  'how-to/raft': {
+    'Create the first peer': () => Promise.all(NODES.map(install)),
+    'Verify the cluster': () => followSections(DEPLOYMENT_GUIDE, SETUP.slice(1)),
+    'Choose the most up-to-date survivor': async () => {
+      await checkHealth()
+      await Promise.all(['node2', 'node3'].map((name) => machines.destroy(name)))
+    }
   },
   'how-to/troubleshoot': {
     'Check the cluster secret': async () => {
-      await install('node5')
-      await followSections('how-to/add-a-peer', ['Invite the peer', 'Start the new peer'], { node4: 'node5' })
+      await addPeer('node5')
       await machines.run('node5', OTHER_SECRET)
     },
     'Check the firewall': async () => {
@@ -198,11 +207,12 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 /** Checks of the result of a guide that its own commands do not make. */
 const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
   [DEPLOYMENT_GUIDE]: checkHealth,
-  'how-to/raft': checkHealth,
   'how-to/gateway': () => until(async () => (await machines.run('node5', 'ipfs swarm peers')).includes('/p2p/')),
-  'how-to/home-directories': () =>
+  'how-to/snapshots': () =>
     until(async () => /^(\d+) pins: \1 healthy$/m.test(await machines.run('node1', 'ipfs-cluster-ctl overview'))),
-  'how-to/replace-a-peer': checkHealth,
+
+  // The guides about operations.
+  'how-to/peers': checkHealth,
   'how-to/backup': checkRecovery
 }
 
@@ -232,8 +242,8 @@ needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'ope
 })
 
 it.each([
-  [DEPLOYMENT_GUIDE, SETUP, 14],
-  ['how-to/replace-a-peer', ['Remove the failed peer', 'Add the new machine'], 4]
+  [DEPLOYMENT_GUIDE, SETUP, 13],
+  ['how-to/peers', ['Remove the failed peer', 'Add the new machine'], 4]
 ])('%s needs few commands, and no edit or restart', (guide, sections, count) => {
   const lines = stepsIn(guide, sections).flatMap(({ code }) => code.replaceAll('\\\n', '').split('\n'))
   const commands = lines.filter((line) => !/^(#|$)/.test(line))
@@ -258,9 +268,19 @@ async function followSections(
     await machines.reader.follow({ ...step, machines: step.machines.map((name) => substitutes[name] ?? name) })
 }
 
+/** Installs the programs on a new machine, which replaces any that an earlier guide has left. */
 async function install(machine: string): Promise<void> {
+  await machines.destroy(machine)
   for (const step of stepsIn(DEPLOYMENT_GUIDE, ['Install the programs']))
     await machines.reader.follow({ ...step, machines: [machine] })
+}
+
+/** Invites a new machine to the cluster. */
+async function addPeer(machine: string): Promise<void> {
+  await install(machine)
+  for (const step of stepsIn(DEPLOYMENT_GUIDE, ['Invite the other peers']).slice(0, 2))
+    await machines.reader.follow({ ...step, machines: step.machines.map((name) => name.replace('node2', machine)) })
+  await untilUp(machine)
 }
 
 /** Creates another cluster, with one peer. */
@@ -271,7 +291,7 @@ async function deployAlone(machine: string): Promise<void> {
 
 async function createToken(machine: string, role: string): Promise<string> {
   await machines.run(machine, `ipfs-cluster-ctl user add ${role}-guest --role ${role}`)
-  return (await machines.run(machine, `ipfs-cluster-ctl token create --user ${role}-guest`)).trim()
+  return (await machines.run(machine, `ipfs-cluster-ctl token add --user ${role}-guest`)).trim()
 }
 
 async function checkHealth(): Promise<void> {
@@ -283,12 +303,12 @@ async function checkHealth(): Promise<void> {
 async function checkPrivacy(): Promise<void> {
   await checkHealth()
   expect(await machines.run('node1', 'ipfs-cluster-ctl overview')).not.toContain('reduced')
-  const cid = (await machines.run('node4', 'ipfs-cluster-ctl --enc json alias log notes | jq -r .cid')).trim()
+  const cid = (await machines.run('node4', 'ipfs-cluster-ctl --enc json alias show notes | jq -r .cid')).trim()
   const attempts = `
     ipfs-cluster-ctl get -o - @bob:notes/todo.txt || true
     ipfs-cluster-ctl pin add --wait ${cid}
     ipfs-cluster-ctl get -o - ${cid}/todo.txt || true`
-  const asDana = 'export CLUSTER_TOKEN=$(cat dana.token) CLUSTER_KEY_FILE=dana.key; ipfs-cluster-ctl key new'
+  const asDana = 'export CLUSTER_TOKEN=$(cat dana.token) CLUSTER_KEY_FILE=dana.key; ipfs-cluster-ctl key add'
   for (const output of [await machines.run('node5', attempts), await machines.run('node1', `(${asDana}${attempts})`)])
     expect(output).toMatch(/Code: 403[^]*not encrypted for any key/)
   const served = await machines.run(
@@ -353,9 +373,9 @@ async function checkRecovery(): Promise<void> {
   )
   const asAlice = 'ipfs-cluster-ctl --token $(cat alice.token)'
   expect(await machines.run('node1', `${asAlice} pin ls`)).toContain('| notes |')
-  expect(await machines.run('node1', `${asAlice} alias log www`)).toMatch(/second[^]*first/)
+  expect(await machines.run('node1', `${asAlice} alias show www`)).toMatch(/second[^]*first/)
   expect(await machines.run('node1', 'ipfs-cluster-ctl policy ls')).toContain('everywhere')
-  expect(await machines.run('node1', 'ipfs-cluster-ctl pin ls --meta policy=everywhere')).toContain('| private |')
+  expect(await machines.run('node1', 'ipfs-cluster-ctl pin ls --metadata policy=everywhere')).toContain('| private |')
 }
 
 /** Saves the modules of the plugin guide, and merges its settings into service.json. */

@@ -12,33 +12,15 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   'first steps': ['get-started/one-machine', 'get-started/install'],
   content: [
     DEPLOYMENT_GUIDE,
-    ...howTo('pin-content', 'check-replicas', 'troubleshoot-pins', 'release-retained-pins', 'cron', 'storage-limits'),
-    ...howTo('add-a-peer', 'erasure-coding', 'repair-shards', 'verify-content', 'enable-repair', 'gateway', 'tracing')
+    ...howTo('pin-content', 'deploy-site', 'snapshots', 'users', 'erasure-coding', 'gateway')
   ],
-  'command line': [
-    DEPLOYMENT_GUIDE,
-    ...howTo(
-      'cli-output',
-      'take-down-content',
-      'webhooks',
-      'home-directories',
-      'encrypt-content',
-      'team',
-      'deploy-site'
-    )
-  ],
-  peers: [
-    DEPLOYMENT_GUIDE,
-    ...howTo('upgrade', 'maintenance', 'add-a-peer', 'rebalance', 'remove-a-peer', 'replace-a-peer', 'troubleshoot')
-  ],
-  backups: [DEPLOYMENT_GUIDE, ...howTo('leave-a-pinning-service', 'mirror-a-node', 'backup')],
-  security: [
-    DEPLOYMENT_GUIDE,
-    ...howTo('revoke-a-peer', 'rotate-the-secret', 'pinning-service', 'tls', 'reverse-proxy', 'private-network')
-  ],
-  followers: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'follow-a-cluster', 'pinning-ring')],
-  topology: [DEPLOYMENT_GUIDE, ...howTo('placement-policies', 'multi-region', 'cluster-of-clusters', 'plugins', 'nat')],
-  Raft: howTo('raft', 'troubleshoot-raft', 'replace-a-peer', 'quorum-loss')
+  placement: [DEPLOYMENT_GUIDE, ...howTo('import-pins', 'collaborative-cluster', 'placement-policies', 'embedding')],
+
+  // A guide that leaves a machine broken comes last.
+  operations: [DEPLOYMENT_GUIDE, ...howTo('peers', 'capacity', 'monitoring', 'troubleshoot')],
+  backups: [DEPLOYMENT_GUIDE, ...howTo('backup')],
+  security: [DEPLOYMENT_GUIDE, ...howTo('secure', 'networks')],
+  Raft: howTo('raft')
 }
 
 function howTo(...names: readonly string[]): string[] {
