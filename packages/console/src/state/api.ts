@@ -135,6 +135,8 @@ export async function untilAccepted(signal: AbortSignal): Promise<void> {
 const pageFetch: typeof fetch = async (input, init) => {
   const headers = new Headers(init?.headers)
   headers.set('x-requested-with', 'console')
+  // The peer logs these requests at the debug level if they succeed. An open tab would otherwise fill its log.
+  if ((init?.method ?? 'GET') === 'GET') headers.set('x-cluster-poll', '1')
   try {
     const response = await fetch(input, { ...init, headers, cache: 'no-store' })
     // A reverse proxy responds in place of a peer that is down.
