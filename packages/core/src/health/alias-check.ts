@@ -1,13 +1,14 @@
 import { quote } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
-import type { Check } from './interface.ts'
+import type { ClusterCheck } from './interface.ts'
 import { counted } from './names.ts'
 
 /** Minutes after which a pending version counts as stuck. */
 const STUCK_AFTER = 10
 
-export const aliasCheck: Check = {
+export const aliasCheck: ClusterCheck = {
   name: 'aliases',
+  severity: 'warning',
   ok: 'no alias has a failed or stuck update',
   find({ aliases }) {
     const [first, ...others] = aliases.filter((alias) => aliasProblem(alias) !== undefined)

@@ -47,7 +47,7 @@ function evaluate(state: ClusterState): Result[] {
     const detail = check.detail?.(state.peers)
     if (problem === undefined) return { name, ...NO_PROBLEM, text: ok, detail }
     // A peer that does not know yet which others are online takes them for lost.
-    const isPremature = !state.isSettled && clusterChecks.includes(check)
+    const isPremature = !state.isSettled && clusterChecks.some((each) => each === check)
     if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
     return { name, detail, ...problem }
   })

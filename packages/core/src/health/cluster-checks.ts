@@ -1,7 +1,7 @@
 import type { PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { trustAdvice } from '../consensus/trust-advice.ts'
-import type { Check, ClusterState, Problem } from './interface.ts'
+import type { ClusterCheck, ClusterState, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'
 import { aliasCheck } from './alias-check.ts'
 import { policyCheck } from './policy-check.ts'
@@ -18,8 +18,9 @@ const MAX_LAG = 100
 const MAX_COUNTS = 5
 
 /** With Raft, changes need a majority of the members. */
-const quorumCheck: Check = {
+const quorumCheck: ClusterCheck = {
   name: 'quorum',
+  severity: 'critical',
   ok: 'enough peers are up to change the pinset',
   find({ peers, quorum = 0 }) {
     const unreachable = peers.filter(({ state }) => state === 'unreachable')
@@ -43,8 +44,9 @@ const quorumCheck: Check = {
   }
 }
 
-const replicas: Check = {
+const replicas: ClusterCheck = {
   name: 'replicas',
+  severity: 'critical',
   ok: 'every pin has its minimum number of replicas',
   find({ pins, peers, repinning }) {
     const { unavailable, underReplicated, uncertain } = pins
@@ -66,8 +68,9 @@ const replicas: Check = {
   }
 }
 
-const untrusted: Check = {
+const untrusted: ClusterCheck = {
   name: 'untrusted',
+  severity: 'warning',
   ok: 'no pin unexpectedly depends on untrusted peers',
   find({
     pins: {
@@ -82,8 +85,9 @@ const untrusted: Check = {
   }
 }
 
-const shards: Check = {
+const shards: ClusterCheck = {
   name: 'shards',
+  severity: 'critical',
   ok: 'every erasure-coded pin has full redundancy',
   find({ erasure, peers, rebuildsShards }) {
     if (erasure === undefined) return 'unknown'
@@ -106,8 +110,9 @@ const shards: Check = {
   }
 }
 
-const trust: Check = {
+const trust: ClusterCheck = {
   name: 'trust',
+  severity: 'warning',
   ok: 'the peers trust each other',
   find({ peers, isComplete, quorum }) {
     if (!isComplete) return 'unknown'
@@ -124,8 +129,9 @@ const trust: Check = {
   }
 }
 
-const members: Check = {
+const members: ClusterCheck = {
   name: 'peers',
+  severity: 'warning',
   ok: 'every peer is up',
   find({ peers, repinning }) {
     // Operators are told to stop a peer when its drain is complete.
@@ -156,8 +162,9 @@ const members: Check = {
   }
 }
 
-const repair: Check = {
+const repair: ClusterCheck = {
   name: 'repair',
+  severity: 'warning',
   ok: 'no repair is blocked',
   find({ repair: { failed, reasons } }) {
     if (failed === 0) return undefined
@@ -173,8 +180,9 @@ const repair: Check = {
 }
 
 /** A peer that misses announcements does not know that it lacks changes. */
-const height: Check = {
+const height: ClusterCheck = {
   name: 'height',
+  severity: 'warning',
   ok: 'all peers are up to date',
   find({ peers, isComplete }) {
     if (!isComplete) return 'unknown'
@@ -187,8 +195,9 @@ const height: Check = {
   }
 }
 
-const clock: Check = {
+const clock: ClusterCheck = {
   name: 'clock',
+  severity: 'warning',
   ok: 'no peer has clock skew',
   find({ clocks }) {
     if (clocks.size === 0) return undefined
@@ -198,8 +207,9 @@ const clock: Check = {
 }
 
 /** The Go release and this one may run side by side; different releases of either may not know all of each other. */
-const versions: Check = {
+const versions: ClusterCheck = {
   name: 'versions',
+  severity: 'warning',
   ok: 'the peers run the same release',
   find({ peers, isComplete }) {
     if (!isComplete) return 'unknown'
@@ -216,7 +226,7 @@ const versions: Check = {
 }
 
 /** Checks of the cluster as a whole that a peer can make without asking others. */
-export const clusterChecks: readonly Check[] = [
+export const clusterChecks: readonly ClusterCheck[] = [
   quorumCheck,
   writesCheck,
   replicas,
@@ -229,7 +239,7 @@ export const clusterChecks: readonly Check[] = [
 ]
 
 /** Checks that compare the peers with each other. */
-export const comparisons: readonly Check[] = [
+export const comparisons: readonly ClusterCheck[] = [
   trust,
   admissionCheck,
   privacyCheck,

@@ -1,12 +1,13 @@
 /** Checks that the peers are configured alike, and that each enforces the cluster facts. */
 import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
-import type { Check, Problem } from './interface.ts'
+import type { ClusterCheck, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 import { isGoPeer } from './open-apis.ts'
 
-export const privacyCheck: Check = {
+export const privacyCheck: ClusterCheck = {
   name: 'privacy',
+  severity: 'warning',
   ok: 'no public IPFS node exposes the content of private ones',
   find({ peers, followers, networks, facts }) {
     const up = [...peers, ...followers].filter(({ state }) => state === 'up')
@@ -26,8 +27,9 @@ export const privacyCheck: Check = {
   }
 }
 
-export const admissionCheck: Check = {
+export const admissionCheck: ClusterCheck = {
   name: 'admission',
+  severity: 'warning',
   ok: 'no uninvited peer has joined a production cluster, or could join it',
   find({ peers, followers, quorum, facts, isComplete }) {
     const [uninvited] = followers.filter(({ trust }) => trust === 'untrusted')
@@ -44,8 +46,9 @@ export const admissionCheck: Check = {
   }
 }
 
-export const settingsCheck: Check = {
+export const settingsCheck: ClusterCheck = {
   name: 'settings',
+  severity: 'warning',
   ok: 'the peers have the same replication settings',
   find({ peer: self, peers, settings, isComplete }) {
     if (!isComplete) return 'unknown'

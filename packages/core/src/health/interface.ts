@@ -86,6 +86,12 @@ export interface Check {
   find(state: ClusterState): Problem | 'unknown' | undefined
 }
 
+/** A check of the cluster as a whole. */
+export interface ClusterCheck extends Check {
+  /** The worst state that `find` returns. */
+  readonly severity: Problem['state']
+}
+
 /** A check that each peer makes of itself. */
 export interface PeerCheck extends Omit<Check, 'find'> {
   readonly severity: Problem['state'] | ((peers: readonly PeerOverview[]) => Problem['state'])

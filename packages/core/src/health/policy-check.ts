@@ -1,9 +1,10 @@
 import { quote } from '@ipfs-cluster/api'
-import type { Check } from './interface.ts'
+import type { ClusterCheck } from './interface.ts'
 import { counted } from './names.ts'
 
-export const policyCheck: Check = {
+export const policyCheck: ClusterCheck = {
   name: 'policies',
+  severity: 'warning',
   ok: 'every pin complies with its placement policy',
   find({ policies: report }) {
     const { policies, unknown } = report

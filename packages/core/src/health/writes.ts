@@ -6,7 +6,7 @@ import type { Policies } from '../allocation/policies/index.ts'
 import type { Exclusion } from '../members/trust/exclusion.ts'
 import type { ClusterAdder } from '../operations/add/cluster-adder.ts'
 import { withPolicyName } from '../state/index.ts'
-import type { Check, WriteFailure } from './interface.ts'
+import type { ClusterCheck, WriteFailure } from './interface.ts'
 
 /** Maximum number of failures in the text of the check. */
 const MAX_NAMED = 3
@@ -45,8 +45,9 @@ export async function findWriteFailures(
   return failures
 }
 
-export const writesCheck: Check = {
+export const writesCheck: ClusterCheck = {
   name: 'writes',
+  severity: 'critical',
   ok: 'the cluster can allocate new pins',
   find({ writeFailures: failures }) {
     if (failures.length === 0) return undefined
