@@ -15,6 +15,7 @@ import { errorsPage } from './lib/errors-page.ts'
 import { brokenLinks } from './lib/docs/links.ts'
 import { retiredPhrases } from './lib/docs/retired-phrases.ts'
 import { HOME, unlistedPages } from './lib/docs/site.ts'
+import { healthChecksPage } from './lib/health-checks-page.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { performanceChart, performancePage } from './lib/performance-page.ts'
 import { root } from './lib/project.ts'
@@ -22,6 +23,7 @@ import { schemaDescriptions } from './lib/schema-descriptions.ts'
 
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/errors.md': errorsPage,
+  'docs/reference/health-checks.md': healthChecksPage,
   'docs/performance.md': performancePage,
   'docs/images/performance.svg': performanceChart,
   'docs/reference/configuration.md': configurationPage,
