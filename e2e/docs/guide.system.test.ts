@@ -94,7 +94,7 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/snapshots': {
-    'Write the script': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today'),
+    'Add content on a schedule with cron': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today'),
     'Set up the workstations': async () => {
       for (const [machine, user] of Object.entries({ node4: 'bob', node5: 'carol' })) {
         await install(machine)
@@ -104,10 +104,10 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     },
     'Import a directory': () =>
       machines.run('node1', 'mkdir -p /srv/home/bob/notes; echo Buy milk > /srv/home/bob/notes/todo.txt'),
-    'Leave the cluster': checkPrivacy
+    'Remove a workstation': checkPrivacy
   },
   'how-to/users': {
-    'Register the service in Kubo': () =>
+    'Use the cluster as a pinning service': () =>
       machines.run('node3', `ln -sf ${pathOf('kubo')} /usr/local/bin/ipfs; ipfs init -p test`)
   },
   'how-to/erasure-coding': {

@@ -14,7 +14,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
     DEPLOYMENT_GUIDE,
     ...howTo('pin-content', 'deploy-site', 'snapshots', 'users', 'erasure-coding', 'gateway')
   ],
-  placement: [DEPLOYMENT_GUIDE, ...howTo('import-pins', 'collaborative-cluster', 'placement-policies', 'embedding')],
+  placement: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'import-pins', 'placement-policies', 'embedding')],
 
   // A guide that leaves a machine broken comes last.
   operations: [DEPLOYMENT_GUIDE, ...howTo('peers', 'capacity', 'monitoring', 'troubleshoot')],
