@@ -12,7 +12,7 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   'first steps': ['get-started/one-machine', 'get-started/install'],
   content: [
     DEPLOYMENT_GUIDE,
-    ...howTo('pin-content', 'deploy-site', 'snapshots', 'users', 'erasure-coding', 'gateway')
+    ...howTo('pin-content', 'deploy-site', 'snapshots', 'erasure-coding', 'gateway', 'users')
   ],
   placement: [DEPLOYMENT_GUIDE, ...howTo('collaborative-cluster', 'import-pins', 'placement-policies', 'embedding')],
 
