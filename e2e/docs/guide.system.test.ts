@@ -148,8 +148,8 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 
   // The guides about operations.
   'how-to/peers': {
-    'Invite the peer': () => install('node4'),
-    'Identify the failed peer': () => machines.destroy('node2'),
+    'Add a peer': () => install('node4'),
+    'Remove the failed peer': () => machines.destroy('node2'),
     'Add the new machine': () => install('node2')
   },
   'how-to/backup': {
@@ -169,16 +169,21 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Restore the content': () => machines.run('node1', 'export CLUSTER_TOKEN=$(cat ops.token)')
   },
   'how-to/secure': {
-    'Verify the connection': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt'),
+    'Connect from another machine': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt'),
     'Save a context': () => copy('ops.token', 'ops.token'),
-    'Configure nginx': () => machines.run('node2', PROXY_HOST),
+    'Serve the REST API through a reverse proxy': () => machines.run('node2', PROXY_HOST),
     'Install the key': () => copy('swarm.key', 'swarm.key')
   },
   'how-to/networks': { 'Create the parent peers': () => deployAlone('node4') },
   'how-to/raft': {
-    'Create the first peer': () => Promise.all(NODES.map(install)),
+    'Deploy a Raft cluster': () => Promise.all(NODES.map(install)),
     'Verify the cluster': () => followSections(DEPLOYMENT_GUIDE, SETUP.slice(1)),
     'Choose the most up-to-date survivor': async () => {
+      // The guide refers to these steps, which otherwise run only with CRDT.
+      await machines.destroy('node2')
+      await followSections('how-to/peers', ['Remove the failed peer'])
+      await install('node2')
+      await followSections('how-to/peers', ['Add the new machine', 'Verify the replicas'])
       await checkHealth()
       await Promise.all(['node2', 'node3'].map((name) => machines.destroy(name)))
     }
