@@ -49,11 +49,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           load: async () => (await import('./commands/peers/cordon.ts')).PeersCordonCommand
         },
         {
-          name: 'uncordon',
-          isAddition: true,
-          load: async () => (await import('./commands/peers/uncordon.ts')).PeersUncordonCommand
-        },
-        {
           name: 'release',
           isAddition: true,
           load: async () => (await import('./commands/peers/release.ts')).PeersReleaseCommand
@@ -90,7 +85,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     { name: 'add', load: async () => (await import('./commands/add.ts')).AddCommand },
     {
       name: 'get',
-      hiddenAliases: ['ecget'],
       isAddition: true,
       load: async () => (await import('./commands/get.ts')).GetCommand
     },
@@ -100,7 +94,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       summary: 'Manage encryption keys',
       commands: [
-        { name: 'new', isAddition: true, load: async () => (await import('./commands/key/new.ts')).KeyNewCommand },
+        { name: 'add', isAddition: true, load: async () => (await import('./commands/key/add.ts')).KeyAddCommand },
         { name: 'show', isAddition: true, load: async () => (await import('./commands/key/show.ts')).KeyShowCommand },
         {
           name: 'publish',
@@ -230,7 +224,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       commands: [
         { name: 'set', isAddition: true, load: async () => (await import('./commands/alias/set.ts')).AliasSetCommand },
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/alias/ls.ts')).AliasLsCommand },
-        { name: 'log', isAddition: true, load: async () => (await import('./commands/alias/log.ts')).AliasLogCommand },
+        {
+          name: 'show',
+          isAddition: true,
+          load: async () => (await import('./commands/alias/show.ts')).AliasShowCommand
+        },
         {
           name: 'rollback',
           isAddition: true,
@@ -241,11 +239,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           isAddition: true,
           load: async () => (await import('./commands/alias/share.ts')).AliasShareCommand
         },
-        {
-          name: 'unshare',
-          isAddition: true,
-          load: async () => (await import('./commands/alias/unshare.ts')).AliasUnshareCommand
-        },
         { name: 'rm', isAddition: true, load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand }
       ]
     },
@@ -255,30 +248,34 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       summary: 'Manage placement policies',
       commands: [
         {
+          name: 'add',
+          isAddition: true,
+          load: async () => (await import('./commands/policy/add.ts')).PolicyAddCommand
+        },
+        {
           name: 'set',
           isAddition: true,
           load: async () => (await import('./commands/policy/set.ts')).PolicySetCommand
         },
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/policy/ls.ts')).PolicyLsCommand },
         {
-          name: 'get',
+          name: 'show',
           isAddition: true,
-          load: async () => (await import('./commands/policy/get.ts')).PolicyGetCommand
+          load: async () => (await import('./commands/policy/show.ts')).PolicyShowCommand
         },
-        { name: 'rm', isAddition: true, load: async () => (await import('./commands/policy/rm.ts')).PolicyRmCommand },
-        {
-          name: 'default',
-          isAddition: true,
-          load: async () => (await import('./commands/policy/default.ts')).PolicyDefaultCommand
-        }
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/policy/rm.ts')).PolicyRmCommand }
       ]
     },
-    { name: 'deny', isAddition: true, load: async () => (await import('./commands/deny.ts')).DenyCommand },
     {
       name: 'denylist',
       isAddition: true,
-      summary: 'List, remove and export denied CIDs',
+      summary: 'Refuse to pin and to serve content',
       commands: [
+        {
+          name: 'add',
+          isAddition: true,
+          load: async () => (await import('./commands/denylist/add.ts')).DenylistAddCommand
+        },
         {
           name: 'ls',
           isAddition: true,
@@ -307,12 +304,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       summary: 'Manage erasure-coded content',
       commands: [
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/ec/ls.ts')).EcLsCommand },
-        {
-          name: 'status',
-          isAddition: true,
-          load: async () => (await import('./commands/ec/status.ts')).EcStatusCommand
-        },
-        { name: 'check', isAddition: true, load: async () => (await import('./commands/ec/check.ts')).EcCheckCommand },
+        { name: 'show', isAddition: true, load: async () => (await import('./commands/ec/show.ts')).EcShowCommand },
         {
           name: 'repair',
           isAddition: true,
@@ -324,11 +316,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           load: async () => (await import('./commands/ec/convert.ts')).EcConvertCommand
         }
       ]
-    },
-    {
-      name: 'ecrecovery',
-      isAddition: true,
-      load: async () => (await import('./commands/ecrecovery.ts')).EcRecoveryCommand
     },
     {
       name: 'state',
@@ -372,9 +359,9 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       summary: 'Back up and restore the pinset, users, aliases and policies',
       commands: [
         {
-          name: 'create',
+          name: 'export',
           isAddition: true,
-          load: async () => (await import('./commands/backup/create.ts')).BackupCreateCommand
+          load: async () => (await import('./commands/backup/export.ts')).BackupExportCommand
         },
         {
           name: 'restore',
@@ -390,13 +377,9 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       commands: [
         { name: 'add', isAddition: true, load: async () => (await import('./commands/user/add.ts')).UserAddCommand },
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/user/ls.ts')).UserLsCommand },
+        { name: 'show', isAddition: true, load: async () => (await import('./commands/user/show.ts')).UserShowCommand },
         { name: 'set', isAddition: true, load: async () => (await import('./commands/user/set.ts')).UserSetCommand },
-        { name: 'rm', isAddition: true, load: async () => (await import('./commands/user/rm.ts')).UserRmCommand },
-        {
-          name: 'requests',
-          isAddition: true,
-          load: async () => (await import('./commands/user/requests.ts')).UserRequestsCommand
-        }
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/user/rm.ts')).UserRmCommand }
       ]
     },
     {
@@ -404,17 +387,9 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       summary: 'Manage access tokens',
       commands: [
-        {
-          name: 'create',
-          isAddition: true,
-          load: async () => (await import('./commands/token/create.ts')).TokenCreateCommand
-        },
+        { name: 'add', isAddition: true, load: async () => (await import('./commands/token/add.ts')).TokenAddCommand },
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/token/ls.ts')).TokenLsCommand },
-        {
-          name: 'revoke',
-          isAddition: true,
-          load: async () => (await import('./commands/token/revoke.ts')).TokenRevokeCommand
-        }
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/token/rm.ts')).TokenRmCommand }
       ]
     },
     { name: 'whoami', isAddition: true, load: async () => (await import('./commands/whoami.ts')).WhoamiCommand },
@@ -436,6 +411,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       summary: 'Save how to reach each of your clusters',
       commands: [
+        {
+          name: 'add',
+          isAddition: true,
+          load: async () => (await import('./commands/context/add.ts')).ContextAddCommand
+        },
         {
           name: 'set',
           isAddition: true,
@@ -460,16 +440,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           isAddition: true,
           load: async () => (await import('./commands/config/set.ts')).ConfigSetCommand
         },
-        {
-          name: 'get',
-          isAddition: true,
-          load: async () => (await import('./commands/config/get.ts')).ConfigGetCommand
-        },
-        {
-          name: 'unset',
-          isAddition: true,
-          load: async () => (await import('./commands/config/unset.ts')).ConfigUnsetCommand
-        },
+        { name: 'rm', isAddition: true, load: async () => (await import('./commands/config/rm.ts')).ConfigRmCommand },
         { name: 'ls', isAddition: true, load: async () => (await import('./commands/config/ls.ts')).ConfigLsCommand }
       ]
     },
@@ -478,7 +449,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       isAddition: true,
       load: async () => (await import('./commands/settings.ts')).SettingsCommand
     },
-    { name: 'bench', isAddition: true, load: async () => (await import('./commands/bench.ts')).BenchCommand },
     {
       name: 'completion',
       isAddition: true,

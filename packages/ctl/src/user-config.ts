@@ -50,17 +50,11 @@ async function withFile<T>(context: CommandContext<Globals>, use: (path: string)
  * @throws ExitError if there is no such option
  */
 export function optionName(word: string): keyof Globals {
-  const name = findOption(word)
-  if (name !== undefined) return name
+  const found = Object.entries(globals).find(([key, { char, aliases = [] }]) => [key, char, ...aliases].includes(word))
+  if (found !== undefined) return found[0] as keyof Globals
   throw new ExitError(
     `error : unknown option ${JSON.stringify(word)}. Valid options: ${Object.keys(globals).join(', ')}`
   )
-}
-
-/** Like {@link optionName}, but returns undefined if there is no such option. */
-export function findOption(word: string): keyof Globals | undefined {
-  const found = Object.entries(globals).find(([key, { char, aliases = [] }]) => [key, char, ...aliases].includes(word))
-  return found?.[0] as keyof Globals | undefined
 }
 
 /**

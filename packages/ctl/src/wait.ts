@@ -122,6 +122,22 @@ async function statusUnlessBusy(client: ClusterClient, cid: CID, isLast: boolean
   }
 }
 
+/**
+ * Returns a function that sleeps between two polls, and throws an ExitError once the time is up.
+ *
+ * @param interval - milliseconds
+ * @param timeout - milliseconds from now; 0: none
+ * @param subject - operation that continues without the command
+ */
+export function pauses(interval: number, timeout: number, subject: string): () => Promise<void> {
+  const deadline = performance.now() + (timeout > 0 ? timeout : Infinity)
+  return async () => {
+    const left = deadline - performance.now()
+    if (left <= 0) throw new ExitError(`error : --wait-timeout has passed, but ${subject} continues`, EXIT.timedOut)
+    await sleep(Math.min(interval, left))
+  }
+}
+
 const DRAIN_POLL_INTERVAL = 1000
 
 /** Milliseconds without a moved pin after which the pins that block a drain are named. */
@@ -129,6 +145,8 @@ const DRAIN_STALL_TIME = 10_000
 
 /** Output for the progress of a drain. */
 export interface DrainWatch {
+  /** Time limit in milliseconds; 0: none. */
+  readonly timeout: number
   readonly line: LiveLine
   readonly text: (progress: DrainProgressInfo) => string
   /** Called once with each reason for a delay. */
@@ -139,9 +157,10 @@ export interface DrainWatch {
 export async function waitForDrain(
   client: ClusterClient,
   peer: PeerId,
-  { line, text, onDelay }: DrainWatch
+  { timeout, line, text, onDelay }: DrainWatch
 ): Promise<DrainProgressInfo> {
   const reported = new Set<string>()
+  const pause = pauses(DRAIN_POLL_INTERVAL, timeout, 'the drain')
   let last = { left: Infinity, at: 0 }
   try {
     for (;;) {
@@ -161,7 +180,7 @@ export async function waitForDrain(
         reported.add(cidToText(cid))
       }
       line.show(() => text(progress))
-      await sleep(DRAIN_POLL_INTERVAL)
+      await pause()
     }
   } finally {
     line.clear()

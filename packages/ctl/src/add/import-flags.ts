@@ -10,7 +10,7 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 
 const DEFAULT_HASH = 'sha2-256'
 
-/** Flags that determine CIDs, named as in `ipfs add`. */
+/** Flags that determine CIDs, named as in `ipfs add`, whose `--mode` is `--file-mode`. */
 export const importFlags = {
   chunker: string({
     char: 's',
@@ -49,7 +49,7 @@ export const importFlags = {
   'empty-dirs': bool({ default: DEFAULTS.emptyDirs, summary: 'include empty directories' }),
   'preserve-mode': bool({ summary: 'store the permissions of each entry. Disables raw leaves' }),
   'preserve-mtime': bool({ summary: 'store the modification time of each entry. Disables raw leaves' }),
-  mode: int({ summary: 'permissions to store for all entries, such as 0644. Disables raw leaves' }),
+  'file-mode': int({ summary: 'permissions to store for all entries, such as 0644. Disables raw leaves' }),
   mtime: int({ summary: 'modification time to store for all entries, in Unix seconds. Disables raw leaves' }),
   'mtime-nsecs': int({ summary: 'nanoseconds to add to --mtime' })
 }
@@ -75,7 +75,7 @@ export function readImportFlags(flags: Values, given: ReadonlySet<string>): Part
     emptyDirs: values['empty-dirs'],
     preserveMode: values['preserve-mode'],
     preserveMtime: values['preserve-mtime'],
-    fileMode: values.mode,
+    fileMode: values['file-mode'],
     mtime: values.mtime,
     mtimeNsecs: values['mtime-nsecs']
   }

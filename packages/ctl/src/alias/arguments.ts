@@ -1,7 +1,7 @@
 import { ALIAS_NAME, DEFAULT_KEEP } from '@ipfs-cluster/api'
 import type { NewAliasVersion } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, int, string } from '@ipfs-cluster/cli-kit'
-import { waitTimeoutFlag } from '../arguments/flags.ts'
+import { arg, ExitError, int, string } from '@ipfs-cluster/cli-kit'
+import { waitFlags } from '../arguments/flags.ts'
 import { readCid } from '../arguments/parse.ts'
 
 export const aliasArg = arg({ required: true, description: 'name of the alias, or USER:NAME for the alias of a user' })
@@ -13,12 +13,7 @@ export const keepFlag = int({
 
 export const ifFlag = string({ summary: 'fail unless the alias points to this CID, and no other content is pending' })
 
-export const memberFlag = string({ summary: 'name of the other user' })
-
-export const waitFlags = {
-  wait: bool({ summary: 'wait until the alias has switched' }),
-  'wait-timeout': waitTimeoutFlag
-}
+export const switchFlags = waitFlags('the alias has switched')
 
 /** A name such as `..` would change the path of the request. @throws ExitError if the name is missing or invalid */
 export function readAliasName(text = ''): string {
@@ -38,10 +33,4 @@ export function readVersionFlags(
     keep: given.has('keep') ? flags.keep : undefined,
     ifCid: given.has('if') ? readCid(flags.if, 'parsing --if') : undefined
   }
-}
-
-/** @throws ExitError if `--with` is missing */
-export function readMember(user: string): string {
-  if (/^\w/.test(user)) return user
-  throw new ExitError('error : specify the other user with --with')
 }

@@ -1,5 +1,6 @@
 import { REPLICATION_STATES } from '@ipfs-cluster/api'
-import { arg, bool, duration, int, string, strings } from '@ipfs-cluster/cli-kit'
+import { arg, bool, duration, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
+import type { GoFlag } from '@ipfs-cluster/cli-kit'
 
 /** Flags that several commands share. */
 
@@ -15,15 +16,17 @@ export const localFlag = bool({ summary: 'limit the operation to the contacted p
 
 export const nameFlag = string({ char: 'n', summary: 'name of the pin' })
 
-export const replicationMinFlag = int({
-  aliases: ['rmin'],
-  summary: 'minimum number of replicas (-1 for every peer, 0 for the cluster default)'
-})
-
-export const replicationMaxFlag = int({
-  aliases: ['rmax'],
-  summary: 'maximum number of replicas (-1 for every peer, 0 for the cluster default)'
-})
+export const replicationFlags = {
+  replication: int({ char: 'r', summary: 'exact number of replicas. Sets both --rmin and --rmax' }),
+  'replication-min': int({
+    aliases: ['rmin'],
+    summary: 'minimum number of replicas (-1 for every peer, 0 for the cluster default)'
+  }),
+  'replication-max': int({
+    aliases: ['rmax'],
+    summary: 'maximum number of replicas (-1 for every peer, 0 for the cluster default)'
+  })
+}
 
 export const allocationsFlag = string({
   aliases: ['allocs'],
@@ -35,15 +38,15 @@ export const expireInFlag = string({ summary: 'duration until the pin expires, s
 
 export const metadataFlag = strings({ summary: 'metadata of the pin as key=value (repeatable)' })
 
-export const waitTimeoutFlag = duration({
+const waitTimeoutFlag = duration({
   aliases: ['wt'],
   summary: 'timeout for --wait, such as 30s (0s for no timeout)'
 })
 
-export const replicationFlag = int({
-  char: 'r',
-  summary: 'exact number of replicas. Sets both --replication-min and --replication-max'
-})
+/** @param goal - completes "wait until" */
+export function waitFlags(goal: string): { wait: GoFlag<boolean>; 'wait-timeout': GoFlag<number> } {
+  return { wait: bool({ char: 'w', summary: `wait until ${goal}` }), 'wait-timeout': waitTimeoutFlag }
+}
 
 /** Flags that select pins for a list. */
 export const selectionFlags = {
@@ -52,7 +55,7 @@ export const selectionFlags = {
     default: 'exact',
     summary: 'how to match --name: exact or partial. Use iexact or ipartial to ignore case'
   }),
-  meta: strings({ summary: 'list only pins with this key=value in their metadata (repeatable)' }),
+  metadata: strings({ summary: 'list only pins with this key=value in their metadata (repeatable)' }),
   replicas: string({
     choices: REPLICATION_STATES,
     summary: `filter by replication state (comma-separated): ${REPLICATION_STATES.join(', ')}`
@@ -81,3 +84,9 @@ export const keyFileFlag = string({
   env: 'CLUSTER_KEY_FILE',
   summary: 'file with your private keys, instead of the default file of "key new"'
 })
+
+/** @throws ExitError if a flag is on the command line together with one of the others, which would be ignored */
+export function refuseTogether(given: ReadonlySet<string>, flag: string, others: readonly string[]): void {
+  const other = given.has(flag) ? others.find((name) => given.has(name)) : undefined
+  if (other !== undefined) throw new ExitError(`error : --${flag} cannot be combined with --${other}`)
+}

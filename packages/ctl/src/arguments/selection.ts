@@ -37,7 +37,7 @@ export async function* selectItems<T>(
   const match = MATCHES.find((word) => word === values.match)
   if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
   if (limit < 0) throw new ExitError('error : --limit must not be negative')
-  const metadata = readMetadata(values.meta)
+  const metadata = readMetadata(values.metadata)
   const replicas = readReplicas(values.replicas)
   if (!isSelecting(values)) {
     yield* all()
@@ -66,8 +66,8 @@ export async function* selectItems<T>(
   } while (cursor !== undefined && left > 0)
 }
 
-function isSelecting({ name, meta, replicas, peer, owner, limit, newest }: SelectionValues): boolean {
-  return [name, replicas, peer, owner].some((text) => text !== '') || meta.length > 0 || newest || limit !== 0
+function isSelecting({ name, metadata, replicas, peer, owner, limit, newest }: SelectionValues): boolean {
+  return [name, replicas, peer, owner].some((text) => text !== '') || metadata.length > 0 || newest || limit !== 0
 }
 
 function readReplicas(text: string): ReplicationState[] {

@@ -10,7 +10,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId, WhoAmI } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
-import type { FlagValues } from '@ipfs-cluster/cli-kit'
+import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { plainSource } from '../add/entries.ts'
 import { ignoreRules } from '../add/ignore.ts'
@@ -32,9 +32,8 @@ import {
   keyFileFlag,
   metadataFlag,
   nameFlag,
-  replicationMaxFlag,
-  replicationMinFlag,
-  waitTimeoutFlag
+  replicationFlags,
+  waitFlags
 } from '../arguments/flags.ts'
 import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
 import { findPeers } from '../arguments/peer-argument.ts'
@@ -42,6 +41,13 @@ import { policyFlag, withPolicy } from '../arguments/policy.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { waitFor } from '../wait.ts'
 import { hasManifest } from '../encryption/format.ts'
+
+/** In this command of the Go release, -r and -w have other meanings. */
+function withoutLetter<T>(flag: GoFlag<T>): GoFlag<T> {
+  return { ...flag, char: undefined }
+}
+
+const waiting = waitFlags('the content has its minimum number of replicas')
 
 const flags = {
   recursive: bool({ char: 'r', summary: 'add directories recursively' }),
@@ -56,8 +62,8 @@ const flags = {
   alias: string({ summary: 'make the content a new version of this alias' }),
   keep: keepFlag,
   if: ifFlag,
-  'replication-min': replicationMinFlag,
-  'replication-max': replicationMaxFlag,
+  ...replicationFlags,
+  replication: withoutLetter(replicationFlags.replication),
   policy: policyFlag,
   redundancy: string({
     default: 'none',
@@ -86,8 +92,8 @@ const flags = {
   metadata: metadataFlag,
   allocations: allocationsFlag,
   'no-pin': bool({ summary: 'store the content without pinning it' }),
-  wait: bool({ summary: 'wait until the content has its minimum number of replicas' }),
-  'wait-timeout': waitTimeoutFlag,
+  ...waiting,
+  wait: withoutLetter(waiting.wait),
   'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
   format: string({
     default: 'unixfs',
@@ -225,8 +231,8 @@ metadata of the pin are not encrypted.
   #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
     const params: AddParams = {
       ...defaultAddParams(),
-      replicationFactorMin: values['replication-min'],
-      replicationFactorMax: values['replication-max'],
+      replicationFactorMin: values.replication || values['replication-min'],
+      replicationFactorMax: values.replication || values['replication-max'],
       expireAt: readExpiry(values['expire-in']),
       metadata: readMetadata(values.metadata),
       name: values.name,
@@ -356,6 +362,6 @@ async function waitUntilPinned(
   const pin = await client.allocation(cid).catch(() => undefined)
   // The shards of a sharded item are pinned already.
   if (pin?.type === 'meta-pin') return
-  const limit = pin?.replicationFactorMin ?? flags['replication-min']
+  const limit = pin?.replicationFactorMin ?? (flags.replication || flags['replication-min'])
   await waitFor(client, cid, { target: 'pinned', pin, limit, timeout: flags['wait-timeout'], line })
 }

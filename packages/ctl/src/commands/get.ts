@@ -22,7 +22,7 @@ const PRIVATE_FILE = 0o600
 
 const flags = {
   output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
-  archive: bool({ char: 'a', summary: 'write a TAR archive. Implies --no-decrypt' }),
+  tar: bool({ summary: 'write a TAR archive. Implies --no-decrypt' }),
   'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' }),
   'key-file': keyFileFlag
 }
@@ -57,7 +57,7 @@ with --archive. With "--output -", check the exit status, because standard
 output may be incomplete.
 
 For erasure-coded content, the peer reconstructs missing shards during the
-download. "ecget" is an alias for this command.
+download.
 `
   static override usage = '<CID>[/path]'
   static override flags = flags
@@ -89,7 +89,7 @@ download. "ecget" is an alias for this command.
     const line = new LiveLine(this.context.stderr)
     const track = progressTracker(name, line)
     try {
-      if (flags.archive)
+      if (flags.tar)
         return await this.#write(flags.output, `${name}.tar`, track(client.contentArchive(path, { signal })))
       const location = await locate(client, path, { decrypts: !flags['no-decrypt'], signal })
       if (location.isEncrypted) {
@@ -145,7 +145,7 @@ download. "ecget" is an alias for this command.
     if (type !== 'directory' && type !== 'symlink')
       throw new ExitError(`error : ${name} is not a file, directory or symbolic link`)
     if (output === STDOUT)
-      throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --archive.`)
+      throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --tar.`)
     if (type === 'symlink') await saveLink(output, name, linkname)
     else await unpackDirectory(await prepareTarget(output, name, true), archive)
   }

@@ -32,7 +32,7 @@ export class SavedContexts {
     const context = (await this.all()).get(name)
     if (context !== undefined) return context
     throw new ExitError(`error : there is no context ${JSON.stringify(name)}`, 1, {
-      hints: ['To list the contexts, run "ipfs-cluster-ctl context ls".']
+      hints: ['To list the contexts, run "ipfs-cluster-ctl context ls". To create one, use "context add".']
     })
   }
 

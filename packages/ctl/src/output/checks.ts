@@ -1,26 +1,28 @@
 import { HealthCheck } from '@ipfs-cluster/api'
-import type { Printer } from './printer.ts'
+import type { Details, Printer } from './printer.ts'
 import { countOf, shortTime } from './text/humanize.ts'
 import type { Tone } from './text/paint.ts'
 
 /** Tones by the state of a health check. */
 export const SEVERITY_TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }
 
-/** Prints a summary, and then each check with its problem and its fix. */
-export const checksPrinter: Printer<readonly HealthCheck[]> = {
-  json: (checks) => checks.map((check) => HealthCheck.toJSON(check)),
-  view: (checks) => [
-    summaryOf(checks),
-    '',
-    {
-      head: ['STATE', 'CHECK', 'DETAILS'],
-      details: checks.map(({ name, state, text, advice, since }) => [
+/** Prints a summary, and then each problem with its fix. @param withPassing - also lists the checks that pass */
+export function checksPrinter(withPassing: boolean): Printer<readonly HealthCheck[]> {
+  const listed = (checks: readonly HealthCheck[]) => checks.filter(({ state }) => withPassing || state !== 'ok')
+  return {
+    json: (checks) => listed(checks).map((check) => HealthCheck.toJSON(check)),
+    view(checks) {
+      const details: Details['details'] = listed(checks).map(({ name, state, text, advice, since }) => [
         [{ text: state, tone: SEVERITY_TONES[state] }, name],
         since.isZero ? text : `${text} (since ${shortTime(since)})`,
         advice && `Fix: ${advice}`
       ])
+      return [
+        summaryOf(checks),
+        ...(details.length === 0 ? [] : ['', { head: ['STATE', 'CHECK', 'DETAILS'], details }])
+      ]
     }
-  ]
+  }
 }
 
 /** One line for monitoring programs, which show only the first. */

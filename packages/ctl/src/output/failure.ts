@@ -13,35 +13,30 @@ export interface FailureReport {
 }
 
 /**
- * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). Scripts parse the block on standard
- * output; hints go to standard error.
+ * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). The formats of the Go release have a
+ * block on standard output, which scripts parse. Tables have a line on standard error, like all other errors.
  *
  * @returns undefined for other errors
  */
 export function reportFailure(error: unknown, encoding: Encoding): FailureReport | undefined {
-  if (error instanceof ApiError) {
-    const hint = hintFor(error)
-    const stderr = plainLine(error) + (hint === undefined ? '' : `hint: ${escapeControls(hint)}\n`)
-    return { stdout: errorBlock(error.status, error.message, encoding), stderr, status: EXIT.refused }
+  if (!(error instanceof ClusterError)) return undefined
+  const block = (code: number, hint: string | undefined, status: number): FailureReport => {
+    const reason = plainReason(error.message)
+    if (encoding === 'table' || encoding === 'wide') return { stdout: '', stderr: lines(reason, hint), status }
+    // The block has the URL of the request, which hides the reason.
+    const stderr = lines(reason === error.message ? undefined : reason, hint)
+    return { stdout: errorBlock(code, error.message, encoding), stderr, status }
   }
-  if (!(error instanceof TransportError)) return reportLocal(error)
-  if (error.answered) {
-    const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
-    const hint = error.advice === undefined ? '' : `hint: ${escapeControls(error.advice)}\n`
-    return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n${hint}`, status }
-  }
-  const hint = `hint: ${escapeControls(error.next)}\n`
-  if (encoding === 'table' || encoding === 'wide') {
-    return { stdout: '', stderr: `error: ${escapeControls(plainReason(error.message))}\n${hint}`, status: EXIT.failed }
-  }
-  const stderr = plainLine(error) + hint
-  return { stdout: errorBlock(0, error.message, encoding), stderr, status: EXIT.failed }
+  if (error instanceof ApiError) return block(error.status, hintFor(error), EXIT.refused)
+  if (!(error instanceof TransportError)) return { stdout: '', stderr: lines(error.message), status: EXIT.failed }
+  if (!error.answered) return block(0, error.next, EXIT.failed)
+  const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
+  return { stdout: '', stderr: lines(error.message, error.advice), status }
 }
 
-/** Plain reason of an error whose message has the URL of a request. */
-function plainLine({ message }: ClusterError): string {
-  const reason = plainReason(message)
-  return reason === message ? '' : `error : ${escapeControls(reason)}\n`
+function lines(reason: string | undefined, hint?: string): string {
+  const first = reason === undefined ? '' : `error : ${escapeControls(reason.trimEnd())}\n`
+  return hint === undefined ? first : `${first}hint: ${escapeControls(hint)}\n`
 }
 
 /** Error codes by message, as the REST API does not send codes. */
@@ -72,11 +67,6 @@ function hintFor(error: ApiError): string | undefined {
   if (error.status === 401) return error.next
   const known = CODES_BY_MESSAGE.find(([message]) => message.test(error.message))
   return known === undefined ? error.advice : ERRORS[known[1]].next
-}
-
-function reportLocal(error: unknown): FailureReport | undefined {
-  if (!(error instanceof ClusterError)) return undefined
-  return { stdout: '', stderr: `error : ${escapeControls(error.message)}\n`, status: EXIT.failed }
 }
 
 function errorBlock(code: number, message: string, encoding: Encoding): string {

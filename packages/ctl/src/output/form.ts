@@ -35,7 +35,7 @@ export function textForm(paint: Paint = PLAIN): Form {
 
 /** JSON documents, or a list for the values of a single response. */
 export const jsonForm: Form = {
-  one: (printer, value) => formatJson(printer.json(value)),
+  one: (printer, value) => [printer.json(value)].flat().map(formatJson).join(''),
   list: (printer, values) => formatJson(values.map((value) => printer.json(value))),
   flush: () => '',
   end: () => ''

@@ -34,7 +34,7 @@ export class Output {
   }
 
   /** Prints a stream of values: in JSON, a document for each. */
-  async printEach<T>(printer: Printer<T>, values: AsyncIterable<T>): Promise<void> {
+  async printEach<T>(printer: Printer<T>, values: AsyncIterable<T> | Iterable<T>): Promise<void> {
     let isEmpty = true
     for await (const value of values) {
       this.print(printer, value)
@@ -51,7 +51,7 @@ export class Output {
     }
   }
 
-  /** Prints the values of a single response: in JSON, a list. */
+  /** Prints the values of a single response: in JSON, an array. Only for the commands of the Go release that do so. */
   printAll<T>(printer: Printer<T>, values: readonly T[]): void {
     this.#write(this.#form.list(printer, values))
   }

@@ -1,4 +1,4 @@
-import { DefaultPolicy, formatGoDuration, Policy, PolicyInfo } from '@ipfs-cluster/api'
+import { formatGoDuration, Policy, PolicyInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import type { Block, Columns, Details, Printer } from './printer.ts'
 import { blockedSummary, storageTable } from './rebalance.ts'
@@ -39,30 +39,26 @@ export const policyInfoPrinter: Printer<PolicyInfo> = {
   }
 }
 
-/** Prints the default policy, if there is one. */
-export const defaultPolicyPrinter: Printer<PolicyInfo | undefined> = {
-  json: (info) => DefaultPolicy.toJSON({ name: info?.policy.name ?? '' }),
-  view: (info) =>
-    info === undefined
-      ? ['There is no default policy. The replication factors in service.json apply.']
-      : [`The default policy is "${info.policy.name}".`, labeled({ Problems: info.problems })]
-}
-
 /** Prints the result of setting a policy, or of a dry run. @param previous - undefined for a new policy */
-export function policyChangePrinter(previous: Policy | undefined, nameOf: NameOf): Printer<PolicyInfo> {
+export function policyChangePrinter(
+  previous: Pick<PolicyInfo, 'policy' | 'isDefault'> | undefined,
+  nameOf: NameOf
+): Printer<PolicyInfo> {
   return {
     json: PolicyInfo.toJSON,
     view(info) {
       const { policy, peers, usage, problems, warnings, plan } = info
-      const before = settingsOf(previous ?? policy)
-      const settings = settingsOf(policy)
+      const [before = {}, settings = {}] = [previous ?? info, info].map((each): Record<string, string> => ({
+        ...settingsOf(each.policy),
+        Default: each.isDefault ? 'yes' : ''
+      }))
       const changed = Object.keys(settings).filter((label) => settings[label] !== before[label])
       for (const label of changed)
         settings[label] = `${settings[label] || 'not set'} (was: ${before[label] || 'not set'})`
       const change = changed.length > 0 ? 'changed' : 'left unchanged'
       const subject =
         plan === undefined ? `The policy "${policy.name}" was` : `Dry run: the policy "${policy.name}" would be`
-      const converts = previous !== undefined && previous.redundancy !== policy.redundancy && usage?.pins !== 0
+      const converts = previous !== undefined && previous.policy.redundancy !== policy.redundancy && usage?.pins !== 0
       return [
         `${subject} ${previous === undefined ? 'created' : change}.`,
         '',

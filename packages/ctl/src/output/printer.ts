@@ -8,6 +8,7 @@ export interface Printer<T> {
    * equal its output unless the paint adds colors.
    */
   text?(value: T, paint?: Paint): string
+  /** An array is printed as a stream of its items. */
   json(value: T): JsonValue
   /** Content for the formats `table` and `wide`, which escape it and lay it out. Without a view, they print `text`. */
   view?(value: T): readonly Block[]

@@ -30,8 +30,7 @@ export class OverwrittenReport {
 
   /** Prints a hint if options were lost. */
   finish(): void {
-    if (this.#hasAny)
-      this.#stderr.write('hint: To keep the existing options of a pin, use "pin set" or "pin add --keep".\n')
+    if (this.#hasAny) this.#stderr.write('hint: To keep the existing options of a pin, use "pin set".\n')
   }
 }
 

@@ -95,7 +95,7 @@ your own.
     await this.requireInitialized()
     const settings = await this.reading(() => readSettings(this.directory))
     const budget = newBudget ?? settings.budget
-    if (flags.gc && budget === undefined) throw new ExitError('error: --gc requires a storage budget. Add --storage')
+    if (flags.gc && budget === undefined) throw new ExitError('error : --gc requires a storage budget. Add --storage')
     const choosing = { mustBeEmbedded: flags['embedded-ipfs'] }
     const choice = await this.reading(() =>
       chooseNode(settings, this.context.env, { ...choosing, signal: stop.signal })

@@ -45,7 +45,7 @@ export async function runProgram<G extends FlagMap>(
     return await run.start(argv)
   } catch (cause) {
     // A failure with a code is no bug, so it needs no stack trace.
-    const err = cause instanceof ClusterError ? new ExitError(`error: ${cause.message}`, 1) : cause
+    const err = cause instanceof ClusterError ? new ExitError(`error : ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
     const message = program.hasOneLineErrors === true ? escapeControls(err.message) : sanitize(err.message)
     if (message !== '') io.stderr.write(`${message}\n`)

@@ -271,12 +271,12 @@ function readKind(flags: Flags): ServiceConfigInit {
 function checkCombination(given: ReadonlySet<string>, source: string): void {
   const provided = given.has('join') ? CLUSTER_FLAGS.find((name) => given.has(name)) : undefined
   if (provided !== undefined)
-    throw new ExitError(`error: --${provided} cannot be used with --join, which copies the settings of the cluster`)
+    throw new ExitError(`error : --${provided} cannot be used with --join, which copies the settings of the cluster`)
   // Otherwise, service.json would name the token as a URL.
-  if (source.startsWith(INVITATION_PREFIX)) throw new ExitError('error: pass the invitation with --join')
+  if (source.startsWith(INVITATION_PREFIX)) throw new ExitError('error : pass the invitation with --join')
   for (const [name, variable] of source === '' ? [] : Object.entries(LOCAL_FLAGS)) {
     const next = variable && `. Set ${variable} when you start the daemon`
-    if (given.has(name)) throw new ExitError(`error: --${name} cannot be used with a remote configuration${next}`)
+    if (given.has(name)) throw new ExitError(`error : --${name} cannot be used with a remote configuration${next}`)
   }
 }
 

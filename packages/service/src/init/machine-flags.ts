@@ -55,7 +55,7 @@ function setProfile({ ipfsNode }: ServiceConfig, text: string): void {
   const profile = IPFS_NODE_PROFILES.find((word) => word === text)
   if (profile === undefined)
     throw new ExitError(`error choosing --ipfs-profile: use one of ${IPFS_NODE_PROFILES.join(', ')}`)
-  if (ipfsNode === undefined) throw new ExitError('error: --ipfs-profile requires --embedded-ipfs')
+  if (ipfsNode === undefined) throw new ExitError('error : --ipfs-profile requires --embedded-ipfs')
   ipfsNode.profile = profile
 }
 
@@ -79,7 +79,7 @@ function readAddress(text: string): Multiaddr {
 
 async function checkedTlsFiles(flags: MachineFlags): Promise<{ sslCertFile: string; sslKeyFile: string }> {
   if (flags['tls-cert'] === '' || flags['tls-key'] === '')
-    throw new ExitError('error: --tls-cert and --tls-key must be set together')
+    throw new ExitError('error : --tls-cert and --tls-key must be set together')
   const [sslCertFile, sslKeyFile] = [resolve(flags['tls-cert']), resolve(flags['tls-key'])]
   await during('loading the TLS certificate and its key', async () =>
     createSecureContext({ cert: await readFile(sslCertFile), key: await readFile(sslKeyFile) })

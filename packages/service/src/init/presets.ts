@@ -34,7 +34,7 @@ export function protectNode({ ipfsNode, ipfsConnector: { ipfshttp } }: ServiceCo
 export function requireInvitations(config: ServiceConfig, self: PeerId): void {
   const { cluster, consensus, ipfsNode } = config
   if (cluster.secret === undefined)
-    throw new ExitError('error: --production requires a cluster secret. Unset CLUSTER_SECRET to generate one')
+    throw new ExitError('error : --production requires a cluster secret. Unset CLUSTER_SECRET to generate one')
   config.access = {
     ...(config.access ?? defaultAccess()),
     requireCredentials: true,

@@ -10,6 +10,6 @@ USER:NAME.
 
   async run(): Promise<number> {
     this.input(AliasLsCommand)
-    return this.ask(async (client, output) => output.printAll(aliasPrinter, await client.aliases.list()))
+    return this.ask(async (client, output) => output.printEach(aliasPrinter, await client.aliases.list()))
   }
 }

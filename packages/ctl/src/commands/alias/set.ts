@@ -1,8 +1,8 @@
 import { arg, duration, ExitError, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
-import { aliasArg, ifFlag, keepFlag, readAliasName, readVersionFlags, waitFlags } from '../../alias/arguments.ts'
+import { aliasArg, ifFlag, keepFlag, readAliasName, readVersionFlags, switchFlags } from '../../alias/arguments.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
 import { waitForAlias } from '../../alias/wait.ts'
-import { replicationMaxFlag, replicationMinFlag } from '../../arguments/flags.ts'
+import { replicationFlags } from '../../arguments/flags.ts'
 import { readMetadata } from '../../arguments/parse.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
@@ -15,8 +15,8 @@ necessary. The alias switches when the content has its minimum number of
 replicas. Until then, the current version stays in place. To upload files as a
 new version, use "add --alias".
 
-With --follow, the cluster looks up an IPNS or DNSLink name periodically, and
-adds a version for each change. Any later deployment or rollback stops that.
+With --follow-every, the cluster looks up an IPNS or DNSLink name, and adds a
+version for each change. Any later deployment or rollback stops that.
 
 --if is exact only among requests to the same peer. Concurrent requests to
 different peers can both succeed, and the same one then wins on all peers.
@@ -31,13 +31,12 @@ Content that is already pinned keeps its placement.
   static override flags = {
     keep: keepFlag,
     if: ifFlag,
-    follow: duration({ summary: 'interval between lookups of an /ipns/ target, such as 10m' }),
+    'follow-every': duration({ summary: 'interval between lookups of an /ipns/ target, such as 10m' }),
     name: string({ char: 'n', summary: 'description of the version, such as a commit hash' }),
     metadata: strings({ summary: 'metadata of the version as key=value (repeatable)' }),
-    'replication-min': replicationMinFlag,
-    'replication-max': replicationMaxFlag,
+    ...replicationFlags,
     policy: policyFlag,
-    ...waitFlags
+    ...switchFlags
   }
 
   async run(): Promise<number> {
@@ -47,11 +46,11 @@ Content that is already pinned keeps its placement.
     const version = {
       target: args.target,
       ...readVersionFlags(flags, given),
-      follow: given.has('follow') ? Math.floor(flags.follow / 1000) : undefined,
+      follow: given.has('follow-every') ? Math.floor(flags['follow-every'] / 1000) : undefined,
       name: flags.name,
       metadata: readMetadata(flags.metadata),
-      replicationFactorMin: flags['replication-min'],
-      replicationFactorMax: flags['replication-max']
+      replicationFactorMin: flags.replication || flags['replication-min'],
+      replicationFactorMax: flags.replication || flags['replication-max']
     }
     return this.ask(async (client, output) => {
       const alias = await client.aliases.set(name, await withPolicy(client, version, flags, given))

@@ -1,6 +1,7 @@
-import { bool } from '@ipfs-cluster/cli-kit'
-import { aliasArg, memberFlag, readAliasName, readMember } from '../../alias/arguments.ts'
+import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
+import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
 
 export class AliasShareCommand extends CtlCommand {
@@ -13,17 +14,29 @@ to avoid overwriting each other.
 From now on, "add --encrypt" on this machine also encrypts the alias for that
 user. They cannot decrypt earlier versions, so add a new one. A change of
 recipients uploads all files again, which needs quota for their full size.
+
+After --cancel, new versions are not encrypted for the user. They can still
+pin and decrypt the earlier versions whose CIDs they have.
 `
   static override args = { alias: aliasArg }
-  static override flags = { with: memberFlag, write: bool({ summary: 'also let the user add versions' }) }
+  static override flags = {
+    with: string({ summary: 'name of the other user' }),
+    write: bool({ summary: 'also let the user add versions' }),
+    cancel: bool({ summary: 'stop sharing the alias with the user' })
+  }
 
   async run(): Promise<number> {
-    const { args, flags } = this.input(AliasShareCommand)
-    const [name, user] = [readAliasName(args.alias), readMember(flags.with)]
-    const { confirmRecipient } = await import('../../encryption/index.ts')
+    const { args, flags, given } = this.input(AliasShareCommand)
+    const [name, user] = [readAliasName(args.alias), flags.with]
+    if (!/^\w/.test(user)) throw new ExitError('error : specify the other user with --with')
+    refuseTogether(given, 'cancel', ['write'])
+    const { confirmRecipient, forgetRecipient } = await import('../../encryption/index.ts')
     return this.ask(async (client, output) => {
-      const alias = await client.aliases.share(name, user, { write: flags.write })
-      await confirmRecipient(this.context, alias, name, user)
+      const alias = flags.cancel
+        ? await client.aliases.unshare(name, user)
+        : await client.aliases.share(name, user, { write: flags.write })
+      if (flags.cancel) await forgetRecipient(this.context, alias.name, user)
+      else await confirmRecipient(this.context, alias, name, user)
       output.print(aliasPrinter, alias)
     })
   }

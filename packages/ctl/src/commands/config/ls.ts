@@ -1,13 +1,13 @@
 import { bool, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
 import { openOutput } from '../../output/output.ts'
-import type { Printer } from '../../output/printer.ts'
+import type { Columns, Printer } from '../../output/printer.ts'
 
-const defaultsPrinter: Printer<Record<string, string>> = {
-  json: (defaults) => defaults,
-  view: (defaults) => [
-    { head: ['OPTION', 'VALUE'], details: Object.entries(defaults).map(([name, value]) => [[name], value || '""']) }
-  ]
+const COLUMNS: Columns = { OPTION: 'fixed', VALUE: 'id' }
+
+const defaultPrinter: Printer<readonly [string, string]> = {
+  json: ([option, value]) => ({ option, value }),
+  view: ([option, value]) => [{ columns: COLUMNS, rows: [[option, value || '""']] }]
 }
 
 export class ConfigLsCommand extends GoCommand<Globals> {
@@ -24,6 +24,7 @@ unless you pass --secrets.
     const defaults = await savedDefaults(this.context)
     for (const name of SECRETS) if (name in defaults && !flags.secrets) defaults[name] = '<hidden>'
     const output = await openOutput(this.context, this.context.globals.encoding === 'json' ? 'json' : 'table')
-    output.print(defaultsPrinter, defaults)
+    await output.printEach(defaultPrinter, Object.entries(defaults))
+    output.end()
   }
 }

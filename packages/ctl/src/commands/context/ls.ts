@@ -25,14 +25,14 @@ function contextPrinter(current: string): Printer<readonly [string, SavedContext
 export class ContextLsCommand extends GoCommand<Globals> {
   static override summary = 'List the saved contexts'
   static override description = `
-Lists the contexts that you saved with "context set". Tokens are not shown.
+Lists the contexts that you saved with "context add". Tokens are not shown.
 `
 
   async run(): Promise<void> {
     this.input(ContextLsCommand)
     const { encoding, context } = this.context.globals
     const output = await openOutput(this.context, encoding === 'json' ? 'json' : 'table')
-    output.printAll(contextPrinter(context), [...(await new SavedContexts(this.context).all())])
+    await output.printEach(contextPrinter(context), [...(await new SavedContexts(this.context).all())])
     output.end()
   }
 }

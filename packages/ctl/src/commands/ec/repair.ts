@@ -1,13 +1,14 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { ShardRepairInfo } from '@ipfs-cluster/api'
-import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { CtlCommand } from '../../command.ts'
-import { chosenItem, codedItemArg } from '../../arguments/ec-item.ts'
+import { waitFlags } from '../../arguments/flags.ts'
+import { readCid } from '../../arguments/parse.ts'
 import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { repairTotals, shardRepairPrinter } from '../../output/erasure.ts'
+import { pauses } from '../../wait.ts'
 
 /** Milliseconds between two status requests. */
 const POLL_INTERVAL = 2000
@@ -16,28 +17,28 @@ export class EcRepairCommand extends CtlCommand {
   static override summary = 'Rebuild lost and damaged shards now'
   static override description = `
 Starts repairs immediately, even if automatic repair is delayed or disabled.
-Lost shards are rebuilt on other peers. Damaged blocks that "ec check" found
+Lost shards are rebuilt on other peers. Damaged blocks that a peer has found
 are rebuilt in place. The command skips shards on peers that are under
-maintenance.
+maintenance. To search for damage, run "verify".
 
 To preview the repairs and the amount of data that they transfer, use
 --dry-run.
 
 Repairs continue in the background. Run the command again to see the
 remaining work. The exit status is 2 if a shard cannot be rebuilt.
-"ecrecovery" is an alias for "ec repair --all".
 `
   static override usage = '<CID>|--all'
   static override flags = {
     all: bool({ summary: 'repair all erasure-coded pins' }),
     'dry-run': bool({ summary: 'show the repair plan without starting it' }),
-    wait: bool({ char: 'w', summary: 'wait until all shards are rebuilt, and show the progress' })
+    ...waitFlags('all shards are rebuilt')
   }
-  static override args = { cid: codedItemArg }
+  static override args = { cid: arg({ description: 'CID of an erasure-coded pin' }) }
 
   async run(): Promise<number> {
     const { args, flags } = this.input(EcRepairCommand)
-    const cid = chosenItem(args.cid, flags.all)
+    if (Boolean(args.cid) === flags.all) throw new ExitError('error : specify either a CID or --all')
+    const cid = args.cid ? readCid(args.cid, 'parsing cid') : undefined
     const dryRun = flags['dry-run']
     const { stderr } = this.context
     return this.ask(async (client, output) => {
@@ -60,19 +61,25 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
       if (plan === undefined) stderr.write(`${summary}\n`)
       else output.raw(`Plan: ${summary}\n`)
       for (const repair of plan ?? []) output.print(shardRepairPrinter, repair)
-      if (flags.wait && !dryRun) await waitForRepair(client, cid, new LiveLine(stderr))
+      if (flags.wait && !dryRun) await waitForRepair(client, cid, new LiveLine(stderr), flags['wait-timeout'])
       return failed > 0 ? EXIT.refused : 0
     })
   }
 }
 
-async function waitForRepair(client: ClusterClient, cid: CID | undefined, line: LiveLine): Promise<void> {
+async function waitForRepair(
+  client: ClusterClient,
+  cid: CID | undefined,
+  line: LiveLine,
+  timeout: number
+): Promise<void> {
+  const pause = pauses(POLL_INTERVAL, timeout, 'the repair')
   try {
     for (;;) {
       const left = cid === undefined ? await countItems(client) : await countShards(client, cid)
       if (left === 0) return
       line.show(() => `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
-      await sleep(POLL_INTERVAL)
+      await pause()
     }
   } finally {
     line.clear()

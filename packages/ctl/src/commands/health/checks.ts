@@ -1,6 +1,6 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { HealthCheck } from '@ipfs-cluster/api'
-import { ExitError, string } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { checksPrinter } from '../../output/checks.ts'
@@ -22,24 +22,25 @@ warning, 2 for a critical problem, and 3 if the result is unknown or the peer
 is unreachable.
 `
   static override flags = {
-    ignore: string({ summary: 'names of checks to skip, separated by commas' })
+    all: bool({ summary: 'also list the checks that pass' }),
+    skip: string({ summary: 'names of checks to skip, separated by commas' })
   }
 
   async run(): Promise<number> {
     const { flags } = this.input(HealthChecksCommand)
-    const ignored = flags.ignore === '' ? [] : flags.ignore.split(',').map((name) => name.trim())
+    const skipped = flags.skip === '' ? [] : flags.skip.split(',').map((name) => name.trim())
     let status: number = STATUSES.unknown
     await this.ask(async (client, output) => {
       await requireExtended(client, 'check the cluster', STATUSES.unknown)
       const all = await client.healthChecks()
       const names = all.map(({ name }) => name)
-      const wrong = ignored.find((name) => !names.includes(name))
+      const wrong = skipped.find((name) => !names.includes(name))
       if (wrong !== undefined) {
         const message = `error : unknown check ${JSON.stringify(wrong)}. Valid checks: ${escapeControls(names.join(', '))}`
         throw new ExitError(message, STATUSES.unknown)
       }
-      const checks = all.filter(({ name }) => !ignored.includes(name))
-      output.print(checksPrinter, checks)
+      const checks = all.filter(({ name }) => !skipped.includes(name))
+      output.print(checksPrinter(flags.all), checks)
       status = STATUSES[worstOf(checks)]
     })
     return status

@@ -7,7 +7,7 @@ import { resolvePeer } from '../../arguments/peer-argument.ts'
 export class LogTailCommand extends CtlCommand {
   static override summary = 'Show the most recent log lines of a peer'
   static override flags = {
-    follow: bool({ char: 'f', summary: 'keep printing new log lines' }),
+    follow: bool({ summary: 'keep printing new log lines' }),
     peer: string({ summary: 'show the log of this trusted peer instead of the contacted one (name or ID)' })
   }
 

@@ -1,3 +1,4 @@
+import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
@@ -8,15 +9,20 @@ export class PeersCordonCommand extends CtlCommand {
   static override summary = 'Stop allocating new pins to a peer'
   static override description = `
 A cordoned peer keeps its existing pins but is not chosen for new
-allocations. To undo this, run "peers uncordon".
+allocations.
 `
   static override usage = '<peer>'
+  static override flags = {
+    cancel: bool({ summary: 'allocate pins to the peer again. Also ends its maintenance or drain' })
+  }
   static override args = { peer: peerArg }
 
   async run(): Promise<number> {
-    const { args } = this.input(PeersCordonCommand)
+    const { args, flags } = this.input(PeersCordonCommand)
     return this.ask(async (client, output) => {
-      const schedulingState = await client.peerCordon(await resolvePeer(client, args.peer))
+      const peer = await resolvePeer(client, args.peer)
+      if (flags.cancel) return client.peerUncordon(peer)
+      const schedulingState = await client.peerCordon(peer)
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })
   }

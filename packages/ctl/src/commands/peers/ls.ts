@@ -14,7 +14,7 @@ includes peers that went down in the last 30 days.
 With "--enc table", the command prints one row per peer and always includes
 peers that are down.
 `
-  static override flags = { all: bool({ char: 'a', summary: 'include peers that are down' }) }
+  static override flags = { all: bool({ summary: 'include peers that are down' }) }
 
   async run(): Promise<number> {
     const { flags } = this.input(PeersLsCommand)

@@ -1,21 +1,18 @@
 import { parsePinMode } from '@ipfs-cluster/api'
 import type { BatchResult, PeerId, PinOptions } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
-import { requireExtended } from '../../connection/extended.ts'
 import {
   pinResultFlags,
   allocationsFlag,
   expireInFlag,
   metadataFlag,
   nameFlag,
-  replicationFlag,
-  replicationMaxFlag,
-  replicationMinFlag
+  replicationFlags
 } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
 import { findPeers } from '../../arguments/peer-argument.ts'
@@ -23,13 +20,8 @@ import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { areMany, givenOptions } from '../../pin/options.ts'
 import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
 
-/** Feature that the Go release does not have. */
-const KEEP = 'keep the options of a pin'
-
 const flags = {
-  replication: replicationFlag,
-  'replication-min': replicationMinFlag,
-  'replication-max': replicationMaxFlag,
+  ...replicationFlags,
   allocations: allocationsFlag,
   policy: policyFlag,
   name: nameFlag,
@@ -39,7 +31,6 @@ const flags = {
   }),
   'expire-in': expireInFlag,
   metadata: metadataFlag,
-  keep: bool({ summary: 'if the pin exists, change only the options that you specify' }),
   file: string({ char: 'f', summary: 'pin the CIDs in this file, one per line (- for standard input)' }),
   ...pinResultFlags
 }
@@ -59,7 +50,7 @@ specific peers, list them in --allocations.
 
 If the CID is already pinned, this command replaces all of its options,
 including its name, metadata and expiry. To change only the options that you
-specify, use --keep. The pin keeps its placement policy unless you pass
+specify, use "pin set". The pin keeps its placement policy unless you pass
 --policy.
 
 To pin many CIDs, pass them as arguments, or use --file with one CID per
@@ -77,11 +68,9 @@ line. Use "pin add -" to read CIDs from standard input.
       const options = await pinOptions(client, flags, given)
       this.#warnOfMode(flags.mode)
       const path = readPath(args.path ?? '')
-      const { keep } = flags
-      if (keep) await requireExtended(client, KEEP)
-      const before = keep && options.expireAt === undefined ? undefined : await pinAt(client, path, options)
-      const pin = await client.pinPath(path, options, { keep })
-      const report = new OverwrittenReport(this.context.stderr, { isExpiryOnly: keep })
+      const before = await pinAt(client, path, options)
+      const pin = await client.pinPath(path, options)
+      const report = new OverwrittenReport(this.context.stderr)
       report.add(before, pin)
       report.finish()
       await printPinResult(client, output, pin, {
@@ -104,10 +93,8 @@ line. Use "pin add -" to read CIDs from standard input.
     const lines = linesOf(argv, flags.file, this.context)
     return this.ask(async (client, output) => {
       const options = await pinOptions(client, flags, given)
-      const { keep } = flags
-      if (keep) await requireExtended(client, KEEP)
-      const changeOf = (cid: CID): BatchChange => ({ cid, keep, ...options })
-      const report = new OverwrittenReport(this.context.stderr, { isExpiryOnly: keep })
+      const changeOf = (cid: CID): BatchChange => ({ cid, ...options })
+      const report = new OverwrittenReport(this.context.stderr)
       const onResult = ({ replaced, pin }: BatchResult): void => report.add(replaced, pin)
       const status = await changeMany(client, output, this.context, { lines, changeOf, onResult, badLineStatus: 1 })
       report.finish()

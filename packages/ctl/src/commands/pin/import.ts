@@ -1,6 +1,6 @@
 import { bool, duration, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import { replicationFlag, replicationMaxFlag, replicationMinFlag, waitTimeoutFlag } from '../../arguments/flags.ts'
+import { replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
 import { givenOptions } from '../../pin/options.ts'
@@ -15,17 +15,14 @@ const flags = {
   'gateway-auth-file': string({
     summary: 'file with the credentials of the gateway, instead of $CLUSTER_IMPORT_GATEWAY_AUTH'
   }),
-  replication: replicationFlag,
-  'replication-min': replicationMinFlag,
-  'replication-max': replicationMaxFlag,
+  ...replicationFlags,
   policy: policyFlag,
   metadata: strings({ summary: 'additional metadata of new pins as key=value (repeatable)' }),
   prune: bool({ summary: 'set an expiry on imported pins that the source no longer lists' }),
   'prune-after': duration({ default: '168h', summary: 'duration until pruned pins expire' }),
   force: bool({ summary: 'allow --prune to affect more than 10% of the pins from this source' }),
   'dry-run': bool({ summary: 'print the changes without making them' }),
-  wait: bool({ char: 'w', summary: 'wait until every pin has its minimum number of replicas or has failed' }),
-  'wait-timeout': waitTimeoutFlag,
+  ...waitFlags('every pin has its minimum number of replicas or has failed'),
   'stall-timeout': duration({ default: '2m', summary: 'duration without progress after which a request fails' }),
   concurrency: int({ default: 4, summary: `number of parallel downloads and changes, up to ${MAX_CONCURRENCY}` }),
   quiet: bool({ char: 'q', summary: 'print nothing unless there is an error' })

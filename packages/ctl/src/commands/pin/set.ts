@@ -5,13 +5,7 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import {
-  nameFlag,
-  replicationFlag,
-  replicationMaxFlag,
-  replicationMinFlag,
-  waitTimeoutFlag
-} from '../../arguments/flags.ts'
+import { nameFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
@@ -23,16 +17,13 @@ import { waitFor } from '../../wait.ts'
 const NEVER = 'never'
 
 const flags = {
-  replication: replicationFlag,
-  'replication-min': replicationMinFlag,
-  'replication-max': replicationMaxFlag,
+  ...replicationFlags,
   policy: policyFlag,
   'no-policy': bool({ summary: 'remove the placement policy, and keep the current replicas' }),
   name: nameFlag,
   metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
   'expire-in': string({ summary: `duration until the pin expires, such as 48h, or ${NEVER}` }),
-  wait: bool({ summary: 'wait until the pin has its minimum number of replicas on the peers that keep it' }),
-  'wait-timeout': waitTimeoutFlag,
+  ...waitFlags('the pin has its minimum number of replicas on the peers that keep it'),
   all: bool({ summary: 'change all pins of the cluster' }),
   file: string({
     char: 'f',

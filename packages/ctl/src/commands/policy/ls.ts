@@ -11,6 +11,6 @@ are unknown until the peer has scanned the pinset.
 
   async run(): Promise<number> {
     this.input(PolicyLsCommand)
-    return this.ask(async (client, output) => output.printAll(policyInfoPrinter, await client.policies.list()))
+    return this.ask(async (client, output) => output.printEach(policyInfoPrinter, await client.policies.list()))
   }
 }

@@ -34,7 +34,7 @@ peer fails, the command exits with status 2.
       )
     return this.ask(async (client, output) => {
       const results = await client.trash.empty(target)
-      output.printAll(printer, results)
+      await output.printEach(printer, results)
       return results.some(({ error }) => error !== '') ? EXIT.refused : 0
     })
   }

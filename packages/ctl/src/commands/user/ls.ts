@@ -1,6 +1,7 @@
-import { arg } from '@ipfs-cluster/cli-kit'
+import { string } from '@ipfs-cluster/cli-kit'
+import { readCid } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
-import { userPrinter } from '../../output/access.ts'
+import { requestPrinter, userPrinter } from '../../output/access.ts'
 
 export class UserLsCommand extends CtlCommand {
   static override summary = 'List the users with their usage'
@@ -9,13 +10,15 @@ Lists each user with their role, usage and quotas. SIZE counts each CID once,
 and excludes content that is still being fetched. The administrators in
 service.json are not listed.
 `
-  static override args = { name: arg({ description: 'name of a user' }) }
+  static override flags = { cid: string({ summary: 'list the users who keep this CID pinned, with their requests' }) }
 
   async run(): Promise<number> {
-    const { name = '' } = this.input(UserLsCommand).args
-    return this.ask(async ({ access }, output) => {
-      if (name === '') await output.printEach(userPrinter, access.users())
-      else output.print(userPrinter, await access.user(name))
-    })
+    const { flags, given } = this.input(UserLsCommand)
+    const cid = given.has('cid') ? readCid(flags.cid, 'parsing cid') : undefined
+    return this.ask(async ({ access }, output) =>
+      cid === undefined
+        ? output.printEach(userPrinter, access.users())
+        : output.printEach(requestPrinter, access.requests({ cid }))
+    )
   }
 }

@@ -16,6 +16,6 @@ Use --enc json for the deliveries of each peer.
 
   async run(): Promise<number> {
     this.input(WebhookLsCommand)
-    return this.ask(async ({ webhooks }, output) => output.printAll(webhookPrinter, await webhooks.list()))
+    return this.ask(async ({ webhooks }, output) => output.printEach(webhookPrinter, await webhooks.list()))
   }
 }

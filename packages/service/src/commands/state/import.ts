@@ -26,6 +26,7 @@ export class StateImport extends StateCommand {
   static override args = { file: arg({ description: 'file to import (default: standard input)' }) }
   static override flags = {
     force: bool({ char: 'f', summary: 'skips confirmation prompt' }),
+    replication: int({ summary: 'Overwrite both replication factors for all pins on import' }),
     'replication-min': int({ aliases: ['rmin'], summary: 'Overwrite replication-factor-min for all pins on import' }),
     'replication-max': int({ aliases: ['rmax'], summary: 'Overwrite replication-factor-max for all pins on import' }),
     allocations: string({
@@ -61,8 +62,8 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
       const line = new LiveLine(this.context.stderr)
       const named = new Set<PeerId>()
       const options = {
-        replicationFactorMin: flags['replication-min'],
-        replicationFactorMax: flags['replication-max'],
+        replicationFactorMin: flags.replication || flags['replication-min'],
+        replicationFactorMax: flags.replication || flags['replication-max'],
         allocations: this.#parsePeers(flags.allocations),
         onProgress: (count: number) => line.show(() => `importing: ${count} pins`),
         onAllocations: (peers: readonly Uint8Array[]) => addAllocated(named, peers)

@@ -4,7 +4,7 @@ import { StateCommand } from '../../../state/state-command.ts'
 
 export class CrdtPrune extends StateCommand {
   static override summary = 'Removes invalid entries from the CRDT store'
-  static override flags = { 'dry-run': bool({ char: 'n', summary: 'list the invalid entries without removing them' }) }
+  static override flags = { 'dry-run': bool({ summary: 'list the invalid entries without removing them' }) }
   static override description = `
 Removes pinset entries whose key is not a valid CID, and prints each removed
 key as a JSON string. Such entries pin nothing and only waste disk space.

@@ -4,7 +4,7 @@ import { readUser } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
 import { tokenPrinter } from '../../output/access.ts'
 
-export class TokenRevokeCommand extends CtlCommand {
+export class TokenRmCommand extends CtlCommand {
   static override summary = 'Revoke access tokens'
   static override description = `
 Revokes tokens on all peers, and ends their running requests. Pass the IDs
@@ -19,7 +19,7 @@ rotate tokens. If a token was stolen, use --all-of instead.
   static override args = { id: arg({ description: 'ID of a token, or the token' }) }
 
   async run(): Promise<number> {
-    const { argv, flags, given } = this.input(TokenRevokeCommand)
+    const { argv, flags, given } = this.input(TokenRmCommand)
     const user = given.has('all-of') ? readUser(flags['all-of']) : undefined
     // Secrets must stay out of the URL, which proxies log.
     const ids = argv.map((word) => word.replace(TOKEN_PREFIX, '').replace(/_.*/s, ''))

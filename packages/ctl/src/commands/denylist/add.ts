@@ -1,10 +1,10 @@
-import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { readCid } from '../arguments/parse.ts'
-import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../connection/extended.ts'
-import { denyResultPrinter } from '../deny/printers.ts'
+import { arg, bool, string } from '@ipfs-cluster/cli-kit'
+import { readCid } from '../../arguments/parse.ts'
+import { CtlCommand } from '../../command.ts'
+import { requireExtended } from '../../connection/extended.ts'
+import { denyResultPrinter } from '../../deny/printers.ts'
 
-export class DenyCommand extends CtlCommand {
+export class DenylistAddCommand extends CtlCommand {
   static override summary = 'Refuse to pin and to serve a CID'
   static override description = `
 Adds a CID to the denylist of the cluster. The entry applies to all CIDs with
@@ -21,11 +21,8 @@ file from "denylist export". To undo this command, run "denylist rm".
   }
 
   async run(): Promise<number> {
-    const { args, flags } = this.input(DenyCommand)
-    const { cid: text = '' } = args
-    if (['ls', 'rm', 'export'].includes(text))
-      throw new ExitError(`error: "deny" expects a CID. Run "ipfs-cluster-ctl denylist ${text}" instead.`, 1)
-    const cid = readCid(text, 'parsing cid')
+    const { args, flags } = this.input(DenylistAddCommand)
+    const cid = readCid(args.cid ?? '', 'parsing cid')
     return this.ask(async (client, output) => {
       await requireExtended(client, 'deny content')
       const options = { reason: flags.reason || undefined, unpin: flags.unpin }

@@ -4,7 +4,7 @@ import { readChoice, readSize, readUser } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
 import { createdTokenPrinter } from '../../output/access.ts'
 
-export class TokenCreateCommand extends CtlCommand {
+export class TokenAddCommand extends CtlCommand {
   static override summary = 'Create an access token'
   static override description = `
 Creates a token and prints it. Save the token, because peers store only its
@@ -33,7 +33,7 @@ A token cannot outlive the credentials that create it.
   }
 
   async run(): Promise<number> {
-    const { flags, given } = this.input(TokenCreateCommand)
+    const { flags, given } = this.input(TokenAddCommand)
     const settings = {
       name: flags.name,
       scope: readChoice('scope', flags.scope, SCOPES),

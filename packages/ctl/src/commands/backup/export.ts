@@ -9,7 +9,7 @@ import { EXIT } from '../../exit-status.ts'
 import { countOf, humanSize } from '../../output/text/humanize.ts'
 import { writeAtomically } from '../../write-file.ts'
 
-export class BackupCreateCommand extends CtlCommand {
+export class BackupExportCommand extends CtlCommand {
   static override summary = 'Back up the pinset, users, aliases and policies'
   static override description = `
 Writes a backup to a file that only you can read. The backup lists the content,
@@ -23,7 +23,7 @@ so after it has written a backup that may be incomplete, and prints warnings.
   static override args = { file: arg({ required: true, description: 'file to write, or - for standard output' }) }
 
   async run(): Promise<number> {
-    const { file = '' } = this.input(BackupCreateCommand).args
+    const { file = '' } = this.input(BackupExportCommand).args
     if (file === '') throw new ExitError('error : specify the file to write, or - for standard output')
     const { stderr } = this.context
     return this.ask(async (client, output) => {

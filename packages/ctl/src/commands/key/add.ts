@@ -3,7 +3,7 @@ import { keyFileFlag } from '../../arguments/flags.ts'
 import type { Globals } from '../../globals.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
-export class KeyNewCommand extends GoCommand<Globals> {
+export class KeyAddCommand extends GoCommand<Globals> {
   static override summary = 'Create an encryption key'
   static override description = `
 Creates a private key for "add --encrypt" and "get", and prints its public
@@ -16,7 +16,7 @@ because the cluster cannot recover a lost key.
   static override flags = { 'key-file': keyFileFlag }
 
   async run(): Promise<void> {
-    const { flags } = this.input(KeyNewCommand)
+    const { flags } = this.input(KeyAddCommand)
     const { createKeyFile } = await import('../../encryption/index.ts')
     const { path, publicKeys } = await createKeyFile(this.context, flags['key-file'])
     printPublicKeys(this.context, publicKeys)
