@@ -1,6 +1,6 @@
 /**
  * `npm run lerna -- COMMAND`: installs lerna from its own lockfile, and runs it. Only releases need
- * lerna, so it is not among the dependencies of the workspace (docs/dev/decisions/0002-small-install.md).
+ * lerna, so it is not among the dependencies of the workspace (docs/dev/decisions/0001-runtime.md#small-installs).
  */
 import { join } from 'node:path'
 import { installTool } from './lib/tools.ts'

@@ -1,5 +1,6 @@
 /**
- * `npm run site`: builds the documentation site into `dist/site` (docs/dev/decisions/0053-documentation-site.md).
+ * `npm run site`: builds the documentation site into `dist/site`, with VitePress.
+ * Pages must also render on GitHub, so they cannot use its extensions of Markdown.
  *
  * - `--serve` then serves the site, and prints its URL.
  * - `--base PATH` sets the path under which the site is published. The default is `/`.

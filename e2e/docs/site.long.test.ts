@@ -63,6 +63,6 @@ needs('chromium').describe('the documentation site', () => {
     await page.getByRole('button', { name: 'Search' }).click()
     await page.locator('input[type=search]').fill('recover quorum loss')
     await page.getByRole('option').first().click()
-    await page.waitForURL(/\/how-to\/[\w-]*quorum/)
+    await page.waitForURL(/\/how-to\/[\w-]+\.html#[\w-]*quorum/)
   })
 })

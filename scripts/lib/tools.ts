@@ -1,6 +1,6 @@
 /**
  * Tools that neither `npm start` nor `npm test` runs. Each has a lockfile in `scripts/tools`, and the commands that need
- * it install it there (docs/dev/decisions/0002-small-install.md).
+ * it install it there (docs/dev/decisions/0001-runtime.md#small-installs).
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

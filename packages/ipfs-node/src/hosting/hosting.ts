@@ -25,7 +25,7 @@ export interface HostingComponents extends SingleBlocksComponents, Omit<PinnedLi
 
 const ALIAS = 'alias:'
 
-/** Decides which content the gateway serves, and on which hosts. See docs/dev/decisions/0065-gateway-hosting.md. */
+/** Decides which content the gateway serves, and on which hosts. See docs/dev/decisions/0064-gateway-specifications.md. */
 export class Hosting {
   readonly #components: HostingComponents
   readonly #init: HostingInit

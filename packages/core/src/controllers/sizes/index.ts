@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Sizes of pins: records those that adds and fetches supply, measures others when needed, and stops fetches that exceed
- * the quotas of their owners (docs/dev/decisions/0057-sizes-and-quotas.md).
+ * the quotas of their owners (docs/dev/decisions/0055-users-and-records.md#sizes-and-quotas).
  */
 export type { ClusterSizes } from './interface.ts'
 export { Sizes } from './sizes.ts'
