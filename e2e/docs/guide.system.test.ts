@@ -315,7 +315,7 @@ async function checkPrivacy(): Promise<void> {
     ipfs-cluster-ctl get -o - ${cid}/todo.txt || true`
   const asDana = 'export CLUSTER_TOKEN=$(cat dana.token) CLUSTER_KEY_FILE=dana.key; ipfs-cluster-ctl key add'
   for (const output of [await machines.run('node5', attempts), await machines.run('node1', `(${asDana}${attempts})`)])
-    expect(output).toMatch(/Code: 403[^]*not encrypted for any key/)
+    expect(output).toMatch(/can access only its own aliases[^]*not encrypted for any key/)
   const served = await machines.run(
     'node1',
     `curl -s 'http://127.0.0.1:8080/ipfs/${cid}?format=car' | tr -cd '[:print:]'; echo`
