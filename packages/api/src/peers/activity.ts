@@ -8,8 +8,8 @@ export const TREND_RANGES = ['hour', 'day'] as const
 export type TrendRange = (typeof TREND_RANGES)[number]
 
 /**
- * Figures of the cluster or of one peer during a short interval. `pins` and `bytes` are the last values of the interval,
- * and the other figures are its maxima. A figure is omitted if it is unknown.
+ * Figures of the cluster or of one peer during a short interval. `pins`, `bytes` and `written` are the last values of
+ * the interval, and the other figures are its maxima. A figure is omitted if it is unknown.
  */
 export interface TrendSample extends Infer<typeof TrendSample> {}
 export const TrendSample = struct('TrendSample', {
@@ -19,6 +19,8 @@ export const TrendSample = struct('TrendSample', {
   pins: optional('pins', absentable(integer)),
   /** Size of the IPFS repositories in bytes. The figure of the cluster covers the trusted peers that report it. */
   bytes: optional('bytes', absentable(integer)),
+  /** Bytes by which these repositories have grown since the first sample. Its rate is the write throughput. */
+  written: optional('written', absentable(integer)),
   /** Number of pins and unpins that are queued or in progress, on the same peers. */
   queued: optional('queued', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried, on the same peers. */

@@ -112,6 +112,8 @@ export interface RepairProgressInfo extends Infer<typeof RepairProgressInfo> {}
 export const RepairProgressInfo = struct('RepairProgress', {
   /** Peers that have been down long enough to trigger repair. */
   down: field('down', list(peerId)),
+  /** Map from each peer that is down but within its grace period to the time when that period ends. Omitted if empty. */
+  startsAt: optional('starts_at', absentable(record(time))),
   /** Number of pins that were reallocated to other peers. */
   placed: field('placed', integer),
   /** Number of pins whose surplus replicas were removed. */

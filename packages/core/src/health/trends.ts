@@ -5,7 +5,15 @@ import type { ClusterState } from './interface.ts'
 
 type Figures = Omit<TrendSample, 'time'>
 
-const FIGURES = ['pins', 'bytes', 'queued', 'failed', 'omitted', 'degraded'] as const satisfies (keyof Figures)[]
+const FIGURES = [
+  'pins',
+  'bytes',
+  'written',
+  'queued',
+  'failed',
+  'omitted',
+  'degraded'
+] as const satisfies (keyof Figures)[]
 
 /** Figures whose short peaks must survive in a long interval. */
 const PEAKS: ReadonlySet<keyof Figures> = new Set(['queued', 'failed', 'omitted', 'degraded'])
@@ -16,7 +24,7 @@ const RESOLUTIONS = {
   day: { length: 86_400_000, step: 600_000 }
 } as const satisfies Record<TrendRange, Resolution>
 
-/** Peers that have samples of their own. Each takes 18 kB. */
+/** Peers that have samples of their own. Each takes 21 kB. */
 export const MAX_TREND_PEERS = 200
 
 interface Resolution {
@@ -28,6 +36,9 @@ interface Resolution {
 export class TrendRecorder {
   readonly #cluster = createRings()
   readonly #peers = new Map<PeerId, Rings>()
+  /** The last reported size of each repository, and its growth so far. */
+  readonly #growth = new Map<PeerId, { bytes: number; written: number }>()
+  #written = 0
 
   /**
    * @param state - with the trusted peers only
@@ -40,17 +51,33 @@ export class TrendRecorder {
     now: number
   ): void {
     const omitted = state.peers.filter(({ id }) => !loads.has(id)).length
-    addTo(this.#cluster, now, { ...pinFigures(state), ...sumOf([...loads.values()]), ...(omitted > 0 && { omitted }) })
     const members = new Set(state.peers.map(({ id }) => id))
-    for (const peer of this.#peers.keys()) if (!members.has(peer)) this.#peers.delete(peer)
+    for (const byPeer of [this.#peers, this.#growth])
+      for (const peer of byPeer.keys()) if (!members.has(peer)) byPeer.delete(peer)
+    for (const [peer, { bytes }] of loads) this.#addGrowth(peer, bytes)
+    addTo(this.#cluster, now, {
+      ...pinFigures(state),
+      ...sumOf([...loads.values()]),
+      ...(loads.size > 0 && { written: this.#written }),
+      ...(omitted > 0 && { omitted })
+    })
     for (const { id, allocated } of state.peers) {
       const load = loads.get(id)
       // Only a report creates a series, because Go peers send none.
       if (load !== undefined && !this.#peers.has(id) && this.#peers.size < MAX_TREND_PEERS)
         this.#peers.set(id, createRings())
       const rings = this.#peers.get(id)
-      if (rings !== undefined) addTo(rings, now, { pins: allocated + state.pins.allocatedEverywhere, ...load })
+      const reported = load && { ...load, written: this.#growth.get(id)?.written }
+      if (rings !== undefined) addTo(rings, now, { pins: allocated + state.pins.allocatedEverywhere, ...reported })
     }
+  }
+
+  /** Counts per peer, so that neither a peer that joins or returns nor a garbage collection looks like a write. */
+  #addGrowth(peer: PeerId, bytes: number): void {
+    const before = this.#growth.get(peer) ?? { bytes, written: 0 }
+    const plus = (sum: number): number => Math.min(Number.MAX_SAFE_INTEGER, sum + Math.max(0, bytes - before.bytes))
+    this.#growth.set(peer, { bytes, written: plus(before.written) })
+    this.#written = plus(this.#written)
   }
 
   /** The samples of the cluster or of a peer, oldest first. */

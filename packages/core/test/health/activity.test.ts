@@ -48,6 +48,15 @@ describe('trends', () => {
     expect([read('hour'), read('day')]).toEqual([[undefined, 1, undefined], [1]])
   })
 
+  it('count growth as written, but neither a peer that returns nor a garbage collection', () => {
+    const trends = new TrendRecorder()
+    for (const [minute, sizes] of [{ a: 10, b: 50 }, { a: 15 }, { a: 5, b: 50 }, { a: 6, b: 52 }].entries()) {
+      const reported = Object.entries(sizes).map(([id, bytes]) => [id, { bytes, queued: 0, failed: 0 }] as const)
+      trends.record(state(), new Map(reported), START + minute * MINUTE)
+    }
+    expect(trends.read('hour', undefined, START + 3 * MINUTE).map(({ written }) => written)).toEqual([0, 5, 5, 8])
+  })
+
   it('return only their period, also after the clock has jumped', () => {
     const trends = new TrendRecorder()
     for (let minute = 0; minute < 3000; minute++)

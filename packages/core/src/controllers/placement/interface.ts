@@ -1,4 +1,4 @@
-import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal } from '@ipfs-cluster/api'
+import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal, Time } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
@@ -133,6 +133,8 @@ export interface MemberCalls extends TagSource {
 export interface RepairProgress {
   /** Peers that have been offline for too long. */
   down: PeerId[]
+  /** End of the grace period of the other offline peers. Undefined if there are none. */
+  startsAt?: Record<PeerId, Time> | undefined
   /** Number of pins that were allocated to other peers. */
   placed: number
   /** Number of pins with surplus replicas that were removed. */

@@ -117,6 +117,14 @@ export class PeerStates {
     return [...this.#offline.keys()].filter((peer) => this.get(peer, now, forShards) !== 'expected')
   }
 
+  /** Milliseconds until each offline peer counts as down. Omits peers that are down, or that no timer applies to. */
+  remainingGrace(now: number): [PeerId, number][] {
+    return [...this.#offline].flatMap(([peer, entry]): [PeerId, number][] => {
+      const remaining = entry.since + this.#gracePeriod(entry, this.#kindOf(peer)) - now
+      return remaining > 0 && this.get(peer, now + remaining + 1) !== 'expected' ? [[peer, remaining]] : []
+    })
+  }
+
   /** Milliseconds for which a peer has been offline; 0 if it is online. */
   offlineFor(peer: PeerId, now: number): number {
     return now - (this.#offline.get(peer)?.since ?? now)

@@ -1,4 +1,4 @@
-import { peerIdToBytes, PinTypeBits } from '@ipfs-cluster/api'
+import { peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
@@ -300,8 +300,12 @@ export class Repair implements ClusterRepair {
 
   progress(): RepairProgress {
     const { repair, moves, shards } = this.#queues
+    const starts = this.#states
+      .remainingGrace(performance.now())
+      .map(([peer, remaining]) => [peer, Time.fromDate(new Date(Date.now() + remaining)).truncate()] as const)
     return {
       down: this.#states.down(performance.now()),
+      ...(starts.length > 0 && { startsAt: Object.fromEntries(starts) }),
       placed: this.#reallocator.placed,
       trimmed: this.#moves.trimmed,
       waiting: moves.size,

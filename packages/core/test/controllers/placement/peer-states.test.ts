@@ -17,6 +17,13 @@ describe('PeerStates', () => {
     expect([states.get('a', 1050), states.get('a', 1100)]).toEqual(['expected', 'down'])
   })
 
+  it('reports the rest of the grace period, except for a peer under maintenance', () => {
+    const states = createStates({ b: 'maintenance' })
+    states.update('me', ['a', 'b'], 0)
+    states.update('me', [], 10)
+    expect([states.remainingGrace(40), states.remainingGrace(110)]).toEqual([[['a', 70]], []])
+  })
+
   it('counts a peer as down once it has been offline for too long, and as online at once', () => {
     const states = createStates()
     states.update('me', ['a', 'b'], 0)
