@@ -101,6 +101,7 @@ export class FakeCluster implements Cluster {
   readonly invite: Cluster['invite'] = async () => ({ token: 'icj_', command: 'init', expires: Time.now(), notes: [] })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
+  readonly mayHaveOwners: Cluster['mayHaveOwners'] = () => false
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
     async *measure(cid) {

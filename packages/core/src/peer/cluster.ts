@@ -66,6 +66,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
       Promise.all(
         cids.map(async (cid) => (refusalOf(caller, 'cluster:read') === undefined ? useCases.owners.list(cid) : []))
       ),
+    mayHaveOwners: () => useCases.owners.mayExist,
     policies: policiesView(useCases, gate),
     aliases: aliasesView(useCases, gate, (path, options) => useCases.pinning.resolve(path, options)),
     sizes: sizesView(useCases, gate),

@@ -150,6 +150,8 @@ export interface Cluster {
   unpinPath(path: string, options?: UnpinCidOptions): Promise<RemovedPin>
   /** Up to 100 users and aliases that keep each CID pinned. Empty lists for a caller without `cluster:read`. */
   owners(cids: readonly CID[]): Promise<PinOwner[][]>
+  /** False if {@link owners} is empty for every CID, so that a search can skip the lookups. */
+  mayHaveOwners(): boolean
   /** Pins that the cluster will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */

@@ -90,6 +90,14 @@ it("shows and searches the owners and names of users' pins, but not for other us
   expect((await bob.rest('GET /allocations?name=Holiday')).status).toBe(204)
 })
 
+it('finds an unnamed pin of the operator by the names from its owners, and by its alias', async () => {
+  const cid = await add()
+  await (await served.user()).rest(`POST /pins/${cid}?name=thesis`)
+  expect((await ctl(`alias set brochure ${cid}`)).status).toBe(0)
+  for (const name of ['thesis', 'brochure'])
+    expect((await ctl(`pin ls --enc table --name ${name}`)).stdout.match(/^Qm\w+/gm)).toEqual([cid])
+})
+
 describe('a shorter expiry', () => {
   let directory: string
   beforeAll(async () => {

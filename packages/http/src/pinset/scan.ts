@@ -8,6 +8,7 @@ import { pinPredicate } from './pin-predicate.ts'
 import type { PinFilter } from './pin-predicate.ts'
 
 const REQUESTED = controlKey('isRequested')
+const UNNAMED = '"name":""'
 
 /** A pin that a scan has found. */
 export interface FoundPin extends CreationPlace {
@@ -30,19 +31,21 @@ interface PinJson {
  * Scans the whole pinset for matching pins, in the order of their keys, and in batches: names and metadata have no index.
  * Most pins are only searched for the text that a match must have. Damaged pins match nothing.
  *
- * @param cluster - if given, a pin that has only users and aliases also matches the names that they gave it
+ * @param cluster - if given, a pin that has no name, or only users and aliases, also matches the names that its owners
+ * gave it, and the names of its aliases
  */
 export async function* scan(
   state: Pick<PinState, 'listLines'>,
   filter: PinFilter,
   { types = 0, ...options }: ListOptions,
-  cluster?: Pick<Cluster, 'owners'>
+  cluster?: Pick<Cluster, 'mayHaveOwners' | 'owners'>
 ): AsyncGenerator<readonly FoundPin[], void, undefined> {
   const matches = pinPredicate(filter)
   const required = requiredText(filter)
   const ignoresCase = filter.name !== '' && filter.match.startsWith('i')
+  const searchesOwners = filter.name !== '' && cluster?.mayHaveOwners() === true
   const needsOwners = (text: string | Buffer): boolean =>
-    cluster !== undefined && filter.name !== '' && text.includes(REQUESTED)
+    searchesOwners && (text.includes(REQUESTED) || text.includes(UNNAMED))
   const mayMatch: NamePredicate = (names) =>
     needsOwners(names) || (ignoresCase ? lowerCase(names.toString()).includes(required) : names.includes(required))
   for await (const lines of state.listLines({ ...options, ...(required !== '' && { mayMatch }) })) {
@@ -74,9 +77,11 @@ async function namesOfOwners(
   cluster: Pick<Cluster, 'owners'>,
   pins: readonly PinJson[]
 ): Promise<Map<string, string[]>> {
-  const cids = pins.filter(({ metadata }) => metadata?.[REQUESTED] !== undefined).map(({ cid }) => cid)
+  const cids = pins
+    .filter(({ name, metadata }) => name === '' || metadata?.[REQUESTED] !== undefined)
+    .map(({ cid }) => cid)
   const owners = await cluster.owners(cids.map((cid) => parseCid(cid)))
-  return new Map(cids.map((cid, i) => [cid, owners[i]?.map(({ name }) => name) ?? []]))
+  return new Map(cids.map((cid, i) => [cid, owners[i]?.flatMap(({ name, alias }) => [name, alias]) ?? []]))
 }
 
 /** Text that the line of each matching pin contains, in {@link lowerCase} if case does not matter. */

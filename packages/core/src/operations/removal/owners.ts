@@ -39,6 +39,11 @@ export class Owners {
     this.#components = components
   }
 
+  /** False if no CID has a user or an alias as its owner. */
+  get mayExist(): boolean {
+    return this.#components.records.tracksRequests
+  }
+
   /** True if the records of this peer have a live pin request for a pin key. False is no evidence for a removal. */
   async exist(key: string): Promise<boolean> {
     const { records } = this.#components

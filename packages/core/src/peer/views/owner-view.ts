@@ -51,7 +51,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     facts: shared.facts,
     backup: shared.backup,
     trash: shared.trash,
-    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'invite'),
+    ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'mayHaveOwners', 'invite'),
     ...changes,
     ...statuses,
     pinGet,

@@ -11,7 +11,7 @@ import type { Selection, SelectionFilter } from './selection.ts'
 const READ_AT_ONCE = 128
 
 /** The pinset, and what the IPFS nodes hold of it. */
-export type PinSource = Pick<Cluster, 'holdings' | 'owners' | 'state'>
+export type PinSource = Pick<Cluster, 'holdings' | 'mayHaveOwners' | 'owners' | 'state'>
 
 export interface PageOptions {
   /** Sum of `PinTypeBits`; 0: all. */

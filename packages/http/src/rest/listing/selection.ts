@@ -47,7 +47,7 @@ export const selection: QueryGroup<Selection | undefined> = {
     {
       name: 'name',
       type: 'string',
-      doc: 'Return only pins with this name. A pin that no operator owns has the names that its owners gave it'
+      doc: 'Return only pins with this name. A pin without a name from an operator has the names that its owners gave it, and those of its aliases'
     },
     {
       name: 'match',
