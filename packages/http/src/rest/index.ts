@@ -21,7 +21,6 @@ import { EventFeed } from './events/index.ts'
 import { restRoutes } from './routes.ts'
 import type { ReadSettings } from './routes/config.ts'
 import type { ReadWorkers } from './routes/health.ts'
-import { welcomePage } from './welcome-page.ts'
 
 export { EventFeed } from './events/index.ts'
 export type { EventFeedInit, SubscribeOptions } from './events/index.ts'
@@ -57,7 +56,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
       cluster,
       contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
-      welcomePage: welcomePage({ hasConsole: consoleDirectory !== undefined }),
+      homePage: consoleDirectory === undefined ? undefined : 'console/',
       stateHeaders: ({ method }: IncomingMessage) => (method === 'GET' ? outageHeaders(cluster) : []),
       onStop: () => feed.close()
     }

@@ -16,6 +16,7 @@ import type { ErrorBody } from '../reply/failure.ts'
 import { missingHost } from './host-header.ts'
 import type { RequestHandler } from './http-server.ts'
 import type { HttpApiInit } from './interface.ts'
+import { empty } from '../reply/reply.ts'
 import type { Reply } from '../reply/reply.ts'
 import type { Route } from '../routing/route.ts'
 import { Router } from '../routing/router.ts'
@@ -37,8 +38,8 @@ export interface ApiDefinition<C> {
   readonly errorBody: ErrorBody
   /** Response for an error that the API reports in its own way. @default the status of the error */
   errorReply?(error: unknown): Reply | undefined
-  /** HTML for browsers that request `/`. @default not found */
-  readonly welcomePage?: string
+  /** Relative URL to which browsers that request `/` are redirected, without a login. @default not found */
+  readonly homePage?: string | undefined
   /** Headers about the state of the peer. */
   stateHeaders?(request: IncomingMessage): readonly string[]
   /** Called when the server has stopped. */
@@ -119,6 +120,11 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const { raw } = request
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
+    const { homePage } = this.#api
+    // Only browsers ask for HTML by name.
+    const isBrowser = raw.method === 'GET' && raw.headers.accept?.includes('text/html') === true
+    if (homePage !== undefined && isBrowser && /^\/(\?|$)/.test(request.url))
+      return { ...empty(307), headers: ['Location', homePage] }
     const auth = await this.#auth.check(request, raw.method === 'OPTIONS' ? PREFLIGHT : route)
     if ('status' in auth) {
       return {
@@ -136,7 +142,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
 
   async #callRoute(exchange: RoutedExchange<C>, caller: Caller): Promise<Reply> {
     const { request, route } = exchange
-    if (route === undefined) return this.#noRoute(request.raw, request.url)
+    if (route === undefined) return this.#noRoute(request.url)
     try {
       await exchange.admit(caller, route)
       return await route.handle(this.#contextOf(caller, request.raw), request)
@@ -147,13 +153,8 @@ export class ApiHandler<C> implements RequestHandler<C> {
     }
   }
 
-  #noRoute({ method, headers: { accept = '' } }: IncomingMessage, url: string): Reply {
-    const { welcomePage, errorBody } = this.#api
-    // Only browsers ask for HTML by name.
-    if (welcomePage !== undefined && method === 'GET' && /^\/(\?|$)/.test(url) && accept.includes('text/html')) {
-      const contentType = 'text/html; charset=utf-8'
-      return { kind: 'document', status: 200, body: welcomePage, contentType, ownContentType: true }
-    }
+  #noRoute(url: string): Reply {
+    const { errorBody } = this.#api
     const methods = this.router.methodsOf(url)
     if (methods.length === 0) return failure(errorBody, 404, 'not found')
     return failure(errorBody, 405, 'method not allowed', ['Allow', methods.join(', ')])

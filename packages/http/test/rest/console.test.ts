@@ -81,9 +81,12 @@ describe('the web console', () => {
     expect((await get('/id')).headers).toContainEqual(['Www-Authenticate', expect.stringContaining('Basic')])
   })
 
-  it('is linked from the start page', async () => {
+  it('is where / leads browsers before they log in, but no other client', async () => {
+    const browser = { Accept: 'text/html,application/xhtml+xml,*/*;q=0.8' }
+    expect(await get('/', browser)).toMatchObject({ status: 307, fields: { location: 'console/' } })
+    expect([(await get('/', { Accept: '*/*' })).status, (await get('/nothing', browser)).status]).toEqual([401, 401])
     await using open = await serve({ consoleDirectory })
-    expect((await open.send({ path: '/', headers: { Accept: 'text/html' } })).body).toContain('href="console/"')
+    expect(await open.send({ path: '/' })).toMatchObject({ status: 404, body: '{"code":404,"message":"not found"}\n' })
   })
 
   function urlOf(path: string): string {
