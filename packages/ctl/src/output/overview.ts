@@ -1,4 +1,4 @@
-import { Overview, SCHEDULING_LABELS } from '@ipfs-cluster/api'
+import { Overview, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import type { Block, Cell, Columns, Printer } from './printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
@@ -21,9 +21,6 @@ const GROUP_COLUMNS: Columns = { GROUP: 'text', UP: 'fixed', PINS: 'fixed' }
 
 /** Characters of an ID that replace a missing name. */
 const SHORT_ID = 16
-
-/** Kubo reports a larger storage limit if it has none. */
-const UNLIMITED = 2n ** 60n
 
 /** Names of IPFS nodes by the start of their agent version. */
 const IPFS_NODES: Readonly<Record<string, string>> = { kubo: 'kubo', 'ipfs-cluster-node': 'embedded' }
@@ -57,15 +54,11 @@ function peerTables(overview: Overview, now: number): Block[] {
   const rows: Cell[][] = []
   for (const { value, up, peers: ids } of groups) {
     const members = peers.filter(({ id }) => ids.includes(id))
-    const pins = members.reduce((sum, peer) => sum + pinsOf(peer, overview), 0)
+    const pins = members.reduce((sum, peer) => sum + pinsOfPeer(peer, overview), 0)
     totals.push([value, { text: `${up} of ${ids.length}`, tone: up < ids.length ? 'bad' : 'good' }, pins])
     rows.push(...members.map((peer) => [value, ...rowOf(peer, overview, now)]))
   }
   return [{ columns: GROUP_COLUMNS, rows: totals }, '', { columns: { GROUP: 'text', ...COLUMNS }, rows }]
-}
-
-function pinsOf({ allocated, state, share = 1 }: PeerOverview, { pins }: Overview): number {
-  return allocated + (state === 'down' ? 0 : Math.round(pins.allocatedEverywhere * share))
 }
 
 function volunteersSummary({ volunteers }: Overview): string[] {
@@ -93,7 +86,7 @@ function rowOf(peer: PeerOverview, overview: Overview, now: number): Cell[] {
     peer.peername || peer.id.slice(0, SHORT_ID),
     { text: peer.state + (isDown ? ageOf(peer.lastSeen, now) : ''), tone: toneOf(peer) },
     ipfsOf(peer),
-    pinsOf(peer, overview),
+    pinsOfPeer(peer, overview),
     freeOf(peer),
     peer.version,
     peer.id,
@@ -110,7 +103,7 @@ function ipfsOf({ ipfsAgent, ipfsError, state }: PeerOverview): string {
 
 function freeOf({ repoSize, storageMax }: PeerOverview): string {
   if (repoSize === undefined || storageMax === undefined) return '-'
-  if (storageMax > UNLIMITED) return 'no limit'
+  if (storageLimitOf({ storageMax }) === undefined) return 'no limit'
   const free = storageMax > repoSize ? storageMax - repoSize : 0n
   return `${humanSize(free)} ${storageMax === 0n ? 0 : Number((free * 100n) / storageMax)}%`
 }

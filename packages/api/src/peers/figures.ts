@@ -1,0 +1,44 @@
+/** Figures that the CLI and the console derive from an overview, so that both show the same. */
+import type { Overview, PeerOverview } from './overview.ts'
+
+/** Kubo reports a larger storage limit if it has none. */
+const UNLIMITED = 2n ** 60n
+
+/** Number of pins and shards of a peer, with its share of the pins for every peer. A peer that is down has no share. */
+export function pinsOfPeer({ allocated, state, share = 1 }: PeerOverview, { pins }: Pick<Overview, 'pins'>): number {
+  return allocated + (state === 'down' ? 0 : Math.round(pins.allocatedEverywhere * share))
+}
+
+/** Storage limit of the IPFS node of a peer in bytes. Undefined if it has none, or has not reported it. */
+export function storageLimitOf({ storageMax }: Pick<PeerOverview, 'storageMax'>): bigint | undefined {
+  return storageMax !== undefined && storageMax <= UNLIMITED ? storageMax : undefined
+}
+
+/** Disk space of a cluster. */
+export interface ClusterStorage {
+  /** Bytes in use. Undefined if no peer has reported them. */
+  readonly used: bigint | undefined
+  /** Sum of the storage limits in bytes. Undefined if a peer has no limit. */
+  readonly limit: bigint | undefined
+  /** Number of peers that the figures lack, because they have not reported their storage. */
+  readonly unreported: number
+}
+
+/** Sums the storage of the trusted peers. Volunteers, and drained peers that have stopped, do not count. */
+export function storageOf({ peer: self, peers }: Pick<Overview, 'peer' | 'peers'>): ClusterStorage {
+  const members = peers.filter(
+    (peer) => (peer.id === self || (peer.trust === 'trusted' && peer.share === undefined)) && !isRetired(peer)
+  )
+  const known = members.filter(({ repoSize, storageMax }) => repoSize !== undefined && storageMax !== undefined)
+  const sum = (key: 'repoSize' | 'storageMax'): bigint => known.reduce((total, peer) => total + (peer[key] ?? 0n), 0n)
+  return {
+    used: known.length === 0 ? undefined : sum('repoSize'),
+    limit: known.every((peer) => storageLimitOf(peer) !== undefined) ? sum('storageMax') : undefined,
+    unreported: members.length - known.length
+  }
+}
+
+/** True for a peer that has stopped after its drain was complete. */
+export function isRetired({ state, schedulingState, allocated }: PeerOverview): boolean {
+  return state !== 'up' && schedulingState === 'drain' && allocated === 0
+}
