@@ -217,11 +217,6 @@ export default defineConfig({
       rules: { 'typescript/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }] }
     },
     {
-      // Functions that return a text.
-      files: ['packages/console/src/texts/en.ts'],
-      rules: { 'typescript/explicit-module-boundary-types': 'off' }
-    },
-    {
       // Tests and scripts print their results, and an assertion has often just shown that a value is there.
       files: ['**/test/**', '**/test-suites/**', 'e2e/**', 'bench/**', 'scripts/**', '*.{mjs,cjs}'],
       rules: {

@@ -36,7 +36,11 @@ async function measurePinset({ peer, count }: ImportedPeer): Promise<Figure[]> {
   await settled(peer.daemon)
   await using browser = await ConsolePage.open(pathOf('chromium'), `${peer.rest}/`)
   const { page } = browser
-  const isLoaded = (): Promise<void> => page.locator('.checks li').first().waitFor()
+  const isLoaded = (): Promise<void> =>
+    page
+      .locator('.answer')
+      .getByText(/health checks|problem/)
+      .waitFor()
   await isLoaded()
   await page.reload({ waitUntil: 'commit' })
   const answer = await page.evaluate<number>(`${WAIT}; until('.answer h1').then(() => performance.now())`)

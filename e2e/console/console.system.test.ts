@@ -71,9 +71,11 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await browser.goTo('Overview')
     await shows('2 pins are fully replicated.')
     await page
-      .getByRole('cell', { name: /under-replicated|no pins affected/ })
+      .getByRole('cell', { name: /under-replicated|no pins at risk/ })
       .nth(2)
       .waitFor()
+    await shows('all health checks passed')
+    expect(await page.textContent('main')).not.toMatch(/[▲■≥]/)
   })
 
   it('finds and edits a pin using only the keyboard', async () => {
@@ -102,6 +104,19 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByRole('link', { name: HOSTILE.html }).click()
     await shows('<script>alert(1)</script>')
     await isAccessible()
+  })
+
+  it('copies a CID, also where plain HTTP has no Clipboard API', async () => {
+    const cid = new URL(page.url()).hash.split('/').at(-1) ?? ''
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    for (const isSecure of [false, true]) {
+      await page.evaluate(`navigator.clipboard.writeText('')`)
+      await page.evaluate(
+        `void Object.defineProperty(window, 'isSecureContext', { value: ${isSecure}, configurable: true })`
+      )
+      await page.getByRole('button', { name: `Copy ${cid}` }).click()
+      await until(async () => (await page.evaluate('navigator.clipboard.readText()')) === cid)
+    }
   })
 
   it('preserves both concurrent changes and unsaved input', async () => {
@@ -149,14 +164,14 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
   it('takes a peer out of service and returns it to service', async () => {
     await browser.goTo('Peers')
     const peer = rowOf('peer2')
-    await peer.getByRole('button').click()
+    await peer.getByRole('button', { name: 'Manage' }).click()
     await page.getByRole('radio', { name: 'Drain' }).check()
-    await shows(/\d pins? \(up to .*\) will move to 2 peers with .* free/)
+    await shows(/\d pins? .*will move/)
     await isAccessible()
     await page.getByRole('radio', { name: 'Cordon' }).check()
     await page.getByRole('button', { name: 'Cordon' }).click()
     await peer.getByText('cordoned').waitFor()
-    await peer.getByRole('button').click()
+    await peer.getByRole('button', { name: 'Manage' }).click()
     await page.getByRole('button', { name: 'Return to service' }).click()
     await peer.getByText('cordoned').waitFor({ state: 'detached' })
     await isAccessible()
@@ -168,35 +183,33 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
       for (const { id } of cluster.peers.slice(1)) expect((await cluster.at(0).ctl('peers', command, id)).code).toBe(0)
     }
     await onOthers('cordon')
-    await browser.goTo('Rebalancing')
+    await browser.goTo('Peers')
     await page.getByRole('button', { name: 'Create plan' }).click()
     await shows('Storage is balanced')
     await isAccessible()
     await onOthers('uncordon')
   })
 
-  it('shows where a setting comes from, in German and on a phone', async () => {
+  it('shows where a setting comes from, and has a menu on a phone', async () => {
     await browser.goTo('Settings')
-    await page.getByLabel('Language').selectOption('de')
-    await page.getByLabel('Suchen').fill('cluster.peername')
+    await page.getByLabel('Search').fill('cluster.peername')
     await page.getByRole('row', { name: /peername.*CLUSTER_PEERNAME/ }).waitFor()
     expect(await page.textContent('main')).not.toContain(cluster.secret)
     await page.setViewportSize({ width: 360, height: 740 })
-    for (const screen of ['Einstellungen', 'Peers', 'Pins', 'Hinzufügen', 'Übersicht']) {
+    expect(await page.getByRole('navigation').getByRole('link').count()).toBe(0)
+    for (const screen of ['Settings', 'Peers', 'Pins', 'Add', 'Overview']) {
       await browser.goTo(screen)
       await page.getByRole('heading', { level: 1 }).waitFor()
       await fitsWidth()
     }
     await isAccessible()
-    await browser.goTo('Einstellungen')
-    await page.getByLabel('Sprache').selectOption('en')
     await page.setViewportSize({ width: 1200, height: 800 })
   })
 
   it('shows the log, and changes its levels', async () => {
     await browser.goTo('Logs')
     await page.getByRole('searchbox').fill('restapilog')
-    await shows(/GET \/overview/)
+    await shows(/PATCH \/pins/)
     await page.locator('summary').click()
     await page.getByRole('combobox', { name: /^Component/ }).selectOption('cluster')
     await page.getByRole('combobox', { name: /^Level/ }).selectOption('debug')
@@ -213,7 +226,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await shows(/(1 pin is|2 pins are) under-replicated\./)
     await page.getByText('How to fix it').first().click()
     await shows(/restart peer\d/i)
-    await page.getByRole('link', { name: 'Show problems' }).click()
+    await shows('Repair is off')
     await page
       .getByRole('cell', { name: /1 of 2 peer\d is unreachable/ })
       .first()
@@ -233,7 +246,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
   it('shows a login form if the peer requires authentication', async () => {
     killed.env['CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'] = 'ann:secret'
     await killed.start()
-    await page.goto(`${killed.rest}/console/`)
+    await page.goto(killed.rest)
     await page.getByLabel('Username').fill('ann')
     await page.getByLabel('Password').fill('wrong')
     await page.getByRole('button', { name: 'Log in' }).click()

@@ -73,6 +73,14 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await isAccessible()
       await use(inDialog('Roll back'))
       await until(async () => (await siteContent()) === 'first')
+      await open('Pins')
+      await fill('Name, CID or meta:key=value', 'www')
+      await page.keyboard.press('Enter')
+      await link(HOSTILE).waitFor({ state: 'detached' })
+      await use(link('first'))
+      await use(button('Unpin'))
+      await page.getByRole('dialog').getByText('The alias www serves this content').waitFor()
+      await use(inDialog('Cancel'))
     })
 
     it('lists the pins for which a bulk action failed, and keeps them selected', async () => {
@@ -211,18 +219,15 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       const name = `peer${cluster.peers.indexOf(dead)}`
       await open('Overview')
       await page.locator('.timeline').getByText(`${name} is down`).first().waitFor({ state: 'attached' })
-      await page
-        .getByRole('figure')
-        .filter({ hasText: /Failures.*≥/ })
-        .waitFor()
+      await shows('1 peer reported no figures')
+      await shows(new RegExp(`^Repair (is off|starts in .* unless ${name} returns)`))
       expect((await cluster.at(0).ctl('health', 'trends')).stdout).toMatch(/B\+ +\d+\+ +\d+\+/)
       await isAccessible()
       await expect(client.peerRemove(cluster.peers.findLast(({ running }) => running)!.id)).rejects.toThrow()
       await use(button(`Drain ${name}…`).first())
-      await shows(/will move to 5 peers/)
+      await shows(/will move/)
       await use(inDialog('Drain'))
-      await open('Topology')
-      await use(button(new RegExp(`^${name}`)))
+      await open('Peers')
       await isAccessible()
       await use(link(name))
       await shows('drained, safe to remove')
@@ -255,16 +260,15 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await use(inDialog('Close'))
     })
 
-    it('fits every screen on a phone, and a topology of 100 peers', async () => {
+    it('fits every screen on a phone, and a list of 100 peers', async () => {
       await page.setViewportSize({ width: 360, height: 740 })
-      for (const screen of ['Denylist', 'Trash', 'Webhooks', 'Tokens', 'Users', 'Policies', 'Aliases']) {
+      for (const screen of ['Trash', 'Settings', 'Users', 'Policies', 'Aliases']) {
         await open(screen)
         await isAccessible()
       }
       await simulatePeers(page, 100)
-      await open('Topology')
-      await use(button(/^node-007/))
-      await shows('Not connected to node-020, node-021, node-022')
+      await open('Peers')
+      await shows('not connected to node-020, node-021, node-022')
       await isAccessible()
     })
 
@@ -296,11 +300,11 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
 
     async function open(screen: string): Promise<void> {
       await page.getByRole('dialog').waitFor({ state: 'detached' })
-      const entry = page
-        .getByRole('navigation', { name: 'IPFS Cluster' })
-        .getByRole('link', { name: screen, exact: true })
-      await use(entry)
-      await entry.and(page.locator('[aria-current]')).waitFor()
+      const navigation = page.getByRole('navigation', { name: 'IPFS Cluster' })
+      const menu = navigation.getByRole('button', { name: 'Menu' })
+      if (await menu.isVisible()) await use(menu)
+      await use(navigation.getByRole('link', { name: screen, exact: true }))
+      await navigation.locator('[aria-current]', { hasText: screen }).waitFor({ state: 'attached' })
       await page.locator('p.loading').first().waitFor({ state: 'detached' })
     }
 

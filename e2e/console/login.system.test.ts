@@ -189,25 +189,12 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await click('Log in')
     await shows(/peers? up.*1 pin of unknown size/)
     expect(await sessionToken()).not.toBe(token)
-    expect(await screens()).toEqual([
-      'Overview',
-      'Problems',
-      'Pins',
-      'Aliases',
-      'Policies',
-      'Denylist',
-      'Trash',
-      'Topology',
-      'Peers',
-      'Rebalancing',
-      'Tokens',
-      'Settings'
-    ])
-    for (const screen of ['Problems', 'Aliases', 'Policies', 'Denylist', 'Trash', 'Peers', 'Settings']) {
+    expect(await screens()).toEqual(['Overview', 'Pins', 'Aliases', 'Trash', 'Peers', 'Policies', 'Tokens', 'Settings'])
+    for (const screen of ['Aliases', 'Policies', 'Trash', 'Peers', 'Settings']) {
       await browser.goTo(screen)
       await hasNoActions(screen)
     }
-    await browser.goTo('Rebalancing')
+    await browser.goTo('Peers')
     await click('Create plan')
     await shows('Storage is balanced')
     await browser.goTo('Pins')
@@ -250,7 +237,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
   async function hasNoActions(heading: string): Promise<void> {
     await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
     await page.locator('p.loading').first().waitFor({ state: 'detached' })
-    expect(await page.locator('main button').count()).toBe(0)
+    expect(await page.locator('main button:not(.copy)').filter({ hasNotText: 'Create plan' }).count()).toBe(0)
   }
 
   /** Completes the login and consent pages of the provider. */

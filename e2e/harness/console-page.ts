@@ -43,8 +43,10 @@ export class ConsolePage implements AsyncDisposable {
     return opened
   }
 
-  /** Opens a screen by its link in the navigation. */
+  /** Opens a screen by its link in the navigation, or in the menu of a phone. */
   async goTo(screen: string): Promise<void> {
+    const menu = this.page.getByRole('button', { name: 'Menu', expanded: false })
+    if (await menu.isVisible()) await menu.click()
     await this.page
       .getByRole('navigation', { name: 'IPFS Cluster' })
       .getByRole('link', { name: screen, exact: true })
@@ -105,6 +107,7 @@ export async function simulatePeers(page: Page, count: number): Promise<void> {
   const peers = ids.map((id, n) => ({
     id,
     peername: `node-${String(n).padStart(3, '0')}`,
+    trust: 'trusted',
     tags: { region: regions[n % regions.length] },
     allocated: 30_000 + 37 * n,
     ...([13, 42].includes(n)

@@ -1,10 +1,10 @@
+import { Time } from '@ipfs-cluster/api'
 import { browserClient } from '@ipfs-cluster/client/browser'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { randomBytes } from 'node:crypto'
 import { nodeClient } from '@ipfs-cluster/client/node'
 import { TestCluster } from './cluster.ts'
 import { until } from './until.ts'
-import { rawCid } from './cids.ts'
 
 /** Names of the peers, with their regions. */
 const PEERS = { berlin: 'eu-central', oslo: 'eu-north', porto: 'eu-west', dublin: 'eu-west', prague: 'eu-central' }
@@ -12,39 +12,31 @@ const PEERS = { berlin: 'eu-central', oslo: 'eu-north', porto: 'eu-west', dublin
 /** Space of each IPFS node, so little that the pins fill a part of it. */
 const STORAGE_MAX = '250MB'
 
-/** Names of pins with their size in kilobytes, and the indexes of the peers that store them. */
-const PINS: Readonly<Record<string, readonly [size: number, peers: readonly number[]]>> = {
-  'website-2026-12-14': [2_300, [0, 1]],
-  'thesis-final.pdf': [8_100, [0, 3]],
-  'photos-lofoten.tar': [31_000, [0, 1]],
-  'postgres-2026-12-17.dump': [18_000, [0, 1]],
-  'postgres-2026-12-18.dump': [18_200, [0, 2]],
-  'postgres-2026-12-19.dump': [18_300, [1, 4]],
-  'map-tiles-norway.pmtiles': [24_000, [0, 1]],
-  'whisper-small.bin': [12_000, [1, 2]],
-  'interviews-autumn.zip': [9_400, [3, 4]],
-  'newsletter-december.html': [90, [0, 2]]
+/** Names of pins with their size in kilobytes. */
+const PINS: Readonly<Record<string, number>> = {
+  'thesis-final.pdf': 8_100,
+  'photos-lofoten.tar': 31_000,
+  'postgres-2026-12-17.dump': 18_000,
+  'postgres-2026-12-18.dump': 18_200,
+  'postgres-2026-12-19.dump': 18_300,
+  'map-tiles-norway.pmtiles': 24_000,
+  'whisper-small.bin': 12_000,
+  'interviews-autumn.zip': 9_400,
+  'weather-2026-12.csv': 640,
+  'newsletter-december.html': 90
 }
 
-/** A table, so that the content of a pin can be seen. */
-const TABLE = ['Bergen', 'Oslo', 'Tromsø', 'Bodø', 'Røros', 'Hamar']
-  .map((station, index) => `${station},2026-12-01,${(4.2 - index * 1.3).toFixed(1)},${3 + index * 2}`)
-  .join('\n')
-
-/** Name of the pin with a text as its content. */
-export const TEXT_PIN = 'weather-2026-12.csv'
-
-/** Name of the erasure-coded pin. */
-export const CODED_PIN = 'survey-raw-2026.tar'
-
-const REMOVED_PINS = ['draft-report.pdf', 'site-photos-2025.tar']
+/** Days for which a database dump is kept. */
+const DUMP_DAYS = 30
 
 /** The cluster of a small organization, for screenshots: five peers with pins, users, policies and a website. */
 export async function exampleCluster(): Promise<TestCluster> {
   const cluster = new TestCluster({
     env: {
       CLUSTER_REPLICATIONFACTORMIN: '2',
-      CLUSTER_REPLICATIONFACTORMAX: '2',
+      CLUSTER_REPLICATIONFACTORMAX: '3',
+      CLUSTER_DISABLEREPINNING: 'false',
+      CLUSTER_REPAIR_AFTER: '10m',
       CLUSTER_LIMITS_STORAGE: STORAGE_MAX,
       CLUSTER_TRASHRETENTION: '24h'
     }
@@ -57,23 +49,18 @@ export async function exampleCluster(): Promise<TestCluster> {
   }
   await cluster.joinAll(cluster.peers)
   const client = nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${cluster.at(0).restPort}`] })
-  const add = async (name: string, content: Uint8Array, peers: readonly number[]): Promise<void> => {
-    const userAllocations = peers.map((index) => cluster.at(index).id)
-    await Array.fromAsync(client.add([{ type: 'file', name, content }], { name, userAllocations }))
+  // The charts need a sample from before the uploads.
+  await until(async () => (await client.trends()).some(({ written }) => written !== undefined))
+  for (const [name, size] of Object.entries(PINS)) {
+    const expireAt = name.endsWith('.dump') ? Time.fromDate(new Date(Date.now() + DUMP_DAYS * 86_400_000)) : Time.ZERO
+    await Array.fromAsync(client.add([{ type: 'file', name, content: randomBytes(size * 1000) }], { name, expireAt }))
   }
-  for (const [name, [size, peers]] of Object.entries(PINS)) await add(name, randomBytes(size * 1000), peers)
-  for (const name of REMOVED_PINS) await add(name, randomBytes(name.length * 9000), [0, 1])
-  await add(TEXT_PIN, Buffer.from(`station,day,temperature,wind\n${TABLE}\n`), [0, 1])
-  const coded = { name: CODED_PIN, redundancy: { data: 2, parity: 2 } }
-  await Array.fromAsync(client.add([{ type: 'file', name: CODED_PIN, content: randomBytes(12_000_000) }], coded))
   await addRecords(client, new URL(cluster.at(0).rest))
-  for await (const { cid, name } of client.allocations()) if (REMOVED_PINS.includes(name)) await client.unpin(cid)
   await client.close()
   return cluster
 }
 
 async function addRecords(client: ClusterClient, host: URL): Promise<void> {
-  await client.policies.set({ name: 'archive', redundancy: 'standard' })
   await client.policies.set({
     name: 'two-regions',
     replicas: { min: 2, max: 3 },
@@ -105,7 +92,4 @@ async function addRecords(client: ClusterClient, host: URL): Promise<void> {
       })
     )
   }
-  await client.access.createToken({ user: 'alice', name: 'website build', scope: 'deploy', expiresIn: 90 * 86_400 })
-  await client.denylist.add(rawCid('denied'), { reason: 'Takedown notice 2026-114' })
-  await client.webhooks.add({ name: 'deployments', url: 'http://127.0.0.1:1/hooks/cluster', events: ['alias:changed'] })
 }

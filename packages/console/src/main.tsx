@@ -1,7 +1,6 @@
 /** The web console of a peer. Everything that it does is a route of the REST API, called by the typed client. */
 import { render } from 'preact'
 import { App } from './app.tsx'
-import { loadLanguage } from './state/language.ts'
 import { followChanges } from './state/live.ts'
 import { completeOidcLogin } from './state/oidc.ts'
 import { loadTheme } from './state/theme.ts'
@@ -9,7 +8,6 @@ import { isUploading } from './state/uploads.ts'
 import './style.css'
 
 loadTheme()
-loadLanguage()
 addEventListener('beforeunload', (event) => {
   if (isUploading()) event.preventDefault()
 })

@@ -1,12 +1,13 @@
-import { Pin } from '@ipfs-cluster/api'
+import { CodedOverview, Pin, Safety } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import type { Policy } from '@ipfs-cluster/api'
 import { estimateOf, withObservation } from '../src/logic/estimate.ts'
 import type { Observation } from '../src/logic/estimate.ts'
+import { gatewayUrlOf } from '../src/logic/gateway.ts'
+import { lossOf } from '../src/logic/loss.ts'
 import { bulkChangesOf, changesOf, formOfPin } from '../src/logic/pin-form.ts'
 import { formOfPolicy, policyOfForm } from '../src/logic/policy-form.ts'
 import { settleAll } from '../src/logic/settle-all.ts'
-import { capacityOf, groupsByTag, linksOf, tagNamesOf } from '../src/logic/topology.ts'
 
 const reader = (form: Readonly<Record<string, string>>) => (name: string) => form[name] ?? ''
 
@@ -86,21 +87,24 @@ describe('bulk actions', () => {
   })
 })
 
-describe('the topology', () => {
-  const peers = ['us', 'eu', 'eu'].map((region, n) => ({ tags: { group: 'default', host: `${n}`, region } }))
+describe('the effect of losing a peer', () => {
+  const now = { ...Safety.zero(), erasure: CodedOverview.zero(), underReplicated: 5 }
 
-  it('prefers the tag with the fewest groups, unless that has only one', () => {
-    expect(tagNamesOf(peers)).toEqual(['region', 'host', 'group'])
-  })
+  it.each([
+    [{}, 'no pins at risk'],
+    [{ underReplicated: 7 }, '2 more pins would be under-replicated'],
+    [{ unavailable: 1, blockedWrites: ['too few peers'] }, '1 pin would be unavailable; new pins would fail'],
+    [{ possiblyUnavailable: 1 }, 'unknown']
+  ])('with %j is: %s', (changes, text) => expect(lossOf(now, { ...now, ...changes }).text).toBe(text))
+})
 
-  it('lists peers without the tag last', () => {
-    expect(groupsByTag([{}, ...peers], 'region').map(([value]) => value)).toEqual(['eu', 'us', ''])
-    expect(groupsByTag(peers, 'constructor').map(([value]) => value)).toEqual([''])
-  })
-
-  it('keeps unreported figures unknown', () => {
-    expect(linksOf({ clusterLinks: { a: ['a', 'b'] } }, 'b')).toBeUndefined()
-    expect(capacityOf([{}, { repoSize: 1n, storageMax: 4n }])).toEqual({ used: 1, total: 4, unknown: 1 })
-    expect(capacityOf([{ repoSize: 1n, storageMax: 2n ** 63n }]).total).toBeUndefined()
-  })
+it.each([
+  ['localhost', '/ip4/127.0.0.1/tcp/8081', 'http://127.0.0.1:8081'],
+  ['node1', '/ip4/127.0.0.1/tcp/8080', undefined],
+  ['node1', '/ip6/::1/tcp/8080', undefined],
+  ['node1', undefined, undefined],
+  ['node1', '/ip4/0.0.0.0/tcp/80', 'http://node1:80'],
+  ['node1', '/ip4/10.0.0.1/tcp/8080', 'http://10.0.0.1:8080']
+])('a console at %s links to a gateway on %s as %s', (host, address, url) => {
+  expect(gatewayUrlOf(host, address)).toBe(url)
 })

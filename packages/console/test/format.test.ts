@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { formatAge, formatBytes, formatDistance } from '../src/texts/format.ts'
+import { formatAge, formatBytes, formatDistance } from '../src/logic/format.ts'
 
 it('formats times before and after now', () => {
   expect(formatAge(0, 5 * 60_000)).toBe('5 min. ago')

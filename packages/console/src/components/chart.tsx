@@ -1,12 +1,11 @@
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { formatClock } from '../texts/format.ts'
-import { texts } from '../texts/index.ts'
+import { formatClock } from '../logic/format.ts'
 import type { Tone } from './state.tsx'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
 
-const HEIGHT = 120
+const HEIGHT = 160
 
 /** Seconds that the time axis covers at least, so that a new peer does not show fractions of a second. */
 const MIN_SPAN = 120
@@ -20,15 +19,12 @@ interface ChartProps {
   readonly times: readonly number[]
   /** Null for an unknown value, which leaves a gap. */
   readonly values: readonly (number | null)[]
-  /** True for each value that is only a lower bound. */
-  readonly isPartial: readonly boolean[]
   readonly format: (value: number) => string
   readonly tone: Tone
 }
 
 /** A time series. Its caption shows the latest value, or the one under the pointer. */
-export function Chart({ title, times, values, isPartial, format, tone }: ChartProps): JSX.Element {
-  const t = texts.value
+export function Chart({ title, times, values, format, tone }: ChartProps): JSX.Element {
   const canvas = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>(null)
   const [hovered, setHovered] = useState<number>()
@@ -50,7 +46,7 @@ export function Chart({ title, times, values, isPartial, format, tone }: ChartPr
   }, [format])
   useLayoutEffect(() => plot.current?.setData([[...times], [...values]]), [format, times, values])
   const index = hovered ?? values.length - 1
-  const describe = (value: number | null = null): string => (value === null ? t.size.unknown : format(value))
+  const describe = (value: number | null = null): string => (value === null ? 'unknown' : format(value))
   const known = values.filter((value) => value !== null)
   const range = known.length === 0 ? [] : [Math.min(...known), Math.max(...known)]
   return (
@@ -59,16 +55,13 @@ export function Chart({ title, times, values, isPartial, format, tone }: ChartPr
         <span class="muted">
           {hovered === undefined ? title : `${title}, ${formatClock((times[index] ?? 0) * 1000)}`}
         </span>
-        <strong>
-          {isPartial[index] === true && values[index] !== null && '≥ '}
-          {describe(values[index])}
-        </strong>
+        <strong>{describe(values[index])}</strong>
       </figcaption>
       <div
         ref={canvas}
         class={`plot ${tone}`}
         role="img"
-        aria-label={t.trends.summary(title, describe(range[0]), describe(range[1]))}
+        aria-label={`${title}: minimum ${describe(range[0])}, maximum ${describe(range[1])}`}
       />
     </figure>
   )
@@ -81,7 +74,7 @@ function optionsFor(
   onHover: (index: number | undefined) => void
 ): uPlot.Options {
   const style = getComputedStyle(element)
-  const axis = { stroke: () => style.outlineColor, font: `11px ${style.fontFamily}`, ticks: { show: false }, gap: 4 }
+  const axis = { stroke: () => style.outlineColor, font: `12px ${style.fontFamily}`, ticks: { show: false }, gap: 4 }
   return {
     width: element.clientWidth,
     height: HEIGHT,
@@ -103,7 +96,7 @@ function optionsFor(
       },
       {
         ...axis,
-        size: 56,
+        size: 72,
         space: 28,
         incrs: STEPS,
         grid: { stroke: () => style.borderTopColor, width: 1 },

@@ -1,9 +1,8 @@
-import type { ComponentChildren, JSX } from 'preact'
 import { ClusterError } from '@ipfs-cluster/api'
-import { messageOf } from '../texts/message.ts'
+import type { ComponentChildren, JSX } from 'preact'
+import { messageOf } from '../logic/message.ts'
 import { ageOf } from '../state/ages.ts'
 import type { Loaded } from '../state/use-loaded.ts'
-import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 interface DataProps<T> {
@@ -13,7 +12,6 @@ interface DataProps<T> {
 
 /** Shows data once it is there. If it cannot be renewed, says why, and how old it is. */
 export function Data<T>({ of: { value, error, at }, children }: DataProps<T>): JSX.Element {
-  const t = texts.value
   // `Contact` tells of a peer that does not respond, once for the whole page.
   const hasFailed = error !== undefined && !(error instanceof ClusterError && error.code === 'ERR_UNREACHABLE')
   return (
@@ -21,10 +19,10 @@ export function Data<T>({ of: { value, error, at }, children }: DataProps<T>): J
       {hasFailed && (
         <p class="failure" role="alert">
           <Untrusted text={messageOf(error)} max={1000} />
-          {at !== undefined && ` ${t.shownAsOf(ageOf(at))}`}
+          {at !== undefined && ` ${`Last update: ${ageOf(at)}.`}`}
         </p>
       )}
-      {value === undefined ? !hasFailed && <p class="loading">{t.loading}</p> : children(value)}
+      {value === undefined ? !hasFailed && <p class="loading">Loading…</p> : children(value)}
     </>
   )
 }

@@ -2,7 +2,6 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { plainText } from '../logic/plain-text.ts'
 import { attempt, notify } from '../state/notices.ts'
-import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 export interface DialogProps {
@@ -58,7 +57,7 @@ export function Dialog({
         </div>
         <footer>
           <button type="button" onClick={onClose}>
-            {texts.value.cancel}
+            Cancel
           </button>
           <button type="submit" class={isDangerous ? 'danger' : 'main'} aria-busy={isBusy}>
             {action}
@@ -115,21 +114,20 @@ export function SecretDialog({
   /** Instructions for a secret that is a command. */
   children?: ComponentChildren
 }): JSX.Element {
-  const t = texts.value
   const heading = useId()
   const onFocus = (event: { currentTarget: { select(): void } }): void => event.currentTarget.select()
   const field = { class: 'cid', readOnly: true, value: secret, onFocus }
   return (
     <dialog ref={useModal()} aria-labelledby={heading} onClose={onClose}>
       <h2 id={heading}>{title}</h2>
-      {children ?? <p>{t.secret.once}</p>}
+      {children ?? <p>Copy the secret now. It is not shown again.</p>}
       <label>
-        {children === undefined ? t.secret.label : t.secret.command}
+        {children === undefined ? 'Secret' : 'Command'}
         {children === undefined ? <input {...field} /> : <textarea rows={7} {...field} />}
       </label>
       <footer>
         <button type="button" class="main" onClick={onClose}>
-          {t.close}
+          Close
         </button>
       </footer>
     </dialog>

@@ -2,7 +2,11 @@ import { parseByteSize, parseDuration } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { plainText } from '../logic/plain-text.ts'
-import { texts } from '../texts/index.ts'
+
+const FORMAT_HINTS = {
+  duration: 'Enter a duration with a unit, such as 30m, 12h or 90d.',
+  size: 'Enter a size, such as 500MB or 2TiB.'
+}
 
 const PARSERS = { duration: parseDuration, size: parseByteSize }
 
@@ -73,7 +77,7 @@ function validate(input: HTMLInputElement, format: keyof typeof PARSERS): void {
     if (input.value.trim() !== '') PARSERS[format](input.value.trim())
     input.setCustomValidity('')
   } catch {
-    input.setCustomValidity(texts.value.formats[format])
+    input.setCustomValidity(FORMAT_HINTS[format])
   }
 }
 

@@ -1,22 +1,23 @@
 import type { LucideIcon } from 'lucide-preact'
 import type { ComponentChildren, JSX } from 'preact'
-import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 interface HeadingProps {
   readonly title: ComponentChildren
   /** One sentence about the purpose of the screen. */
   readonly lead?: ComponentChildren
+  /** True for a further section of a screen. */
+  readonly isSection?: boolean
   /** Actions. */
   readonly children?: ComponentChildren
 }
 
-/** Title and main actions of a screen. */
-export function Heading({ title, lead, children }: HeadingProps): JSX.Element {
+/** Title and main actions of a screen or section. */
+export function Heading({ title, lead, isSection = false, children }: HeadingProps): JSX.Element {
   return (
     <header class="heading">
       <div>
-        <h1>{title}</h1>
+        {isSection ? <h2>{title}</h2> : <h1>{title}</h1>}
         {lead !== undefined && <p class="muted">{lead}</p>}
       </div>
       <div class="buttons">{children}</div>
@@ -80,7 +81,7 @@ export function Table<T>({ rows, keyOf, columns, actions }: TableProps<T>): JSX.
           ))}
           {actions && (
             <th>
-              <span class="hidden">{texts.value.actions}</span>
+              <span class="hidden">Actions</span>
             </th>
           )}
         </tr>

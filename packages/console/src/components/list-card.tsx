@@ -1,8 +1,8 @@
 import type { LucideIcon } from 'lucide-preact'
 import type { JSX } from 'preact'
+import { formatCount } from '../logic/format.ts'
 import { MAX_ROWS } from '../logic/take.ts'
 import type { Loaded } from '../state/use-loaded.ts'
-import { texts } from '../texts/index.ts'
 import { Data } from './data.tsx'
 import { Card, Empty, Table } from './layout.tsx'
 import type { TableProps } from './layout.tsx'
@@ -27,7 +27,11 @@ export function ListCard<T>({ of, icon, empty, command, ...table }: ListCardProp
           ) : (
             <>
               <Table rows={rows.slice(0, MAX_ROWS)} {...table} />
-              {rows.length >= MAX_ROWS && <p class="hint">{texts.value.truncated(MAX_ROWS, command)}</p>}
+              {rows.length >= MAX_ROWS && (
+                <p class="hint">
+                  Showing the first {formatCount(MAX_ROWS)}. To list all, run: ipfs-cluster-ctl {command}
+                </p>
+              )}
             </>
           )
         }

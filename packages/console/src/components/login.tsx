@@ -1,48 +1,46 @@
+import { ApiError } from '@ipfs-cluster/client'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { ApiError } from '@ipfs-cluster/client'
 import { formText } from '../logic/form-text.ts'
-import { messageOf } from '../texts/message.ts'
+import { messageOf } from '../logic/message.ts'
 import { client, logIn, logOut } from '../state/api.ts'
 import { loginFailure, startOidcLogin } from '../state/oidc.ts'
 import { useLoaded } from '../state/use-loaded.ts'
-import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 /** Asks for credentials, in place of a screen. */
 export function Login(): JSX.Element {
-  const t = texts.value.login
   return (
     <>
-      <h1>{t.title}</h1>
+      <h1>Log in</h1>
       <LoginForm />
-      <p class="hint">{t.hint}</p>
+      <p class="hint">
+        A token needs no username. Passwords are set in restapi.basic_auth_credentials in service.json.
+      </p>
     </>
   )
 }
 
 /** Asks again when a login has expired, over the screen and its dialogs: what was typed there is kept. */
 export function LoginAgain(): JSX.Element {
-  const t = texts.value.login
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => dialog.current?.showModal(), [])
   return (
     <dialog ref={dialog} aria-labelledby="login" onClose={() => void logOut()}>
-      <h2 id="login">{t.expired}</h2>
-      <p>{t.kept}</p>
+      <h2 id="login">Your session has expired</h2>
+      <p>Log in to continue. If you use a password or token, your uploads and unsaved changes are kept.</p>
       <LoginForm />
     </dialog>
   )
 }
 
 function LoginForm(): JSX.Element {
-  const t = texts.value.login
   const { value: providers = [] } = useLoaded((signal) => client.value.access.oidcProviders({ signal }), [])
   const attempt = (login: Promise<void>): void => {
     loginFailure.value = ''
     login.catch((error: unknown) => {
       const isWrongPassword = error instanceof ApiError && /access denied|no auth provided/.test(error.message)
-      loginFailure.value = isWrongPassword ? t.refused : messageOf(error)
+      loginFailure.value = isWrongPassword ? 'Incorrect username or password.' : messageOf(error)
     })
   }
   const submit = (event: SubmitEvent): void => {
@@ -56,23 +54,23 @@ function LoginForm(): JSX.Element {
       {providers.map(({ issuer }) => (
         <p key={issuer}>
           <button type="button" onClick={() => attempt(startOidcLogin(issuer))}>
-            {t.provider(issuer.replace(/^\w+:\/\//, ''))}
+            Continue with {issuer.replace(/^\w+:\/\//, '')}
           </button>
         </p>
       ))}
       <label>
-        {t.user}
+        Username
         <input name="username" autocomplete="username" autofocus />
       </label>
       <label>
-        {t.password}
+        Password or token
         <input name="password" type="password" autocomplete="current-password" required />
       </label>
       <p role="alert" class="failure">
         <Untrusted text={loginFailure.value} max={500} />
       </p>
       <button type="submit" class="main">
-        {t.action}
+        Log in
       </button>
     </form>
   )

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact'
 import { dismiss, notices } from '../state/notices.ts'
-import { texts } from '../texts/index.ts'
 import { Untrusted } from './untrusted.tsx'
 
 /** Messages about what the user has done. */
@@ -10,7 +9,7 @@ export function Notices(): JSX.Element {
       {notices.value.map((notice, index) => (
         <p key={index} class={notice.isError ? 'failure' : ''}>
           <Untrusted text={notice.text} max={500} />
-          <button type="button" aria-label={texts.value.close} onClick={() => dismiss(notice)}>
+          <button type="button" aria-label="Close" onClick={() => dismiss(notice)}>
             ×
           </button>
         </p>

@@ -1,35 +1,69 @@
-import type { PeerOverview } from '@ipfs-cluster/api'
+import { isRetired, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
+import type { Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
+import { formatBytes, formatCount } from '../logic/format.ts'
 import { ageInCluster } from '../state/ages.ts'
-import { formatCount } from '../texts/format.ts'
-import { texts } from '../texts/index.ts'
+import { Bar } from './bar.tsx'
+import { Notes } from './layout.tsx'
 import type { Column } from './layout.tsx'
-import { peerTone } from './peer-tone.ts'
-import { Space } from './space.tsx'
 import { State } from './state.tsx'
+import type { Tone } from './state.tsx'
 
-/** Columns with the storage and the pins of a peer. @param everywhere - number of pins that all peers have */
-export function peerFigures(everywhere: number): Column<PeerOverview>[] {
-  const { peers } = texts.value
+/** Columns with the storage and the pins of a peer. */
+export function peerFigures(overview: Overview): Column<PeerOverview>[] {
   const count = (value: number | undefined): string => (value === undefined ? '–' : formatCount(value))
   return [
-    [peers.space, (peer) => <Space peer={peer} />],
-    [peers.pins, ({ allocated }) => count(allocated + everywhere), 'number'],
-    [peers.inProgress, ({ inProgress }) => count(inProgress), 'number'],
-    [peers.failed, ({ failed }) => count(failed), 'number']
+    ['Used space', (peer) => <Space peer={peer} />],
+    ['Pins', (peer) => count(pinsOfPeer(peer, overview)), 'number'],
+    ['Queue', ({ inProgress }) => count(inProgress), 'number'],
+    ['Failed', ({ failed }) => count(failed), 'number']
   ]
 }
 
-/** Whether a peer is up, and its scheduling state. */
-export function PeerState({ peer }: { peer: PeerOverview }): JSX.Element {
-  const t = texts.value
+function Space({ peer }: { peer: PeerOverview }): JSX.Element {
+  const [used, limit] = [peer.repoSize, storageLimitOf(peer)]
+  if (used === undefined) return <>–</>
+  // The limit of its IPFS node is not the budget of a volunteer.
+  if (peer.share !== undefined) return <>{formatBytes(used)}</>
+  if (limit === undefined) return <>{formatBytes(used)}, no limit</>
   return (
-    <State tone={peerTone(peer)}>
-      {t.peerState(peer.state)}
-      {peer.schedulingState !== '' && `, ${t.schedulingStates(peer.schedulingState)}`}
-      {peer.state === 'down' &&
-        !peer.lastSeen.isZero &&
-        `, ${t.peer.lastSeen(ageInCluster(peer.lastSeen.toMilliseconds()))}`}
-    </State>
+    <span class="space">
+      <Bar used={Number(used)} total={Number(limit)} />
+      {formatBytes(used)} of {formatBytes(limit)}
+    </span>
   )
+}
+
+/** Whether a peer is up and trusted, its scheduling state, and why it or its IPFS node does not work. */
+export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly PeerOverview[] }): JSX.Element {
+  const { state, schedulingState, lastSeen, trust, share } = peer
+  const words = [
+    state,
+    share === undefined ? trust !== 'trusted' && trust : 'volunteer',
+    schedulingState === 'drain' && peer.allocated > 0 ? 'draining' : SCHEDULING_LABELS[schedulingState],
+    state === 'down' && !lastSeen.isZero && `last seen ${ageInCluster(lastSeen.toMilliseconds())}`
+  ]
+  const distrusted = peers.filter(({ id }) => peer.distrusts.includes(id)).map(({ peername }) => peername)
+  return (
+    <>
+      <State tone={peerTone(peer)}>{words.filter(Boolean).join(', ')}</State>
+      <Notes
+        lines={[
+          peer.error,
+          peer.ipfsError,
+          distrusted.length > 0 ? `ignores changes from ${distrusted.join(', ')}` : ''
+        ]}
+      />
+    </>
+  )
+}
+
+/** States that the operator has chosen are no warnings, and neither is the absence of a follower without pins. */
+export function peerTone(peer: PeerOverview): Tone {
+  const { state, ipfsError, schedulingState, trust, allocated } = peer
+  const isFailing = state !== 'up' || ipfsError !== ''
+  if (isRetired(peer) || (isFailing && trust === 'follower' && allocated === 0)) return 'unknown'
+  if (isFailing) return schedulingState === 'maintenance' ? 'warn' : 'bad'
+  if ((trust === 'untrusted' && peer.share === undefined) || trust === 'revoked') return 'warn'
+  return schedulingState === '' ? 'good' : 'busy'
 }

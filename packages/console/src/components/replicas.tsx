@@ -2,7 +2,6 @@ import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { plainText } from '../logic/plain-text.ts'
 import { codedStateOf, replicasOf } from '../logic/replicas.ts'
-import { texts } from '../texts/index.ts'
 import { State } from './state.tsx'
 
 const TONES = { healthy: 'good', degraded: 'warn', unreadable: 'bad' } as const
@@ -15,7 +14,7 @@ export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCod
   const replicas = replicasOf(info)
   const there = replicas.filter(({ state }) => state === 'there').length
   const coded = codedStateOf(info) ?? (isCoded && there > 0 ? 'healthy' : undefined)
-  if (coded !== undefined) return <State tone={TONES[coded]}>{texts.value.coded.states[coded]}</State>
+  if (coded !== undefined) return <State tone={TONES[coded]}>erasure-coded, {coded}</State>
   return (
     <span class="replicas">
       <span aria-hidden="true">
@@ -27,7 +26,7 @@ export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCod
             <i key={peer} class={state} title={plainText(peername, 40)} />
           ))}
       </span>{' '}
-      {texts.value.replicasOf(there, replicas.length)}
+      {there} of {replicas.length}
     </span>
   )
 }

@@ -1,26 +1,22 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { goTo } from '../state/route.ts'
+import { screenLabel } from '../state/screens.ts'
+import type { ScreenName } from '../state/screens.ts'
 import { areShortcutsOn } from '../state/shortcuts.ts'
-import type { ScreenName } from '../texts/en.ts'
-import { texts } from '../texts/index.ts'
 
 /** Screens by the key that follows `g`. */
 const SCREEN_KEYS: Readonly<Partial<Record<ScreenName, string>>> = {
   overview: 'o',
   pins: 'p',
   add: 'a',
-  problems: 'r',
   peers: 'e',
-  rebalancing: 'b',
   logs: 'l',
-  topology: 't',
   settings: 's'
 }
 
 /** Keys for people who use the console often. Everything also works by the usual keys of a browser. */
 export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.Element {
-  const t = texts.value.keys
   const help = useRef<HTMLDialogElement>(null)
   useEffect(() => {
     let isAfterG = false
@@ -42,20 +38,20 @@ export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.
   }, [screens])
   return (
     <dialog ref={help} aria-labelledby="keys">
-      <h2 id="keys">{t.title}</h2>
+      <h2 id="keys">Keyboard shortcuts</h2>
       <dl class="keys">
-        <Keys keys="/" meaning={t.search} />
-        <Keys keys="j k" meaning={t.rows} />
-        <Keys keys="Enter" meaning={t.open} />
+        <Keys keys="/" meaning="Search pins" />
+        <Keys keys="j k" meaning="Next or previous row" />
+        <Keys keys="Enter" meaning="Open the selected row" />
         {screens
           .filter((name) => name in SCREEN_KEYS)
           .map((name) => (
-            <Keys key={name} keys={`g ${SCREEN_KEYS[name] ?? ''}`} meaning={t.go(texts.value.screens[name])} />
+            <Keys key={name} keys={`g ${SCREEN_KEYS[name] ?? ''}`} meaning={`Go to ${screenLabel(name)}`} />
           ))}
-        <Keys keys="?" meaning={t.help} />
+        <Keys keys="?" meaning="Show keyboard shortcuts" />
       </dl>
       <form method="dialog">
-        <button type="submit">{texts.value.close}</button>
+        <button type="submit">Close</button>
       </form>
     </dialog>
   )

@@ -1,12 +1,10 @@
 import type { JSX } from 'preact'
+import { formatBytes, formatCount } from '../logic/format.ts'
 import { caller } from '../state/api.ts'
-import { formatBytes, formatCount } from '../texts/format.ts'
-import { texts } from '../texts/index.ts'
 import { Bar } from './bar.tsx'
 
 /** Usage and quotas of the caller. Only the role `user` has them. */
 export function Usage(): JSX.Element | null {
-  const t = texts.value.usage
   const user = caller.value?.user
   if (user?.role !== 'user') return null
   const { bytes, pins, inProgress } = user.usage
@@ -20,9 +18,9 @@ export function Usage(): JSX.Element | null {
   )
   return (
     <dl class="card">
-      {row(inProgress > 0 ? t.knownBytes : t.bytes, bytes, user.maxBytes, formatBytes)}
-      {row(t.pins, pins, user.maxPins, formatCount)}
-      {inProgress > 0 && row(t.inProgress, inProgress, user.maxInProgress, formatCount)}
+      {row(inProgress > 0 ? 'Storage, without pins in progress' : 'Storage', bytes, user.maxBytes, formatBytes)}
+      {row('Pins', pins, user.maxPins, formatCount)}
+      {inProgress > 0 && row('In progress', inProgress, user.maxInProgress, formatCount)}
     </dl>
   )
 }
@@ -37,11 +35,10 @@ export function Quota({
   max: number
   format: (value: number) => string
 }): JSX.Element {
-  const t = texts.value.usage
   return (
     <span class="space">
       <Bar used={used} total={max} />
-      {max === 0 ? t.unlimited(format(used)) : t.of(format(used), format(max))}
+      {max === 0 ? `${format(used)} (no quota)` : `${format(used)} of ${format(max)}`}
     </span>
   )
 }

@@ -1,5 +1,5 @@
-import type { AddEntry } from '@ipfs-cluster/client'
 import { fileEntries } from '@ipfs-cluster/client'
+import type { AddEntry } from '@ipfs-cluster/client'
 
 /** A file or directory that was chosen to be added. */
 export interface UploadSource {

@@ -1,4 +1,4 @@
-import { formatAge, formatDistance } from '../texts/format.ts'
+import { formatAge, formatDistance } from '../logic/format.ts'
 import { clockOffset } from './clock.ts'
 import { refreshes } from './live.ts'
 

@@ -1,10 +1,10 @@
-import { batch, computed, signal } from '@preact/signals'
-import type { ReadonlySignal } from '@preact/signals'
 import { TOKEN_PREFIX } from '@ipfs-cluster/api'
 import type { Permission, WhoAmI } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { browserClient } from '@ipfs-cluster/client/browser'
+import { batch, computed, signal } from '@preact/signals'
+import type { ReadonlySignal } from '@preact/signals'
 import { compareClocks } from './clock.ts'
 import { onNoResponse, onResponse, silentSince } from './contact.ts'
 

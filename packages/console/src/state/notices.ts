@@ -1,7 +1,6 @@
 import { signal } from '@preact/signals'
+import { messageOf } from '../logic/message.ts'
 import { requireLoginFor } from './api.ts'
-import { messageOf } from '../texts/message.ts'
-import { texts } from '../texts/index.ts'
 import { refresh } from './live.ts'
 
 /** A message about something that the user has done. */
@@ -38,7 +37,7 @@ export async function attempt(action: () => Promise<unknown>, done: string | und
     if (done !== undefined) notify(done)
     return undefined
   } catch (error) {
-    return requireLoginFor(error) ? texts.value.login.repeat : messageOf(error)
+    return requireLoginFor(error) ? 'Your session has expired. Log in and try again.' : messageOf(error)
   } finally {
     refresh()
   }

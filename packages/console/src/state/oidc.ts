@@ -1,6 +1,6 @@
-import { signal } from '@preact/signals'
 import type { OidcLogin } from '@ipfs-cluster/api'
-import { messageOf } from '../texts/message.ts'
+import { signal } from '@preact/signals'
+import { messageOf } from '../logic/message.ts'
 import { client, startSession } from './api.ts'
 
 const STORED_LOGIN = 'ipfs-cluster.login'

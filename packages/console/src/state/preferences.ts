@@ -1,5 +1,5 @@
 /** Choices of the user that are kept in the browser. */
-type Preference = 'language' | 'theme' | 'shortcuts' | 'gateway'
+type Preference = 'theme' | 'shortcuts' | 'gateway'
 
 /** @returns an empty text if nothing was chosen */
 export function readPreference(name: Preference): string {

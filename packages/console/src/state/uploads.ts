@@ -3,8 +3,7 @@ import { signal } from '@preact/signals'
 import type { CID } from 'multiformats/cid'
 import { changedFile } from '../logic/changed-file.ts'
 import type { UploadSource } from '../logic/dropped.ts'
-import { messageOf } from '../texts/message.ts'
-import { texts } from '../texts/index.ts'
+import { messageOf } from '../logic/message.ts'
 import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
@@ -75,12 +74,18 @@ async function send(id: number, source: Job, signal: AbortSignal): Promise<void>
   try {
     const cid = await addOnceAccepted(id, source, signal)
     const changed = await changedFile(source.entries)
-    const error = changed === undefined ? '' : texts.value.add.changedMeanwhile(changed)
+    const error =
+      changed === undefined ? '' : `${changed} changed during the upload and may be inconsistent. Choose it again.`
     change(id, { state: 'added', cid, error, entries: [] })
   } catch (error) {
     const changed = await changedFile(source.entries)
     if (changed === undefined) change(id, { state: 'failed', error: messageOf(error) })
-    else change(id, { state: 'failed', error: texts.value.add.changed(changed), entries: [] })
+    else
+      change(id, {
+        state: 'failed',
+        error: `${changed} was not added because it changed after you chose it. Choose it again.`,
+        entries: []
+      })
   }
   aborts.delete(id)
   refresh()

@@ -5,18 +5,18 @@ import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Field } from '../../components/fields.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Card, Heading, Notes, Table } from '../../components/layout.tsx'
 import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { counted, formatCount } from '../../logic/format.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatCount } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 const TONES: Readonly<Record<string, Tone>> = {
   current: 'good',
@@ -32,22 +32,21 @@ export function AliasesScreen(): JSX.Element {
 }
 
 function AliasList(): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.aliases.list({ signal }), [client.value])
   return (
     <>
-      <Heading title={t.screens.aliases} lead={t.aliases.lead}>
+      <Heading title="Aliases" lead="An alias is a stable name for changing content, such as a website.">
         {can('aliases:write') && <NewVersion />}
       </Heading>
       <ListCard
         of={loaded}
         icon={Link2}
-        empty={t.aliases.none}
+        empty="There are no aliases. Deploy a version, or enter an alias when you upload a directory."
         command="alias ls"
         keyOf={({ name }) => name}
         columns={[
           [
-            t.pins.name,
+            'Name',
             ({ name }) => (
               <a href={linkTo('aliases', name)}>
                 <Untrusted text={name} />
@@ -55,13 +54,13 @@ function AliasList(): JSX.Element {
             ),
             'name'
           ],
-          [t.aliases.current, ({ version }) => version ?? '–'],
+          ['Current version', ({ version }) => version ?? '–'],
           [
-            t.aliases.newest,
+            'Newest version',
             ({ versions: [newest], followError }) => newest && <VersionState version={newest} note={followError} />
           ],
-          [t.aliases.deployed, ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())],
-          [t.aliases.versions, ({ versions }) => formatCount(versions.length), 'number']
+          ['Deployed', ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())],
+          ['Versions', ({ versions }) => formatCount(versions.length), 'number']
         ]}
       />
     </>
@@ -69,7 +68,6 @@ function AliasList(): JSX.Element {
 }
 
 function AliasHistory({ name }: { name: string }): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.aliases.get(name, { signal }), [client.value])
   const remove = async (): Promise<void> => {
     await client.value.aliases.remove(name)
@@ -78,49 +76,49 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
   const canWrite = can('aliases:write')
   return (
     <>
-      <Heading title={<Untrusted text={name} />} lead={loaded.value && t.aliases.keeps(loaded.value.keep)}>
+      <Heading
+        title={<Untrusted text={name} />}
+        lead={loaded.value && `This alias keeps ${counted(loaded.value.keep, 'version')}.`}
+      >
         {canWrite && loaded.value && (
           <>
             <NewVersion name={name} />
-            <DialogButton
-              label={t.remove}
-              title={t.removeNamed(name)}
-              isDangerous
-              done={t.aliases.removed}
-              onSubmit={remove}
-            >
-              <p>{t.aliases.removeMeaning}</p>
+            <DialogButton label="Remove" title={`Remove ${name}?`} isDangerous done="Alias removed." onSubmit={remove}>
+              <p>Sites that use this alias stop working, and all its versions are unpinned.</p>
             </DialogButton>
           </>
         )}
       </Heading>
       <Data of={loaded}>
         {({ versions, followError }) => (
-          <Card title={t.aliases.versions}>
+          <Card title="Versions">
             <Notes lines={[followError]} />
             <Table
               rows={versions}
               keyOf={({ version }) => version}
               columns={[
-                [t.peers.version, ({ version, cid }) => <a href={linkTo('pin', cidToText(cid))}>{version}</a>, 'name'],
-                [t.peers.state, (version) => <VersionState version={version} />],
-                [t.aliases.description, (version) => <Untrusted text={version.name} max={80} />],
-                [t.aliases.deployed, ({ created }) => ageInCluster(created.toMilliseconds())],
-                [t.pins.cid, ({ cid }) => cidToText(cid), 'cid']
+                ['Version', ({ version, cid }) => <a href={linkTo('pin', cidToText(cid))}>{version}</a>, 'name'],
+                ['State', (version) => <VersionState version={version} />],
+                ['Description', (version) => <Untrusted text={version.name} max={80} />],
+                ['Deployed', ({ created }) => ageInCluster(created.toMilliseconds())],
+                ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />]
               ]}
               actions={
                 canWrite &&
                 (({ version, state }) =>
                   state === 'previous' && (
                     <DialogButton
-                      label={t.aliases.rollBack}
+                      label="Roll back"
                       subject={version}
-                      title={t.aliases.rollBackTitle(name, version)}
+                      title={`Roll back ${name} to version ${version}?`}
                       isDangerous
-                      done={t.aliases.rolledBack}
+                      done="Rollback started."
                       onSubmit={() => client.value.aliases.rollback(name, { to: version })}
                     >
-                      <p>{t.aliases.rollBackMeaning}</p>
+                      <p>
+                        This adds a version with the earlier content. Visitors get it as soon as its replicas are
+                        confirmed.
+                      </p>
                     </DialogButton>
                   ))
               }
@@ -141,7 +139,7 @@ function VersionState({
 }): JSX.Element {
   return (
     <>
-      <State tone={TONES[state] ?? 'unknown'}>{texts.value.aliases.states[state] ?? state}</State>
+      <State tone={TONES[state] ?? 'unknown'}>{state}</State>
       <Notes lines={[reason, note]} />
     </>
   )
@@ -149,17 +147,28 @@ function VersionState({
 
 /** @param name - the alias. Without it, the dialog asks for one. */
 function NewVersion({ name }: { name?: string }): JSX.Element {
-  const t = texts.value
   const deploy = (form: FormData): Promise<unknown> =>
     client.value.aliases.set(name ?? formText(form, 'alias').trim(), {
       target: formText(form, 'target').trim(),
       name: formText(form, 'description')
     })
   return (
-    <DialogButton label={t.aliases.deploy} title={t.aliases.deploy} isMain done={t.aliases.deploying} onSubmit={deploy}>
-      {name === undefined && <Field label={t.pins.name} name="alias" placeholder="www" isRequired />}
-      <Field label={t.add.path} name="target" placeholder="bafy…" hint={t.aliases.uploadHint} isRequired />
-      <Field label={t.aliases.description} name="description" />
+    <DialogButton
+      label="Deploy a version"
+      title="Deploy a version"
+      isMain
+      done="Version added. The alias switches when the content is replicated."
+      onSubmit={deploy}
+    >
+      {name === undefined && <Field label="Name" name="alias" placeholder="www" isRequired />}
+      <Field
+        label="CID or path"
+        name="target"
+        placeholder="bafy…"
+        hint="To deploy local files, use the Add screen."
+        isRequired
+      />
+      <Field label="Description" name="description" />
     </DialogButton>
   )
 }

@@ -3,64 +3,68 @@ import { Ban } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Heading } from '../../components/layout.tsx'
 import { ListCard } from '../../components/list-card.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { counted } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { notify } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 
 const WRITE = 'cluster:write'
 
 /** The CIDs that the cluster refuses to pin and to serve. */
-export function DenylistScreen(): JSX.Element {
-  const t = texts.value
+export function Denylist(): JSX.Element {
   const loaded = useLoaded((signal) => take(client.value.denylist.list({ signal })), [client.value])
   return (
     <>
-      <Heading title={t.screens.denylist} lead={t.denylist.lead}>
+      <Heading
+        isSection
+        title="Denylist"
+        lead="The cluster refuses to pin and to serve these CIDs. Rules from .deny files are not listed."
+      >
         {can(WRITE) && (
           <DialogButton
-            label={t.denylist.add}
-            title={t.denylist.add}
+            label="Deny content"
+            title="Deny content"
             isMain
             isDangerous
-            done={t.denylist.added}
+            done="Content denied."
             onSubmit={deny}
           >
-            <Field label={t.pins.cid} name="cid" placeholder="bafy…" isRequired />
-            <Field label={t.pin.why} name="reason" hint={t.denylist.reasonHint} />
-            <Checkbox label={t.denylist.unpin} name="unpin" />
+            <Field label="CID" name="cid" placeholder="bafy…" isRequired />
+            <Field label="Reason" name="reason" hint="Users do not see the reason." />
+            <Checkbox label="Also unpin the content, so that the peers can delete it" name="unpin" />
           </DialogButton>
         )}
       </Heading>
       <ListCard
         of={loaded}
         icon={Ban}
-        empty={t.denylist.none}
+        empty="No content is denied."
         command="denylist ls"
         keyOf={({ cid }) => cidToText(cid)}
         columns={[
-          [t.pins.cid, ({ cid }) => cidToText(cid), 'cid'],
-          [t.pin.why, ({ reason }) => <Untrusted text={reason} max={300} />, 'name'],
-          [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())]
+          ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />],
+          ['Reason', ({ reason }) => <Untrusted text={reason} max={300} />, 'name'],
+          ['Added', ({ created }) => ageInCluster(created.toMilliseconds())]
         ]}
         actions={
           can(WRITE) &&
           (({ cid }) => (
             <DialogButton
-              label={t.remove}
+              label="Remove"
               subject={cidToText(cid)}
-              title={t.removeNamed(cidToText(cid))}
+              title={`Remove ${cidToText(cid)}?`}
               isDangerous
-              done={t.denylist.removed}
+              done="Entry removed."
               onSubmit={() => client.value.denylist.remove(cid)}
             >
-              <p>{t.denylist.removeMeaning}</p>
+              <p>The cluster accepts and serves this content again. Removed pins are not restored.</p>
             </DialogButton>
           ))
         }
@@ -70,12 +74,15 @@ export function DenylistScreen(): JSX.Element {
 }
 
 async function deny(form: FormData): Promise<void> {
-  const t = texts.value
   const cid = tryParseCid(formText(form, 'cid').trim())
-  if (cid === undefined) throw new Error(t.pin.badCid)
+  if (cid === undefined) throw new Error('This is not a valid CID.')
   const { pinned } = await client.value.denylist.add(cid, {
     reason: formText(form, 'reason') || undefined,
     unpin: form.has('unpin')
   })
-  if (pinned.length > 0) notify(t.denylist.stillPinned(pinned.length), true)
+  if (pinned.length > 0)
+    notify(
+      `The content is denied, but still stored: ${counted(pinned.length, 'pin is', 'pins are')} not removed.`,
+      true
+    )
 }

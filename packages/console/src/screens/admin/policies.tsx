@@ -10,12 +10,13 @@ import { Heading, Notes } from '../../components/layout.tsx'
 import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { counted, formatBytes, formatCount } from '../../logic/format.ts'
+import { REDUNDANCY_LABELS } from '../../logic/labels.ts'
 import { formOfPolicy, policyOfForm, tagLines } from '../../logic/policy-form.ts'
 import { can, client } from '../../state/api.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes, formatCount } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
+import { Denylist } from './denylist.tsx'
 
 /** A policy in the editor. Its version is null if it is new. */
 interface Edited {
@@ -25,38 +26,38 @@ interface Edited {
 
 const NEW_POLICY: Edited = { policy: { name: '' }, version: null }
 
-/** Placement policies with their compliance. */
+/** Placement policies with their compliance, and the denylist. */
 export function PoliciesScreen(): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.policies.list({ signal }), [client.value])
   // Here and not in the row, so that the input survives if another administrator removes the policy.
   const [edited, setEdited] = useState<Edited>()
   return (
     <>
-      <Heading title={t.screens.policies} lead={t.policies.lead}>
+      <Heading title="Policies" lead="Policies decide how many replicas a pin has, and which peers may store them.">
         {can(WRITE) && (
           <button type="button" class="main" onClick={() => setEdited(NEW_POLICY)}>
-            {t.policies.add}
+            Add policy
           </button>
         )}
       </Heading>
       <ListCard
         of={loaded}
         icon={ShieldCheck}
-        empty={t.policies.none}
+        empty="There are no policies. Add one to keep replicas in a region, or to spread them across sites."
         command="policy ls"
         keyOf={({ policy }) => policy.name}
         columns={[
-          [t.pins.name, (info) => <PolicyName info={info} />, 'name'],
-          [t.policies.rules, ({ policy }) => <Rules policy={policy} />],
-          [t.policies.peers, ({ peers }) => formatCount(peers), 'number'],
-          [t.peers.pins, ({ usage }) => (usage ? formatCount(usage.pins) : '–'), 'number'],
-          [t.peers.state, (info) => <Compliance info={info} />]
+          ['Name', (info) => <PolicyName info={info} />, 'name'],
+          ['Rules', ({ policy }) => <Rules policy={policy} />],
+          ['Eligible peers', ({ peers }) => formatCount(peers), 'number'],
+          ['Pins', ({ usage }) => (usage ? formatCount(usage.pins) : '–'), 'number'],
+          ['State', (info) => <Compliance info={info} />]
         ]}
         actions={
           can(WRITE) && ((info) => !info.removed && <PolicyActions info={info} onEdit={() => setEdited(info)} />)
         }
       />
+      <Denylist />
       {edited && <PolicyEditor edited={edited} onClose={() => setEdited(undefined)} />}
     </>
   )
@@ -68,41 +69,39 @@ function PolicyName({ info: { policy, isDefault } }: { info: PolicyInfo }): JSX.
   return (
     <>
       <a href={linkTo('pins', '', { policy: policy.name })}>{policy.name}</a>{' '}
-      {isDefault && <span class="badge">{texts.value.policies.isDefault}</span>}
+      {isDefault && <span class="badge">default</span>}
     </>
   )
 }
 
 function Rules({ policy: { replicas, redundancy, require, forbid, spread, after } }: { policy: Policy }): JSX.Element {
-  const t = texts.value
   const lines = [
-    require ? `${t.policies.require}: ${tagLines(require).replaceAll('\n', '; ')}` : '',
-    forbid ? `${t.policies.forbid}: ${tagLines(forbid).replaceAll('\n', '; ')}` : '',
-    spread ? t.policies.spreadOver(spread.atLeast, spread.tag) : '',
-    after ? t.policies.after(formatGoDuration(after.age), after.policy) : ''
+    require ? `${'Required tags'}: ${tagLines(require).replaceAll('\n', '; ')}` : '',
+    forbid ? `${'Forbidden tags'}: ${tagLines(forbid).replaceAll('\n', '; ')}` : '',
+    spread ? `Spread across at least ${spread.atLeast} values of ${spread.tag}` : '',
+    after ? `After ${formatGoDuration(after.age)}: policy ${after.policy}` : ''
   ]
   return (
     <>
       {redundancy
-        ? t.redundancies[redundancy]
-        : `${t.pins.replicas}: ${t.pin.range(replicas?.min ?? 0, replicas?.max ?? 0)}`}
+        ? REDUNDANCY_LABELS[redundancy]
+        : `${'Replicas'}: ${(replicas?.min ?? 0) === (replicas?.max ?? 0) ? formatCount(replicas?.max ?? 0) : `${replicas?.min ?? 0} to ${replicas?.max ?? 0}`}`}
       <Notes lines={lines} />
     </>
   )
 }
 
 function Compliance({ info: { problems, warnings, usage } }: { info: PolicyInfo }): JSX.Element {
-  const t = texts.value
   const state = (): JSX.Element => {
-    if (problems.length > 0) return <State tone="bad">{t.policies.unsatisfiable}</State>
+    if (problems.length > 0) return <State tone="bad">cannot be satisfied</State>
     if (usage !== undefined && usage.violations > 0)
       return (
         <State tone="warn">
-          <a href={linkTo('rebalancing')}>{t.policies.violations(usage.violations)}</a>
+          <a href={linkTo('peers')}>{counted(usage.violations, 'violation')}</a>
         </State>
       )
-    if (usage === undefined || usage.unchecked > 0) return <State tone="unknown">{t.size.unknown}</State>
-    return <State tone="good">{t.policies.compliant}</State>
+    if (usage === undefined || usage.unchecked > 0) return <State tone="unknown">unknown</State>
+    return <State tone="good">no violations</State>
   }
   return (
     <>
@@ -123,31 +122,30 @@ function PolicyActions({
   info: PolicyInfo
   onEdit: () => void
 }): JSX.Element {
-  const t = texts.value
-  const label = isDefault ? t.policies.unsetDefault : t.policies.setDefault
+  const label = isDefault ? 'Unset default' : 'Make default'
   return (
     <>
-      <button type="button" aria-label={`${t.edit} ${name}`} onClick={onEdit}>
-        {t.edit}
+      <button type="button" aria-label={`${'Edit'} ${name}`} onClick={onEdit}>
+        Edit
       </button>
       <DialogButton
         label={label}
         subject={name}
         title={`${label}: ${name}`}
-        done={t.policies.defaultSaved}
+        done="Default policy changed."
         onSubmit={() => client.value.policies.setDefault(isDefault ? '' : name)}
       >
-        <p>{t.policies.defaultMeaning}</p>
+        <p>The default policy applies to new pins that specify neither a policy nor a number of replicas.</p>
       </DialogButton>
       <DialogButton
-        label={t.remove}
+        label="Remove"
         subject={name}
-        title={t.removeNamed(name)}
+        title={`Remove ${name}?`}
         isDangerous
-        done={t.policies.removed}
+        done="Policy removed."
         onSubmit={() => client.value.policies.remove(name, { ifVersion: version })}
       >
-        <p>{t.policies.removeMeaning}</p>
+        <p>You can remove a policy only if it is not in use.</p>
       </DialogButton>
     </>
   )
@@ -155,7 +153,6 @@ function PolicyActions({
 
 /** Applies a policy only after a dry run of exactly that policy, and only if its stored version is the one that was shown. */
 function PolicyEditor({ edited, onClose }: { edited: Edited; onClose: () => void }): JSX.Element {
-  const t = texts.value
   const [ifVersion, setIfVersion] = useState(edited.version)
   const [theirs, setTheirs] = useState<Policy>()
   const [dryRun, setDryRun] = useState<PolicyInfo>()
@@ -168,36 +165,42 @@ function PolicyEditor({ edited, onClose }: { edited: Edited; onClose: () => void
       if (edits.current === startedAt) setDryRun(result)
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 412)) throw error
-      if (edited.version === null) throw new Error(t.policies.nameTaken, { cause: error })
+      if (edited.version === null)
+        throw new Error('A policy with this name exists. Choose another name, or edit that policy.', { cause: error })
       const current = (await client.value.policies.list()).find(
         (each) => each.policy.name === policy.name && !each.removed
       )
       setIfVersion(current?.version ?? null)
       setTheirs(current?.policy)
       setDryRun(undefined)
-      throw new Error(current ? t.policies.conflict : t.policies.removedMeanwhile, { cause: error })
+      throw new Error(
+        current
+          ? 'Nothing was saved, because another version of this policy exists. To replace it, repeat the dry run.'
+          : 'Nothing was saved, because the policy was removed meanwhile. To create it again, repeat the dry run.',
+        { cause: error }
+      )
     }
   }
   const onInput = (): void => {
     edits.current++
     setDryRun(undefined)
   }
-  const title = edited.version === null ? t.policies.add : t.policies.editTitle(edited.policy.name)
+  const title = edited.version === null ? 'Add policy' : `Edit policy ${edited.policy.name}`
   return (
     <Dialog
       title={title}
-      action={dryRun ? t.policies.apply : t.policies.dryRun}
-      done={dryRun && t.policies.applied}
+      action={dryRun ? 'Apply' : 'Dry run'}
+      done={dryRun && 'Policy applied. Existing pins move when you rebalance.'}
       onSubmit={submit}
       onInput={onInput}
       onClose={onClose}
     >
-      {edited.version === null && <Field label={t.pins.name} name="name" isRequired />}
+      {edited.version === null && <Field label="Name" name="name" isRequired />}
       <PolicyFields form={formOfPolicy(edited.policy)} />
       <div role="status">
         {theirs && (
           <div class="outcome">
-            <b>{t.policies.theirs}</b>
+            <b>Version that you would replace</b>
             <br />
             <Rules policy={theirs} />
           </div>
@@ -209,7 +212,6 @@ function PolicyEditor({ edited, onClose }: { edited: Edited; onClose: () => void
 }
 
 function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX.Element {
-  const t = texts.value
   const [redundancy, setRedundancy] = useState(form['redundancy'] ?? '')
   const field = (
     name: string,
@@ -220,62 +222,75 @@ function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX
   return (
     <>
       <Select
-        label={t.addOptions.protection}
+        label="Redundancy"
         name="redundancy"
         value={redundancy}
-        choices={[['', t.pins.replicas], ...Object.entries(t.redundancies)]}
+        choices={[['', 'Replicas'], ...Object.entries(REDUNDANCY_LABELS)]}
         onChange={setRedundancy}
       />
       {redundancy === '' && (
         <div class="pair">
-          {field('min', t.pin.fields.min, '', 'number')}
-          {field('max', t.pin.fields.max, '', 'number')}
+          {field('min', 'Minimum replicas', '', 'number')}
+          {field('max', 'Maximum replicas', '', 'number')}
         </div>
       )}
       <div class="pair">
-        {field('require', t.policies.require, 'region=eu,us', 'lines')}
-        {field('forbid', t.policies.forbid, 'disk=hdd', 'lines')}
+        {field('require', 'Required tags', 'region=eu,us', 'lines')}
+        {field('forbid', 'Forbidden tags', 'disk=hdd', 'lines')}
       </div>
       <div class="pair">
-        {field('spreadTag', t.policies.spreadTag, 'site')}
-        {field('spreadAtLeast', t.policies.spreadAtLeast, '2', 'number')}
+        {field('spreadTag', 'Spread across tag', 'site')}
+        {field('spreadAtLeast', 'Minimum different values', '2', 'number')}
       </div>
       <details
         open={form['afterPolicy'] !== '' || form['changesPerHour'] !== '' || form['allowUntrusted'] !== '' || undefined}
       >
-        <summary>{t.policies.advanced}</summary>
+        <summary>Transitions and trust</summary>
         <div class="pair">
           <Field
-            label={t.policies.afterAge}
+            label="Transition after"
             name="afterAge"
             value={form['afterAge']}
             format="duration"
             placeholder="90d"
           />
-          {field('afterPolicy', t.policies.afterPolicy, 'archive')}
+          {field('afterPolicy', 'Next policy', 'archive')}
         </div>
-        {field('changesPerHour', t.policies.changesPerHour, '1000', 'number')}
-        <Checkbox label={t.policies.allowUntrusted} name="allowUntrusted" isChecked={form['allowUntrusted'] !== ''} />
+        {field('changesPerHour', 'Transitions per hour', '1000', 'number')}
+        <Checkbox
+          label="Accept the tags of untrusted peers"
+          name="allowUntrusted"
+          isChecked={form['allowUntrusted'] !== ''}
+        />
       </details>
     </>
   )
 }
 
 function DryRun({ result: { peers, problems, warnings, plan } }: { result: PolicyInfo }): JSX.Element {
-  const t = texts.value
   const { moves = [], blocked = 0, size, isComplete = true } = plan ?? {}
   const element = useRef<HTMLDivElement>(null)
   // Otherwise, a second Enter would apply the policy before the result is read.
   useLayoutEffect(() => element.current?.focus(), [])
   return (
     <div ref={element} class="outcome" tabIndex={-1}>
-      <State tone={problems.length > 0 || blocked > 0 ? 'bad' : 'good'}>{t.policies.eligible(peers)}</State>
+      <State tone={problems.length > 0 || blocked > 0 ? 'bad' : 'good'}>
+        Dry run: {counted(peers, 'peer is', 'peers are')} eligible.
+      </State>
       <p>
         {moves.length === 0
-          ? t.policies.noMoves
-          : t.policies.moves(moves.length, formatBytes(size?.bytes ?? 0), isComplete)}
+          ? 'No existing pin needs to move.'
+          : `Rebalancing would make ${isComplete ? '' : 'more than '}${counted(moves.length, 'move')} (${formatBytes(size?.bytes ?? 0)}).`}
       </p>
-      <Notes lines={[blocked > 0 ? t.rebalancing.blocked(blocked) : '', ...problems, ...warnings]} />
+      <Notes
+        lines={[
+          blocked > 0
+            ? `${counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.`
+            : '',
+          ...problems,
+          ...warnings
+        ]}
+      />
     </div>
   )
 }

@@ -6,24 +6,29 @@ import { useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
 import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Field, Select } from '../../components/fields.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Heading } from '../../components/layout.tsx'
 import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { Usage } from '../../components/usage.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
+import { formatTime } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { caller, can, client, clientFor, isLoggedIn, isRefusal } from '../../state/api.ts'
 import { clockOffset } from '../../state/clock.ts'
-import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatTime } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
+
+const SCOPE_MEANINGS = {
+  full: 'everything that the role permits',
+  'read-only': 'no changes',
+  'add-only': 'uploads only',
+  deploy: 'uploads and aliases'
+}
 
 /** The tokens of the caller, or those of all users for an administrator. */
-export function TokensScreen(): JSX.Element {
-  const t = texts.value
+export function Tokens(): JSX.Element {
   const loaded = useLoaded(
     async (signal) => activeFirst(await take(client.value.access.tokens({ signal }))),
     [client.value]
@@ -31,34 +36,29 @@ export function TokensScreen(): JSX.Element {
   const self = caller.value?.user?.name
   return (
     <>
-      <Heading title={t.screens.tokens} lead={t.tokens.lead}>
+      <Heading isSection={can('admin:read')} title="Tokens" lead="Tokens give programs and people access to the APIs.">
         {self !== undefined && can('account:write') && (
           <>
             <PublicKeysButton user={self} />
             <NewToken user={self} isMain />
           </>
         )}
-        {can('admin:write') && (
-          <a class="button" href={linkTo('users')}>
-            {t.tokens.forUser}
-          </a>
-        )}
       </Heading>
       <Usage />
       <ListCard
         of={loaded}
         icon={KeyRound}
-        empty={t.tokens.none}
+        empty="There are no tokens. Each token belongs to a user."
         command="token ls"
         keyOf={({ id }) => id}
         columns={[
-          [t.pins.name, ({ name }) => <Untrusted text={name || t.pins.unnamed} max={60} />, 'name'],
-          can('admin:read') && [t.tokens.user, ({ user }) => user],
-          [t.tokens.scope, ({ scope }) => <span class="badge">{scope}</span>],
-          [t.peers.state, (token) => <TokenState token={token} />],
-          [t.pin.created, ({ created }) => ageInCluster(created.toMilliseconds())],
-          [t.pin.expires, ({ expires }) => (expires.isZero ? t.pin.never : formatTime(expires.toMilliseconds()))],
-          ['ID', ({ id }) => id, 'cid']
+          ['Name', ({ name }) => <Untrusted text={name || 'unnamed'} max={60} />, 'name'],
+          can('admin:read') && ['User', ({ user }) => user],
+          ['Scope', ({ scope }) => <span class="badge">{scope}</span>],
+          ['State', (token) => <TokenState token={token} />],
+          ['Added', ({ created }) => ageInCluster(created.toMilliseconds())],
+          ['Expires', ({ expires }) => (expires.isZero ? 'never' : formatTime(expires.toMilliseconds()))],
+          ['ID', ({ id }) => <Identifier text={id} />]
         ]}
         actions={can('account:write') && ((token) => isActive(token) && <Revoke token={token} />)}
       />
@@ -75,27 +75,25 @@ function isActive({ revoked, expires }: TokenInfo): boolean {
 }
 
 function TokenState({ token }: { token: TokenInfo }): JSX.Element {
-  const t = texts.value.tokens
-  if (!isActive(token)) return <State tone="unknown">{token.revoked ? t.revokedState : t.expired}</State>
-  return <State tone="good">{token.id === caller.value?.token?.id ? t.current : t.active}</State>
+  if (!isActive(token)) return <State tone="unknown">{token.revoked ? 'revoked' : 'expired'}</State>
+  return <State tone="good">{token.id === caller.value?.token?.id ? 'this session' : 'active'}</State>
 }
 
 function Revoke({ token: { id, name } }: { token: TokenInfo }): JSX.Element {
-  const t = texts.value.tokens
   const own = caller.value?.token
   return (
     <DialogButton
-      label={t.revoke}
+      label="Revoke"
       subject={name || id}
-      title={t.revokeTitle(name || id)}
+      title={`Revoke ${name || id}?`}
       isDangerous
-      done={t.revoked}
+      done="Token revoked."
       onSubmit={() => client.value.access.revokeToken(id)}
     >
-      <p>{t.revokeMeaning}</p>
+      <p>The token and its sessions stop working on all peers. This cannot be undone.</p>
       {(id === own?.id || id === own?.parent) && (
         <p>
-          <State tone="warn">{t.endsSession}</State>
+          <State tone="warn">This also ends your current session.</State>
         </p>
       )}
     </DialogButton>
@@ -104,7 +102,6 @@ function Revoke({ token: { id, name } }: { token: TokenInfo }): JSX.Element {
 
 /** Creates a token, and shows its secret once. */
 export function NewToken({ user, isMain = false }: { user: string; isMain?: boolean }): JSX.Element {
-  const t = texts.value
   const [secret, setSecret] = useState<string>()
   const create = async (form: FormData): Promise<void> => {
     const lifetime = formText(form, 'lifetime').trim()
@@ -121,38 +118,43 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
       })
       .catch((error: unknown) => {
         // A wrong password must not end the session.
-        throw password !== '' && isRefusal(error) ? new Error(t.login.refused) : error
+        throw password !== '' && isRefusal(error) ? new Error('Incorrect username or password.') : error
       })
     setSecret(token)
   }
   if (secret !== undefined)
-    return <SecretDialog title={t.tokens.titleOf(user)} secret={secret} onClose={() => setSecret(undefined)} />
+    return <SecretDialog title={`New token for ${user}`} secret={secret} onClose={() => setSecret(undefined)} />
   return (
     <DialogButton
-      label={t.tokens.add}
+      label="New token"
       subject={user}
-      title={t.tokens.titleOf(user)}
-      action={t.create}
+      title={`New token for ${user}`}
+      action="Create"
       isMain={isMain}
-      done={t.tokens.added}
+      done="Token created."
       onSubmit={create}
     >
-      <Field label={t.pins.name} name="name" placeholder="deploy" />
+      <Field label="Name" name="name" placeholder="deploy" />
       <Select
-        label={t.tokens.scope}
+        label="Scope"
         name="scope"
         value="full"
-        choices={SCOPES.map((scope) => [scope, `${scope}: ${t.tokens.scopes[scope]}`])}
+        choices={SCOPES.map((scope) => [scope, `${scope}: ${SCOPE_MEANINGS[scope]}`])}
       />
       <Field
-        label={t.tokens.lifetime}
+        label="Lifetime"
         name="lifetime"
         format="duration"
         placeholder="90d"
-        hint={t.tokens.lifetimeHint}
+        hint="For example 12h or 90d. Leave it empty for the longest possible lifetime."
       />
       {isLoggedIn.value && (
-        <Field label={t.tokens.confirm} name="password" type="password" hint={t.tokens.confirmHint} />
+        <Field
+          label="Your password or token"
+          name="password"
+          type="password"
+          hint="Without it, the new token expires with your session, within 12 hours."
+        />
       )}
     </DialogButton>
   )
@@ -160,19 +162,18 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
 
 /** Edits the age recipients of a user, to which others encrypt content. */
 export function PublicKeysButton({ user }: { user: string }): JSX.Element {
-  const t = texts.value
   const save = async (form: FormData): Promise<void> => {
     // Until the keys are loaded, an empty form would delete them.
-    if (!form.has('keys')) throw new Error(t.loading)
+    if (!form.has('keys')) throw new Error('Loading…')
     await client.value.access.setPublicKeys(user, wordsOf(formText(form, 'keys')))
   }
   return (
     <DialogButton
-      label={t.keysOf.label}
+      label="Public keys"
       subject={user}
-      title={t.keysOf.title(user)}
-      action={t.pin.save}
-      done={t.keysOf.saved}
+      title={`Public keys of ${user}`}
+      action="Save"
+      done="Public keys saved."
       onSubmit={save}
     >
       <KeysField user={user} />
@@ -181,14 +182,20 @@ export function PublicKeysButton({ user }: { user: string }): JSX.Element {
 }
 
 function KeysField({ user }: { user: string }): JSX.Element {
-  const t = texts.value.keysOf
   const loaded = useLoaded((signal) => client.value.access.publicKeys(user, { signal }), [client.value, user], {
     isRenewed: false
   })
   return (
     <Data of={loaded}>
       {(keys) => (
-        <Field label={t.label} name="keys" type="lines" value={keys.join('\n')} placeholder="age1…" hint={t.hint} />
+        <Field
+          label="Public keys"
+          name="keys"
+          type="lines"
+          value={keys.join('\n')}
+          placeholder="age1…"
+          hint="Enter one age recipient per line. Others encrypt content for this user to these keys."
+        />
       )}
     </Data>
   )

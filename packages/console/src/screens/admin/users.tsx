@@ -10,18 +10,37 @@ import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import { Quota } from '../../components/usage.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
+import { counted, formatBytes, formatCount } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes, formatCount } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
-import { NewToken, PublicKeysButton } from './tokens.tsx'
+import { NewToken, PublicKeysButton, Tokens } from './tokens.tsx'
 
-/** Users with their usage, quotas and public keys. */
+const ROLE_MEANINGS = {
+  user: 'manages their own pins',
+  viewer: 'reads the state of the cluster',
+  operator: 'manages all pins and peers',
+  admin: 'also manages users'
+}
+
+const PROMOTION_WARNINGS = {
+  operator: 'An operator can remove every pin and every peer.',
+  admin: 'An administrator can remove every pin, peer and user, including you.'
+}
+
+/** Users and their tokens. Only administrators see other users. */
 export function UsersScreen(): JSX.Element {
-  const t = texts.value
+  return (
+    <>
+      {can('admin:read') && <Users />}
+      <Tokens />
+    </>
+  )
+}
+
+function Users(): JSX.Element {
   const loaded = useLoaded((signal) => take(client.value.access.users({ signal })), [client.value])
   const create = (form: FormData): Promise<unknown> =>
     client.value.access.addUser(formText(form, 'name').trim(), settingsOf(form))
@@ -29,17 +48,17 @@ export function UsersScreen(): JSX.Element {
     user.role === 'user' ? <Quota used={used} max={max} format={format} /> : '–'
   return (
     <>
-      <Heading title={t.screens.users} lead={t.users.lead}>
+      <Heading title="Users" lead="Users log in with tokens. Quotas apply to the role “user”.">
         {can('admin:write') && (
           <DialogButton
-            label={t.users.add}
-            title={t.users.add}
-            action={t.create}
+            label="Add user"
+            title="Add user"
+            action="Create"
             isMain
-            done={t.users.added}
+            done="User added. Create a token so that the user can log in."
             onSubmit={create}
           >
-            <Field label={t.pins.name} name="name" isRequired />
+            <Field label="Name" name="name" isRequired />
             <UserFields />
           </DialogButton>
         )}
@@ -47,19 +66,19 @@ export function UsersScreen(): JSX.Element {
       <ListCard
         of={loaded}
         icon={UsersIcon}
-        empty={t.users.none}
+        empty="There are no users. Add one for each person or program that needs its own pins, quota or role."
         command="user ls"
         keyOf={({ name }) => name}
         columns={[
           [
-            t.pins.name,
+            'Name',
             ({ name, role }) => (role === 'user' ? <a href={linkTo('pins', '', { owner: name })}>{name}</a> : name),
             'name'
           ],
-          [t.users.role, ({ role }) => <span class="badge">{role}</span>],
-          [t.usage.bytes, (user) => quota(user, user.usage.bytes, user.maxBytes, formatBytes)],
-          [t.usage.pins, (user) => quota(user, user.usage.pins, user.maxPins, formatCount)],
-          [t.pins.policy, ({ policy }) => policy || '–']
+          ['Role', ({ role }) => <span class="badge">{role}</span>],
+          ['Storage', (user) => quota(user, user.usage.bytes, user.maxBytes, formatBytes)],
+          ['Pins', (user) => quota(user, user.usage.pins, user.maxPins, formatCount)],
+          ['Policy', ({ policy }) => policy || '–']
         ]}
         actions={can('admin:write') && ((user) => <UserActions user={user} />)}
       />
@@ -68,7 +87,6 @@ export function UsersScreen(): JSX.Element {
 }
 
 function UserActions({ user }: { user: UserInfo }): JSX.Element {
-  const t = texts.value
   const { name } = user
   return (
     <>
@@ -76,18 +94,21 @@ function UserActions({ user }: { user: UserInfo }): JSX.Element {
       <EditUser user={user} />
       <PublicKeysButton user={name} />
       <DialogButton
-        label={t.remove}
+        label="Remove"
         subject={name}
-        title={t.removeNamed(name)}
+        title={`Remove ${name}?`}
         isDangerous
-        done={t.users.removed}
+        done="User removed."
         onSubmit={(form) =>
           client.value.access.removeUser(name, { unpin: form.has('unpin'), revoke: form.has('revoke') })
         }
       >
-        <p>{t.users.removeMeaning}</p>
-        <Checkbox label={t.users.unpin(user.usage.pins)} name="unpin" />
-        <Checkbox label={t.users.revokeCreated} name="revoke" />
+        <p>All tokens of the user stop working, and the name stays reserved.</p>
+        <Checkbox label={`Also unpin the content of the user (${counted(user.usage.pins, 'pin')})`} name="unpin" />
+        <Checkbox
+          label="Also revoke the tokens, public keys and webhooks that the user has created for others"
+          name="revoke"
+        />
       </DialogButton>
     </>
   )
@@ -95,7 +116,6 @@ function UserActions({ user }: { user: UserInfo }): JSX.Element {
 
 /** Sends only the edited settings, so that concurrent changes to the others are kept. */
 function EditUser({ user }: { user: UserInfo }): JSX.Element {
-  const t = texts.value
   const [before, setBefore] = useState<UserInfo>()
   const save = (form: FormData): Promise<unknown> => {
     const edited = Object.entries(settingsOf(form)).filter(
@@ -106,14 +126,14 @@ function EditUser({ user }: { user: UserInfo }): JSX.Element {
   }
   return (
     <>
-      <button type="button" aria-label={`${t.edit} ${user.name}`} onClick={() => setBefore(user)}>
-        {t.edit}
+      <button type="button" aria-label={`${'Edit'} ${user.name}`} onClick={() => setBefore(user)}>
+        Edit
       </button>
       {before && (
         <Dialog
-          title={t.users.editTitle(user.name)}
-          action={t.pin.save}
-          done={t.users.saved}
+          title={`Edit ${user.name}`}
+          action="Save"
+          done="User updated."
           onSubmit={save}
           onClose={() => setBefore(undefined)}
         >
@@ -125,27 +145,26 @@ function EditUser({ user }: { user: UserInfo }): JSX.Element {
 }
 
 function UserFields({ user }: { user?: UserInfo }): JSX.Element {
-  const t = texts.value
   const policies = usePolicyNames()
   const [role, setRole] = useState<string>(user?.role ?? 'user')
   const isPromotion = role !== user?.role && user?.role !== 'admin' && (role === 'operator' || role === 'admin')
   return (
     <>
       <Select
-        label={t.users.role}
+        label="Role"
         name="role"
         value={role}
-        choices={ROLES.map((each) => [each, `${each}: ${t.users.roles[each]}`])}
+        choices={ROLES.map((each) => [each, `${each}: ${ROLE_MEANINGS[each]}`])}
         onChange={setRole}
       />
       {isPromotion && (
         <p role="status">
-          <State tone="warn">{t.users.promotion[role]}</State>
+          <State tone="warn">{PROMOTION_WARNINGS[role]}</State>
         </p>
       )}
       <div class="pair">
         <Field
-          label={t.users.maxBytes}
+          label="Storage quota"
           name="maxBytes"
           format="size"
           value={user && formatByteSize(user.maxBytes)}
@@ -153,7 +172,7 @@ function UserFields({ user }: { user?: UserInfo }): JSX.Element {
           isRequired={user !== undefined}
         />
         <Field
-          label={t.users.maxPins}
+          label="Pin quota"
           name="maxPins"
           type="number"
           value={user && String(user.maxPins)}
@@ -162,15 +181,27 @@ function UserFields({ user }: { user?: UserInfo }): JSX.Element {
           isRequired={user !== undefined}
         />
       </div>
-      <p class="hint">{role === 'user' ? t.users.quotaHint : t.users.quotaIgnored}</p>
+      <p class="hint">
+        {role === 'user'
+          ? 'Give the storage with a unit, such as 10GB. Enter 0 for no limit.'
+          : 'Quotas and policies have no effect for this role. They apply only to the role “user”.'}
+      </p>
       <Select
-        label={t.pins.policy}
+        label="Policy"
         name="policy"
         value={user?.policy ?? ''}
-        choices={choicesOf(policies, t.addOptions.byDefault)}
+        choices={choicesOf(policies, 'Default of the cluster')}
       />
-      <Field label={t.users.allowedPolicies} name="allowedPolicies" value={user?.allowedPolicies?.join(', ')} />
-      <Checkbox label={t.users.encrypt} name="encrypt" isChecked={user?.encrypt === true} />
+      <Field
+        label="Other allowed policies, separated by commas"
+        name="allowedPolicies"
+        value={user?.allowedPolicies?.join(', ')}
+      />
+      <Checkbox
+        label="Encrypt by default in “ipfs-cluster-ctl add”. The console and other clients do not encrypt"
+        name="encrypt"
+        isChecked={user?.encrypt === true}
+      />
     </>
   )
 }

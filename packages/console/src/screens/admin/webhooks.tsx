@@ -10,22 +10,20 @@ import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { formatCount } from '../../logic/format.ts'
 import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatCount } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 const TONES: Readonly<Record<string, Tone>> = { ok: 'good', failing: 'bad', dropped: 'warn' }
 
 /** Webhooks with the state of their deliveries. */
-export function WebhooksScreen(): JSX.Element {
-  const t = texts.value
+export function Webhooks(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.webhooks.list({ signal }), [client.value])
   const [secret, setSecret] = useState<string>()
   const create = async (form: FormData): Promise<void> => {
     const events = WEBHOOK_EVENTS.filter((type) => form.has(type))
-    if (events.length === 0) throw new Error(t.webhooks.noEvents)
+    if (events.length === 0) throw new Error('Select at least one event.')
     const created = await client.value.webhooks.add({
       url: formText(form, 'url').trim(),
       name: formText(form, 'name').trim() || undefined,
@@ -37,23 +35,23 @@ export function WebhooksScreen(): JSX.Element {
     formatCount(deliveries.reduce((sum, each) => sum + each[name], 0))
   return (
     <>
-      <Heading title={t.screens.webhooks} lead={t.webhooks.lead}>
+      <Heading isSection title="Webhooks" lead="Webhooks send signed events to your own services.">
         {secret !== undefined ? (
-          <SecretDialog title={t.webhooks.secret} secret={secret} onClose={() => setSecret(undefined)} />
+          <SecretDialog title="Signing secret" secret={secret} onClose={() => setSecret(undefined)} />
         ) : (
           can('admin:write') && (
             <DialogButton
-              label={t.webhooks.add}
-              title={t.webhooks.add}
-              action={t.create}
+              label="Add webhook"
+              title="Add webhook"
+              action="Create"
               isMain
-              done={t.webhooks.added}
+              done="Webhook added."
               onSubmit={create}
             >
               <Field label="URL" name="url" type="url" placeholder="https://example.org/hook" isRequired />
-              <Field label={t.pins.name} name="name" />
+              <Field label="Name" name="name" />
               <fieldset>
-                <legend>{t.webhooks.events}</legend>
+                <legend>Events</legend>
                 {WEBHOOK_EVENTS.map((type) => (
                   <Checkbox key={type} label={type} name={type} isChecked />
                 ))}
@@ -65,12 +63,12 @@ export function WebhooksScreen(): JSX.Element {
       <ListCard
         of={loaded}
         icon={WebhookIcon}
-        empty={t.webhooks.none}
+        empty="There are no webhooks. Add one to be notified when a pin completes or a health check fails."
         command="webhook ls"
         keyOf={({ id }) => id}
         columns={[
           [
-            t.pins.name,
+            'Name',
             ({ id, name, url, events }) => (
               <>
                 {name || id}
@@ -80,17 +78,17 @@ export function WebhooksScreen(): JSX.Element {
             'name'
           ],
           [
-            t.peers.state,
+            'State',
             ({ state, deliveries }) => (
               <>
-                <State tone={TONES[state] ?? 'unknown'}>{t.webhooks.states[state] ?? state}</State>
+                <State tone={TONES[state] ?? 'unknown'}>{state === 'dropped' ? 'dropped events' : state}</State>
                 <Notes lines={deliveries.map(({ error }) => error)} />
               </>
             )
           ],
-          [t.webhooks.delivered, (webhook) => total(webhook, 'delivered'), 'number'],
-          [t.webhooks.pending, (webhook) => total(webhook, 'pending'), 'number'],
-          [t.webhooks.dropped, (webhook) => total(webhook, 'dropped'), 'number']
+          ['Delivered', (webhook) => total(webhook, 'delivered'), 'number'],
+          ['Pending', (webhook) => total(webhook, 'pending'), 'number'],
+          ['Dropped', (webhook) => total(webhook, 'dropped'), 'number']
         ]}
         actions={can('admin:write') && ((webhook) => <WebhookActions webhook={webhook} />)}
       />
@@ -99,29 +97,28 @@ export function WebhooksScreen(): JSX.Element {
 }
 
 function WebhookActions({ webhook: { id, name } }: { webhook: WebhookInfo }): JSX.Element {
-  const t = texts.value
   const test = async (): Promise<void> => {
     const { delivered, error } = await client.value.webhooks.test(id)
-    if (!delivered) throw new Error(t.webhooks.testFailed(error))
+    if (!delivered) throw new Error(`The test event was not delivered: ${error}`)
   }
   return (
     <>
       <button
         type="button"
-        aria-label={`${t.webhooks.test} ${name || id}`}
-        onClick={() => void perform(test, t.webhooks.tested)}
+        aria-label={`${'Send test'} ${name || id}`}
+        onClick={() => void perform(test, 'The receiver accepted the test event.')}
       >
-        {t.webhooks.test}
+        Send test
       </button>
       <DialogButton
-        label={t.remove}
+        label="Remove"
         subject={name || id}
-        title={t.removeNamed(name || id)}
+        title={`Remove ${name || id}?`}
         isDangerous
-        done={t.webhooks.removed}
+        done="Webhook removed."
         onSubmit={() => client.value.webhooks.remove(id)}
       >
-        <p>{t.webhooks.removeMeaning}</p>
+        <p>Its pending events are discarded.</p>
       </DialogButton>
     </>
   )

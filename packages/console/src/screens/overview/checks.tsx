@@ -1,4 +1,4 @@
-import type { PeerId, PeerOverview } from '@ipfs-cluster/api'
+import type { HealthCheck, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Card, Notes } from '../../components/layout.tsx'
@@ -6,9 +6,7 @@ import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { ageInCluster } from '../../state/ages.ts'
-import { client } from '../../state/api.ts'
-import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
+import type { Loaded } from '../../state/use-loaded.ts'
 import { hasRemedy, Remedies } from './remedies.tsx'
 
 const TONES: Readonly<Record<string, Tone>> = { warning: 'warn', critical: 'bad', unknown: 'unknown' }
@@ -16,22 +14,25 @@ const TONES: Readonly<Record<string, Tone>> = { warning: 'warn', critical: 'bad'
 /** Times in texts, such as `2026-12-20T19:56:43.067Z`. */
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:[\d.]+Z/g
 
+/** The health checks that found a problem. @param peer - keeps only those that name this peer */
+export function failingChecks(checks: readonly HealthCheck[] = [], peer?: PeerId): HealthCheck[] {
+  return checks.filter(({ state, peers }) => state !== 'ok' && (peer === undefined || peers.includes(peer)))
+}
+
 interface ChecksProps {
+  readonly of: Loaded<readonly HealthCheck[]>
   readonly peers: readonly PeerOverview[]
   /** Shows only the problems of this peer. */
   readonly only?: PeerId
 }
 
-/** The health checks that found a problem, each with its remedies. */
-export function Checks({ peers, only }: ChecksProps): JSX.Element {
-  const loaded = useLoaded((signal) => client.value.healthChecks({ signal }), [client.value])
-  const t = texts.value.checks
-  const all = loaded.value ?? []
-  const found = all.filter((check) => check.state !== 'ok' && (only === undefined || check.peers.includes(only)))
-  const passed = loaded.value && only === undefined && <span class="muted">{t.passed(all.length - found.length)}</span>
+/** The failing health checks, each with its remedies. Empty if all checks pass. */
+export function Checks({ of, peers, only }: ChecksProps): JSX.Element | null {
+  const found = failingChecks(of.value, only)
+  if (found.length === 0 && of.error === undefined) return null
   return (
-    <Card title={t.title} actions={passed}>
-      <Data of={loaded}>
+    <Card title="Problems">
+      <Data of={of}>
         {() => (
           <ul class="checks">
             {found.map((check) => (
@@ -42,7 +43,7 @@ export function Checks({ peers, only }: ChecksProps): JSX.Element {
                   </State>
                   {check.advice !== '' && (
                     <details open={!hasRemedy(check.name) || undefined}>
-                      <summary>{t.advice}</summary>
+                      <summary>How to fix it</summary>
                       <Notes lines={[sentence(check.advice)]} />
                     </details>
                   )}
@@ -52,11 +53,6 @@ export function Checks({ peers, only }: ChecksProps): JSX.Element {
                 )}
               </li>
             ))}
-            {found.length === 0 && (
-              <li>
-                <State tone="good">{only === undefined ? t.none : t.noneOfPeer}</State>
-              </li>
-            )}
           </ul>
         )}
       </Data>

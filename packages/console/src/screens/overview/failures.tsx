@@ -7,13 +7,13 @@ import { PinLink } from '../../components/pin-link.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { groupFailures } from '../../logic/failures.ts'
 import type { FailureGroup } from '../../logic/failures.ts'
+import { counted, formatCount } from '../../logic/format.ts'
+import { messageOf } from '../../logic/message.ts'
 import { settleAll } from '../../logic/settle-all.ts'
 import { can, client, isRefusal } from '../../state/api.ts'
 import { loadFailures, MAX_FAILURES } from '../../state/failures.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
-import { messageOf } from '../../texts/message.ts'
 
 /** Pins that are shown of each group. */
 const MAX_SHOWN = 20
@@ -28,7 +28,9 @@ export function Failures({ count }: { count: number }): JSX.Element {
           {groupFailures(pins).map((group) => (
             <Group key={group.reason} group={group} />
           ))}
-          {pins.length === MAX_FAILURES && <p class="hint">{texts.value.problems.first(MAX_FAILURES)}</p>}
+          {pins.length === MAX_FAILURES && (
+            <p class="hint">Showing the first {formatCount(MAX_FAILURES)} failed pins.</p>
+          )}
         </>
       )}
     </Data>
@@ -36,14 +38,16 @@ export function Failures({ count }: { count: number }): JSX.Element {
 }
 
 function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Element {
-  const t = texts.value
   return (
-    <Card title={t.problems.failed(pins.length)}>
+    <Card title={`${counted(pins.length, 'pin')} failed`}>
       <p class="buttons">
         <Untrusted text={reason} />
         {can('pins:write') && (
-          <button type="button" onClick={() => void perform(() => retryAll(pins), t.problems.retried(pins.length))}>
-            {t.problems.retry}
+          <button
+            type="button"
+            onClick={() => void perform(() => retryAll(pins), `${counted(pins.length, 'pin')} will be retried.`)}
+          >
+            Retry
           </button>
         )}
       </p>
@@ -51,9 +55,9 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
         rows={pins.slice(0, MAX_SHOWN)}
         keyOf={({ cid }) => cidToText(cid)}
         columns={[
-          [t.pins.name, (pin) => <PinLink pin={pin} />, 'name'],
+          ['Name', (pin) => <PinLink pin={pin} />, 'name'],
           [
-            t.problems.failedOn,
+            'Failed on',
             ({ peerMap }) => (
               <Untrusted
                 text={Object.values(peerMap)
@@ -64,7 +68,7 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
           ]
         ]}
       />
-      {pins.length > MAX_SHOWN && <p class="muted">{t.problems.more(pins.length - MAX_SHOWN)}</p>}
+      {pins.length > MAX_SHOWN && <p class="muted">and {formatCount(pins.length - MAX_SHOWN)} more</p>}
     </Card>
   )
 }
@@ -74,5 +78,7 @@ async function retryAll(pins: readonly GlobalPinInfo[]): Promise<void> {
   const [first] = failures
   if (first === undefined) return
   if (isRefusal(first.error)) throw first.error
-  throw new Error(`${texts.value.bulk.failed(failures.length, pins.length)} ${messageOf(first.error)}`)
+  throw new Error(
+    `${`The action failed for ${formatCount(failures.length)} of ${counted(pins.length, 'pin')}.`} ${messageOf(first.error)}`
+  )
 }

@@ -1,29 +1,36 @@
-import type { Overview, PeerOverview } from '@ipfs-cluster/api'
+import { storageOf } from '@ipfs-cluster/api'
+import type { HealthCheck, Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Bar } from '../../components/bar.tsx'
 import { Data } from '../../components/data.tsx'
 import { Card, Table } from '../../components/layout.tsx'
-import { peerFigures, PeerState } from '../../components/peer-figures.tsx'
+import { peerFigures, PeerState, peerTone } from '../../components/peer-figures.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
-import { peerTone } from '../../components/peer-tone.ts'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Trends } from '../../components/trends.tsx'
-import { capacityOf } from '../../logic/topology.ts'
+import { counted, formatBytes, formatCount, formatDuration, formatShare } from '../../logic/format.ts'
 import { pinsByHealth, verdictOf } from '../../logic/verdict.ts'
 import type { Health, Verdict } from '../../logic/verdict.ts'
 import { ageOf } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { clockOffset } from '../../state/clock.ts'
 import { silentSince } from '../../state/contact.ts'
+import { useLosses } from '../../state/losses.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes, formatCount, formatDuration, formatShare } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
-import { Loss, useLosses } from '../peers/loss.tsx'
-import { Checks } from './checks.tsx'
+import { AffectedPins } from './affected-pins.tsx'
+import { Checks, failingChecks } from './checks.tsx'
 import { Timeline } from './timeline.tsx'
 import { Work } from './work.tsx'
+
+const HEALTH_LABELS = {
+  safe: 'healthy',
+  reduced: 'with reduced redundancy',
+  uncertain: 'unknown',
+  atRisk: 'under-replicated',
+  unavailable: 'unavailable'
+}
 
 const TONES: Readonly<Record<Verdict['kind'], Tone>> = {
   empty: 'unknown',
@@ -34,85 +41,122 @@ const TONES: Readonly<Record<Verdict['kind'], Tone>> = {
   unavailable: 'bad'
 }
 
+/** Health checks that are critical while the cluster refuses new pins. */
+const WRITE_CHECKS: ReadonlySet<string> = new Set(['writes', 'quorum'])
+
 /** Peers in the summary. Those with a problem come first. */
 const MAX_PEERS = 8
 
 /** Whether the data is safe, what is wrong, and what is running. */
 export function OverviewScreen(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
+  const checks = useLoaded((signal) => client.value.healthChecks({ signal }), [client.value])
   return (
     <Data of={loaded}>
       {(overview) => (
         <>
-          <Answer overview={overview} at={loaded.at ?? 0} />
+          <Answer
+            overview={overview}
+            checks={checks.error === undefined ? checks.value : undefined}
+            at={loaded.at ?? 0}
+          />
+          <Checks of={checks} peers={overview.peers} />
+          <Work overview={overview} />
           <div class="columns">
             <PinHealth overview={overview} />
             <Capacity overview={overview} />
           </div>
-          <Checks peers={overview.peers} />
-          <Trends />
-          <div class="columns">
-            <Work peers={overview.peers} />
-            <Timeline />
-          </div>
           <PeerSummary overview={overview} />
+          <Trends />
+          <AffectedPins overview={overview} />
+          <Timeline />
         </>
       )}
     </Data>
   )
 }
 
-function Answer({ overview, at }: { overview: Overview; at: number }): JSX.Element {
-  const t = texts.value
+interface AnswerProps {
+  readonly overview: Overview
+  /** Undefined while the results are unknown. */
+  readonly checks: readonly HealthCheck[] | undefined
+  /** Time of the overview in milliseconds. */
+  readonly at: number
+}
+
+function Answer({ overview, checks, at }: AnswerProps): JSX.Element {
   const verdict = verdictOf(overview)
   const tone = silentSince.value === undefined ? TONES[verdict.kind] : 'unknown'
   const up = overview.peers.filter(({ state }) => state === 'up').length
   const { bytes = 0, unknown = 0 } = overview.size ?? {}
+  const failing = failingChecks(checks)
+  const refusals = failing.filter(({ name, state }) => WRITE_CHECKS.has(name) && state !== 'unknown')
+  const isReadOnly = refusals.some(({ state }) => state === 'critical')
+  const facts = [
+    `${up} of ${counted(overview.peers.length, 'peer')} up`,
+    bytes > 0 && `${formatBytes(bytes)} pinned`,
+    unknown > 0 && `${counted(unknown, 'pin')} of unknown size`,
+    checks && (failing.length === 0 ? 'all health checks passed' : counted(failing.length, 'problem'))
+  ]
   return (
-    <header class={`answer card ${tone}`}>
+    <header class={`answer card ${isReadOnly ? 'bad' : tone === 'good' && failing.length > 0 ? 'warn' : tone}`}>
       <div>
         <h1>
-          <State tone={tone}>
-            {verdict.kind === 'empty' ? t.verdicts.empty : t.verdicts[verdict.kind](verdict.pins)}
-          </State>
+          <State tone={tone}>{sentenceOf(verdict)}</State>
         </h1>
+        {(isReadOnly || refusals.some(({ name }) => name === 'writes')) && (
+          <h2>
+            <State tone="bad">{isReadOnly ? 'New' : 'With some policies, new'} pins and uploads are failing.</State>
+          </h2>
+        )}
         <p>
-          {t.overview.peersUp(up, overview.peers.length)}
-          {bytes > 0 && ` · ${t.size.total(formatBytes(bytes))}`}
-          {unknown > 0 && ` · ${t.size.unknownPins(unknown)}`}
-          <span class="muted"> · {t.asOf(ageOf(at))}</span>
+          {facts.filter(Boolean).join(' · ')}
+          <span class="muted"> · as of {ageOf(at)}</span>
         </p>
         {clockOffset.value !== 0 && (
           <p>
-            <State tone="warn">{t.overview.clocks(formatDuration(Math.abs(clockOffset.value)))}</State>
+            <State tone="warn">
+              Clock skew: this computer and the peer differ by {formatDuration(Math.abs(clockOffset.value))}.
+              Synchronize their clocks.
+            </State>
           </p>
         )}
       </div>
-      {verdict.kind === 'empty'
-        ? can('pins:write') && (
-            <a class="button main" href={linkTo('add')}>
-              {t.overview.start}
-            </a>
-          )
-        : verdict.kind !== 'safe' && (
-            <a class="button main" href={linkTo('problems')}>
-              {t.overview.showProblems}
-            </a>
-          )}
+      {verdict.kind === 'empty' && can('pins:write') && (
+        <a class="button main" href={linkTo('add')}>
+          Add a file, or pin content by its CID
+        </a>
+      )}
     </header>
   )
 }
 
+function sentenceOf(verdict: Verdict): string {
+  switch (verdict.kind) {
+    case 'empty':
+      return 'Nothing is pinned yet.'
+    case 'safe':
+      return `${counted(verdict.pins, 'pin is', 'pins are')} fully replicated.`
+    case 'reduced':
+      return `${counted(verdict.pins, 'pin has', 'pins have')} fewer replicas than desired.`
+    case 'uncertain':
+      return `The replica count of ${counted(verdict.pins, 'pin')} is unknown.`
+    case 'atRisk':
+      return `${counted(verdict.pins, 'pin is', 'pins are')} under-replicated.`
+    case 'unavailable':
+      return `${counted(verdict.pins, 'pin is', 'pins are')} unavailable.`
+  }
+}
+
 function PinHealth({ overview }: { overview: Overview }): JSX.Element {
-  const t = texts.value
   const counts = Object.entries(pinsByHealth(overview)) as [Health, number][]
   const total = counts.reduce((sum, [, count]) => sum + count, 0)
   const { byReplicas, everywhere } = overview.pins
   const replicas = Object.entries(byReplicas)
     .toReversed()
-    .map(([each, pins]) => t.overview.pinsWithReplicas(pins, Number(each)))
+    .map(([each, pins]) => `${counted(pins, 'pin')} with ${counted(Number(each), 'replica')}`)
   return (
-    <Card title={t.health.title}>
+    <Card title="Pins by health">
       <p class="figure">{formatCount(total)}</p>
       <div class="stack" aria-hidden="true">
         {counts.map(
@@ -124,51 +168,49 @@ function PinHealth({ overview }: { overview: Overview }): JSX.Element {
           .filter(([kind, count]) => count > 0 || kind === 'safe')
           .map(([kind, count]) => (
             <li key={kind}>
-              <i class={kind} /> <b>{formatCount(count)}</b> {t.health.kinds[kind]}
+              <i class={kind} /> <b>{formatCount(count)}</b> {HEALTH_LABELS[kind]}
             </li>
           ))}
       </ul>
       <p class="hint">
-        {[...replicas, ...(everywhere > 0 ? [t.overview.pinsEverywhere(everywhere)] : [])].join(' · ')}
+        {[...replicas, ...(everywhere > 0 ? [`${counted(everywhere, 'pin')} on every peer`] : [])].join(' · ')}
       </p>
     </Card>
   )
 }
 
 function Capacity({ overview }: { overview: Overview }): JSX.Element {
-  const t = texts.value
-  const peers = overview.peers.filter(({ id, trust }) => trust === 'trusted' || id === overview.peer)
-  const { used, total, unknown } = capacityOf(peers)
+  const { used, limit, unreported } = storageOf(overview)
+  const [bytes, total] = [Number(used ?? 0), Number(limit ?? 0)]
   return (
-    <Card title={t.capacity.title}>
-      <p class="figure">{unknown === peers.length ? t.size.unknown : formatBytes(used)}</p>
-      <Bar used={used} total={total ?? 0} />
+    <Card title="Storage used">
+      <p class="figure">{used === undefined ? 'unknown' : formatBytes(used)}</p>
+      <Bar used={bytes} total={total} />
       <p>
-        {total === undefined
-          ? t.capacity.unlimited
-          : total > 0 &&
-            t.capacity.of(formatShare(used, total), formatBytes(total), formatBytes(Math.max(0, total - used)))}
+        {limit === undefined && 'No storage limit'}
+        {total > 0 &&
+          `${formatShare(bytes, total)} of ${formatBytes(total)} · ${formatBytes(Math.max(0, total - bytes))} free`}
       </p>
-      {unknown > 0 && <p class="hint">{t.capacity.without(unknown)}</p>}
+      {unreported > 0 && <p class="hint">Excludes {counted(unreported, 'peer')} that did not report.</p>}
     </Card>
   )
 }
 
 function PeerSummary({ overview }: { overview: Overview }): JSX.Element {
-  const t = texts.value
-  const isWell = (peer: PeerOverview): number => Number(peerTone(peer) === 'good')
+  const isWell = (peer: PeerOverview): number => Number(peerTone(peer) !== 'bad' && peerTone(peer) !== 'warn')
   const peers = overview.peers.toSorted((a, b) => isWell(a) - isWell(b)).slice(0, MAX_PEERS)
-  const losses = useLosses(peers.filter(({ state }) => state === 'up').map(({ id }) => id))
+  const losses = useLosses(peers)
+  const all = overview.peers.length > MAX_PEERS && <a href={linkTo('peers')}>Show all {overview.peers.length}</a>
   return (
-    <Card title={t.screens.peers} actions={<a href={linkTo('peers')}>{t.problems.all(overview.peers.length)}</a>}>
+    <Card title="Peers" actions={all}>
       <Table
         rows={peers}
         keyOf={({ id }) => id}
         columns={[
-          [t.peers.name, (peer) => <PeerName id={peer.id} name={peer.peername} />],
-          [t.peers.state, (peer) => <PeerState peer={peer} />],
-          [t.losses.title, (peer) => peer.state === 'up' && <Loss safety={losses.get(peer.id)} />],
-          ...peerFigures(overview.pins.allocatedEverywhere)
+          ['Peer', (peer) => <PeerName id={peer.id} name={peer.peername} />],
+          ['State', (peer) => <PeerState peer={peer} peers={overview.peers} />],
+          ['If it fails', ({ id }) => losses.get(id)?.text],
+          ...peerFigures(overview)
         ]}
       />
     </Card>

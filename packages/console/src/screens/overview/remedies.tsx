@@ -1,66 +1,42 @@
 import type { PeerOverview, Permission } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import type { JSX } from 'preact'
+import type { ComponentType, JSX } from 'preact'
 import { DialogButton } from '../../components/dialog.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { can, client } from '../../state/api.ts'
 import { linkTo, route } from '../../state/route.ts'
-import type { ScreenName } from '../../texts/en.ts'
-import { texts } from '../../texts/index.ts'
+import { permittedScreens, screenLabel } from '../../state/screens.ts'
+import type { ScreenName } from '../../state/screens.ts'
 import { ManageButton } from '../peers/manage-peer.tsx'
 
 /** Peers that get a button of their own. */
 const MAX_PEERS = 3
 
-/** Requests that fix a problem. Each asks first, because it causes traffic or deletes data. */
-const ACTIONS = {
-  retry: () => consume(client.value.recoverAll()),
-  rebuild: () => rebuildShards(undefined),
-  collect: async () => {
-    const errors: string[] = []
-    for await (const { peername, error } of client.value.repoGc())
-      if (error !== '') errors.push(`${peername}: ${error}`)
-    throwIfAny(errors)
-  },
-  verify: async () => {
-    const errors = new Set<string>()
-    for await (const { state, peername, error } of client.value.verify(undefined)) {
-      if (state !== 'intact' && state !== 'repaired' && errors.size < MAX_PEERS)
-        errors.add(`${peername}: ${error || state}`)
-    }
-    throwIfAny([...errors])
-  },
-  acceptLoss: () => client.value.syncGiveUp()
-} satisfies Record<string, () => Promise<unknown>>
-
 interface Remedy {
-  readonly action?: keyof typeof ACTIONS
-  /** Screen with the details or the fix, and the permission that it requires. */
-  readonly screen?: readonly [ScreenName, Permission]
+  /** Button with the fix, if the caller has the permission. It asks first, because it causes traffic or deletes data. */
+  readonly action?: readonly [ComponentType<{ cid?: CID }>, Permission]
+  /** Screen with the details or the fix. */
+  readonly screen?: ScreenName
   /** True if moving the pins off the affected peers helps. */
   readonly drains?: boolean
 }
 
-const PROBLEMS = ['problems', 'cluster:read'] as const
-const REBALANCING = ['rebalancing', 'cluster:read'] as const
-
 /** By the name of the check. The fix of any other problem is on the machine of a peer, so it links to that peer. */
 const REMEDIES: Readonly<Record<string, Remedy>> = {
-  replicas: { screen: PROBLEMS, drains: true },
-  untrusted: { screen: PROBLEMS },
-  shards: { action: 'rebuild', screen: PROBLEMS },
+  replicas: { drains: true },
+  shards: { action: [RebuildShards, 'cluster:write'] },
   peers: { drains: true },
-  repair: { screen: ['topology', 'cluster:read'] },
-  pins: { action: 'retry', screen: PROBLEMS },
-  queue: { action: 'retry' },
-  capacity: { action: 'collect', screen: REBALANCING },
-  storage: { action: 'collect', screen: REBALANCING },
-  blocks: { action: 'verify' },
-  sync: { action: 'acceptLoss' },
-  policies: { screen: ['policies', 'cluster:read'] },
-  aliases: { screen: ['aliases', 'aliases:read'] },
-  sites: { screen: ['aliases', 'aliases:read'] },
-  webhooks: { screen: ['webhooks', 'admin:read'] }
+  repair: { screen: 'peers' },
+  pins: { action: [RetryAll, 'cluster:write'] },
+  queue: { action: [RetryAll, 'cluster:write'] },
+  capacity: { action: [CollectGarbage, 'cluster:write'], screen: 'peers' },
+  storage: { action: [CollectGarbage, 'cluster:write'], screen: 'peers' },
+  blocks: { action: [VerifyAll, 'cluster:write'] },
+  sync: { action: [AcceptLoss, 'admin:write'] },
+  policies: { screen: 'policies' },
+  aliases: { screen: 'aliases' },
+  sites: { screen: 'aliases' },
+  webhooks: { screen: 'settings' }
 }
 
 /** False if the problem can be fixed only on the machine of a peer. */
@@ -70,60 +46,135 @@ export function hasRemedy(name: string): boolean {
 
 /** Buttons for a failing health check. @param peers - the affected peers */
 export function Remedies({ name, peers }: { name: string; peers: readonly PeerOverview[] }): JSX.Element {
-  const t = texts.value
-  const { action, screen, drains = false } = REMEDIES[name] ?? {}
-  const isHere = (place: string, item = ''): boolean => route.value.screen === place && route.value.item === item
+  const { action: [Action, permission] = [], screen, drains = false } = REMEDIES[name] ?? {}
+
   const some = peers.slice(0, MAX_PEERS)
   return (
     <div class="buttons">
-      {action && can(action === 'acceptLoss' ? 'admin:write' : 'cluster:write') && (
-        <DialogButton
-          {...t.remedies[action]}
-          isMain
-          isDangerous={action === 'acceptLoss' || action === 'collect'}
-          onSubmit={ACTIONS[action]}
-        >
-          <p>{t.remedies[action].meaning}</p>
-        </DialogButton>
-      )}
+      {Action && permission && can(permission) && <Action />}
       {drains &&
         some.map((peer) => peer.schedulingState !== 'drain' && <ManageButton key={peer.id} peer={peer} isDrain />)}
-      {screen && can(screen[1]) && !isHere(screen[0]) && (
-        <a class="button" href={linkTo(screen[0])}>
-          {t.remedies.open(t.screens[screen[0]])}
+      {screen && permittedScreens.value.includes(screen) && (
+        <a class="button" href={linkTo(screen)}>
+          Open {screenLabel(screen)}
         </a>
       )}
       {screen === undefined &&
         some
-          .filter(({ id }) => !isHere('peer', id))
+          .filter(({ id }) => id !== route.value.item)
           .map(({ id, peername }) => (
             <a key={id} class="button" href={linkTo('peer', id)}>
-              {t.remedies.open(peerLabel(id, peername))}
+              Open {peerLabel(id, peername)}
             </a>
           ))}
     </div>
   )
 }
 
-/**
- * Rebuilds the lost shards of a pin, or of all pins.
- *
- * @throws Error with the reasons if some shards were not rebuilt
- */
-export async function rebuildShards(cid: CID | undefined): Promise<void> {
-  const errors = new Set<string>()
-  for await (const { state, error } of client.value.repairShards(cid)) {
-    if ((state === 'failed' || state === 'waiting') && errors.size < MAX_PEERS)
-      errors.add(error || texts.value.remedies.waiting)
+/** Rebuilds the lost shards of a pin, or of all pins. */
+export function RebuildShards({ cid }: { cid?: CID }): JSX.Element {
+  const rebuild = async (): Promise<void> => {
+    const errors = new Set<string>()
+    for await (const { state, error } of client.value.repairShards(cid)) {
+      if ((state === 'failed' || state === 'waiting') && errors.size < MAX_PEERS)
+        errors.add(error || 'a shard is on a peer under maintenance')
+    }
+    throwIfAny([...errors])
   }
-  throwIfAny([...errors])
+  return (
+    <DialogButton
+      label="Rebuild shards"
+      title="Rebuild the lost shards?"
+      done="The rebuild has finished."
+      isMain
+      onSubmit={rebuild}
+    >
+      <p>Running peers rebuild the lost shards from the remaining ones. This reads the content over the network.</p>
+    </DialogButton>
+  )
 }
 
-async function consume(items: AsyncIterable<unknown>): Promise<void> {
-  for await (const _ of items) continue
+function RetryAll(): JSX.Element {
+  const retry = async (): Promise<void> => {
+    for await (const _ of client.value.recoverAll()) continue
+  }
+  return (
+    <DialogButton
+      label="Retry all"
+      title="Retry all failed pins?"
+      done="Retrying all failed pins."
+      isMain
+      onSubmit={retry}
+    >
+      <p>All peers retry their failed pins and unpins now.</p>
+    </DialogButton>
+  )
+}
+
+function CollectGarbage(): JSX.Element {
+  const collect = async (): Promise<void> => {
+    const errors: string[] = []
+    for await (const { peername, error } of client.value.repoGc())
+      if (error !== '') errors.push(`${peername}: ${error}`)
+    throwIfAny(errors)
+  }
+  return (
+    <DialogButton
+      label="Collect garbage"
+      title="Collect garbage on all IPFS nodes?"
+      done="Garbage collection has finished."
+      isMain
+      isDangerous
+      onSubmit={collect}
+    >
+      <p>The IPFS nodes delete all blocks that no pin references.</p>
+    </DialogButton>
+  )
+}
+
+function VerifyAll(): JSX.Element {
+  const verify = async (): Promise<void> => {
+    const errors = new Set<string>()
+    for await (const { state, peername, error } of client.value.verify(undefined)) {
+      if (state !== 'intact' && state !== 'repaired' && errors.size < MAX_PEERS)
+        errors.add(`${peername}: ${error || state}`)
+    }
+    throwIfAny([...errors])
+  }
+  return (
+    <DialogButton
+      label="Verify and repair"
+      title="Verify all pins?"
+      done="All replicas are intact."
+      isMain
+      onSubmit={verify}
+    >
+      <p>
+        The peers read all content, and repair damaged blocks. Keep this page open until they finish, which can take
+        hours.
+      </p>
+    </DialogButton>
+  )
+}
+
+function AcceptLoss(): JSX.Element {
+  return (
+    <DialogButton
+      label="Accept the loss"
+      title="Skip the missing changes?"
+      done="The missing changes were skipped."
+      isMain
+      isDangerous
+      onSubmit={() => client.value.syncGiveUp()}
+    >
+      <p>
+        The peer that serves this page stops waiting for changes that no connected peer has. Do this only if the peers
+        with those changes are permanently lost.
+      </p>
+    </DialogButton>
+  )
 }
 
 function throwIfAny(errors: readonly string[]): void {
-  const reasons = errors.filter((error) => error !== '')
-  if (reasons.length > 0) throw new Error(texts.value.remedies.partly(reasons.join('; ')))
+  if (errors.length > 0) throw new Error(`The action did not complete everywhere: ${errors.join('; ')}`)
 }

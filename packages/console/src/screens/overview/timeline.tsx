@@ -3,36 +3,37 @@ import { History } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Card, Empty } from '../../components/layout.tsx'
-import { State } from '../../components/state.tsx'
-import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { counted, formatTime } from '../../logic/format.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatTime } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Entries that are shown at first. */
 const FIRST_ENTRIES = 6
 
-const TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'warn', critical: 'bad', info: 'busy' }
-
 /** Recent events of the cluster, or those that concern one peer. */
 export function Timeline({ peer }: { peer?: PeerId }): JSX.Element {
-  const t = texts.value.timeline
   const loaded = useLoaded((signal) => client.value.timeline({ signal }), [client.value])
   return (
-    <Card title={t.title}>
+    <Card title="Events">
       <Data of={loaded}>
         {(all) => {
           const entries = all.filter(({ peers }) => peer === undefined || peers.includes(peer))
-          if (entries.length === 0) return <Empty icon={History}>{peer === undefined ? t.none : t.noneOfPeer}</Empty>
+          if (entries.length === 0)
+            return (
+              <Empty icon={History}>
+                {peer === undefined
+                  ? 'No events yet. Changes of peers, health checks and aliases appear here.'
+                  : 'No recent events concern this peer.'}
+              </Empty>
+            )
           return (
             <>
               <Entries entries={entries.slice(0, FIRST_ENTRIES)} />
               {entries.length > FIRST_ENTRIES && (
                 <details>
-                  <summary>{t.older(entries.length - FIRST_ENTRIES)}</summary>
+                  <summary>{counted(entries.length - FIRST_ENTRIES, 'older event')}</summary>
                   <Entries entries={entries.slice(FIRST_ENTRIES)} />
                 </details>
               )}
@@ -44,14 +45,13 @@ export function Timeline({ peer }: { peer?: PeerId }): JSX.Element {
   )
 }
 
+/** Without the symbols of states, because a past problem must not look like a current one. */
 function Entries({ entries }: { entries: readonly TimelineEntry[] }): JSX.Element {
   return (
     <ol class="timeline">
-      {entries.map(({ time, severity, text }, index) => (
+      {entries.map(({ time, text }, index) => (
         <li key={index}>
-          <State tone={TONES[severity] ?? 'unknown'}>
-            <Untrusted text={text} max={300} />
-          </State>
+          <Untrusted text={text} max={300} />
           <time class="muted" title={formatTime(time.toMilliseconds())}>
             {ageInCluster(time.toMilliseconds())}
           </time>

@@ -1,5 +1,6 @@
 import type {
   DrainProgressInfo,
+  Overview,
   PeerOverview,
   RebalanceProgressInfo,
   RepairProgressInfo,
@@ -10,13 +11,14 @@ import { useEffect, useState } from 'preact/hooks'
 import { Bar } from '../../components/bar.tsx'
 import { Data } from '../../components/data.tsx'
 import { Card } from '../../components/layout.tsx'
+import { peerTone } from '../../components/peer-figures.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { estimateOf, withObservation } from '../../logic/estimate.ts'
 import type { Observation } from '../../logic/estimate.ts'
+import { counted, formatCount, formatDistance } from '../../logic/format.ts'
+import { timeUntil } from '../../state/ages.ts'
 import { client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatDistance } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 import { loadDrains } from '../peers/drains.tsx'
 
 interface Progress {
@@ -34,41 +36,56 @@ interface Task {
   readonly done?: number
 }
 
-/** Running work with its rate and ETA: pins, repair, drains, rebalancing and synchronization. */
-export function Work({ peers }: { peers: readonly PeerOverview[] }): JSX.Element {
+/** Pending and running work with its rate and ETA: pins, repair, drains, rebalancing and synchronization. */
+export function Work({ overview }: { overview: Overview }): JSX.Element | null {
   const loaded = useLoaded(loadProgress, [client.value])
-  const t = texts.value.work
+  const tasks = loaded.value ? tasksOf(overview.peers, loaded.value).filter(({ left }) => left > 0) : []
+  const pending = loaded.value ? pendingRepairs(overview, loaded.value.repair) : []
+  if (tasks.length + pending.length === 0 && loaded.error === undefined) return null
   return (
-    <Card title={t.title}>
+    <Card title="Repair and transfers">
       <Data of={loaded}>
-        {(progress) => {
-          const tasks = tasksOf(peers, progress).filter(({ left }) => left > 0)
-          if (tasks.length === 0) return <p class="muted">{t.nothing}</p>
-          return (
-            <ul class="tasks">
-              {tasks.map(({ id, label, left, done }) => (
-                <li key={id}>
-                  {label}
-                  {done !== undefined && <Bar used={done} total={done + left} isProgress />}
-                  <Estimate left={left} at={loaded.at ?? 0} />
-                </li>
-              ))}
-            </ul>
-          )
-        }}
+        {() => (
+          <ul class="tasks">
+            {pending.map((line) => (
+              <li key={line}>{line}</li>
+            ))}
+            {tasks.map(({ id, label, left, done }) => (
+              <li key={id}>
+                {label}
+                {done !== undefined && <Bar used={done} total={done + left} isProgress />}
+                <Estimate left={left} at={loaded.at ?? 0} />
+              </li>
+            ))}
+          </ul>
+        )}
       </Data>
     </Card>
   )
 }
 
+/** Tells when repair replaces the replicas of each peer that has failed, or that it never will. */
+function pendingRepairs({ peers, repinning }: Overview, { startsAt = {} }: RepairProgressInfo): string[] {
+  const failed = peers.filter(
+    (peer) => peerTone(peer) === 'bad' && peer.allocated > 0 && peer.schedulingState !== 'drain'
+  )
+  if (failed.length > 0 && !repinning)
+    return ['Repair is off (cluster.disable_repinning): lost replicas are not replaced.']
+  return failed.flatMap(({ id, peername }) => {
+    const start = startsAt[id]?.toMilliseconds()
+    return start === undefined ? [] : `Repair starts ${timeUntil(start)}, unless ${peerLabel(id, peername)} returns.`
+  })
+}
+
 function Estimate({ left, at }: Observation): JSX.Element {
-  const t = texts.value.work
   const [observations, setObservations] = useState<readonly Observation[]>([])
   useEffect(() => setObservations((before) => withObservation(before, { at, left })), [at])
   const estimate = estimateOf(observations)
   return (
     <div class="note">
-      {estimate ? t.estimate(estimate.perMinute, formatDistance(estimate.remaining)) : t.noEstimate}
+      {estimate
+        ? `${formatCount(estimate.perMinute)} per minute, done ${formatDistance(estimate.remaining)}`
+        : 'No progress measured yet'}
     </div>
   )
 }
@@ -84,20 +101,34 @@ async function loadProgress(signal: AbortSignal): Promise<Progress> {
 }
 
 function tasksOf(peers: readonly PeerOverview[], { repair, rebalance, sync, drains }: Progress): Task[] {
-  const t = texts.value.work
   const queued = peers.reduce((sum, { inProgress = 0 }) => sum + inProgress, 0)
   const unrepaired = repair.waiting + repair.failed
   const unmoved = rebalance.state === 'idle' ? 0 : rebalance.total - rebalance.done - rebalance.failed
   // Changes are fetched from the newest down to the height that is complete.
   const unsynced = sync.state === 'complete' ? 0 : Math.max(1, sync.missing, sync.reached - sync.height)
   return [
-    { id: 'pins', label: t.pins(queued), left: queued },
-    { id: 'repair', label: t.repair(repair.placed, unrepaired), left: unrepaired, done: repair.placed },
+    { id: 'pins', label: `${counted(queued, 'pin')} in progress or queued`, left: queued },
+    {
+      id: 'repair',
+      label: `Replacing lost replicas: ${formatCount(repair.placed)} done, ${formatCount(unrepaired)} left`,
+      left: unrepaired,
+      done: repair.placed
+    },
     ...drains.map(({ peer, total, left }) => {
       const name = peerLabel(peer, peers.find(({ id }) => id === peer)?.peername)
-      return { id: peer, label: t.drain(name, left), left, done: Math.max(0, total - left) }
+      return {
+        id: peer,
+        label: `Draining ${name}: ${counted(left, 'pin')} left`,
+        left,
+        done: Math.max(0, total - left)
+      }
     }),
-    { id: 'rebalance', label: t.rebalance(rebalance.done, rebalance.total), left: unmoved, done: rebalance.done },
-    { id: 'sync', label: t.sync(sync.missing), left: unsynced }
+    {
+      id: 'rebalance',
+      label: `Rebalancing: ${formatCount(rebalance.done)} of ${formatCount(rebalance.total)} pins moved`,
+      left: unmoved,
+      done: rebalance.done
+    },
+    { id: 'sync', label: `Fetching changes from other peers: ${formatCount(sync.missing)} missing`, left: unsynced }
   ]
 }

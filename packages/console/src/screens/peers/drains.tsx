@@ -3,27 +3,29 @@ import type { JSX } from 'preact'
 import { Bar } from '../../components/bar.tsx'
 import { Card, Notes } from '../../components/layout.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
+import { counted } from '../../logic/format.ts'
 import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Peers that are being drained, and how far that is. */
 export function Drains({ names, only }: { names: ReadonlyMap<PeerId, string>; only?: PeerId }): JSX.Element | null {
-  const t = texts.value.rebalancing
   const { value = [] } = useLoaded(loadDrains, [client.value])
   const drains = value.filter(({ peer }) => only === undefined || peer === only)
   if (drains.length === 0) return null
   return (
-    <Card title={t.drains}>
+    <Card title="Drains">
       {drains.map(({ peer, total, left, reasons }) => (
         <div key={peer}>
           <p class="buttons">
             <PeerName id={peer} name={names.get(peer) ?? ''} /> <Bar used={total - left} total={total} isProgress />
-            {left === 0 ? t.drained : t.left(left)}
+            {left === 0 ? 'drained, safe to remove' : `${counted(left, 'pin')} left`}
             {can('cluster:write') && (
-              <button type="button" onClick={() => void perform(() => client.value.peerUncordon(peer), t.stopped)}>
-                {t.stop}
+              <button
+                type="button"
+                onClick={() => void perform(() => client.value.peerUncordon(peer), 'Drain canceled.')}
+              >
+                Cancel drain
               </button>
             )}
           </p>

@@ -1,68 +1,45 @@
+import type { PeerId } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
-import type { PeerId, Safety } from '@ipfs-cluster/api'
-import { forecastDrain } from '../../logic/drain-forecast.ts'
-import type { DrainForecast } from '../../logic/drain-forecast.ts'
-import { formatBytes } from '../../texts/format.ts'
 import { Data } from '../../components/data.tsx'
+import { Notes } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
-import { Untrusted } from '../../components/untrusted.tsx'
+import { counted, formatBytes } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
+import { loadLosses } from '../../state/losses.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
-import { Loss } from './loss.tsx'
 
-/** What is missing while a peer is off. */
-export function MaintenanceEffect({ peer }: { peer: PeerId }): JSX.Element {
-  const loaded = useLoaded((signal) => client.value.safety({ without: [peer], signal }), [client.value, peer])
+/** What is missing while a peer is down. */
+export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JSX.Element {
+  const loaded = useLoaded(async (signal) => (await loadLosses([peer], signal)).get(peer), [client.value, peer])
   return (
     <Data of={loaded}>
-      {(safety) => (
+      {(loss) => (
         <p>
-          {texts.value.effects.whileOff} <Loss safety={safety} />
+          {label}: <State tone={loss?.tone ?? 'unknown'}>{loss?.text}</State>
         </p>
       )}
     </Data>
   )
 }
 
-interface DrainPlan {
-  readonly forecast: DrainForecast
-  /** Known reasons why pins will not move. */
-  readonly obstacles: readonly string[]
-  readonly safety: Safety
-}
-
-/** Where the pins of a peer would go, and what stands in the way. */
+/** The pins that a drain has to move, and the known obstacles. */
 export function DrainEffect({ peer }: { peer: PeerId }): JSX.Element {
-  const t = texts.value.effects
   // Counting the pins of the peer reads the pinset.
-  const loaded = useLoaded((signal) => planDrain(peer, signal), [client.value, peer], { isRenewed: false })
+  const loaded = useLoaded((signal) => client.value.peerDrainProgress(peer, { signal }), [client.value, peer], {
+    isRenewed: false
+  })
   return (
     <Data of={loaded}>
-      {({ forecast: { pins, receivers, free, used, stuck }, obstacles, safety }) => (
+      {({ left, size, reasons }) => (
         <>
-          <p>{t.drain(pins, receivers, formatBytes(free), formatBytes(used))}</p>
-          {[...(stuck > 0 ? [t.stuck(stuck)] : []), ...(used > free ? [t.full] : []), ...obstacles].map((obstacle) => (
-            <p key={obstacle}>
-              <State tone="warn">
-                <Untrusted text={obstacle} max={500} />
-              </State>
-            </p>
-          ))}
           <p>
-            {t.beforeDrained} <Loss safety={safety} />
+            {counted(left, 'pin')} {size && `(${formatBytes(size.bytes)})`} will move. A pin stays until another peer
+            can store it.
           </p>
+          <Notes lines={reasons} />
+          <LossEffect peer={peer} label="If you stop the peer before the drain finishes" />
         </>
       )}
     </Data>
   )
-}
-
-async function planDrain(peer: PeerId, signal: AbortSignal): Promise<DrainPlan> {
-  const [overview, progress, safety] = await Promise.all([
-    client.value.overview({ signal }),
-    client.value.peerDrainProgress(peer, { signal }),
-    client.value.safety({ without: [peer], signal })
-  ])
-  return { forecast: forecastDrain(overview, progress), obstacles: progress.reasons, safety }
 }

@@ -7,15 +7,20 @@ import { Field } from '../../components/fields.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { can, client } from '../../state/api.ts'
-import { texts } from '../../texts/index.ts'
-import { DrainEffect, MaintenanceEffect } from './effects.tsx'
+import { DrainEffect, LossEffect } from './effects.tsx'
 
 const CHOICES = ['maintenance', 'cordon', 'drain', 'uncordon'] as const
 type Choice = (typeof CHOICES)[number]
 
+const LABELS: Readonly<Record<Choice, readonly [action: string, meaning: string, result: string]>> = {
+  maintenance: ['Start maintenance', 'While the peer is down, its pins are not reallocated.', 'under maintenance'],
+  cordon: ['Cordon', 'The peer keeps its pins, but receives no new ones.', 'cordoned'],
+  drain: ['Drain', 'Moves the pins to other peers, so that you can remove this peer.', 'being drained'],
+  uncordon: ['Return to service', 'The peer receives new pins again. Moved pins do not move back.', 'back in service']
+}
+
 /** Opens the dialog for a peer, if the caller may change it. @param isDrain - preselects a drain */
 export function ManageButton({ peer, isDrain = false }: { peer: PeerOverview; isDrain?: boolean }): JSX.Element | null {
-  const t = texts.value
   const [opened, setOpened] = useState<PeerOverview>()
   if (!can('cluster:write')) return null
   const peername = peerLabel(peer.id, peer.peername)
@@ -23,10 +28,10 @@ export function ManageButton({ peer, isDrain = false }: { peer: PeerOverview; is
     <>
       <button
         type="button"
-        aria-label={isDrain ? undefined : t.peers.manageNamed(peername)}
+        aria-label={isDrain ? undefined : `Manage ${peername}`}
         onClick={() => setOpened({ ...peer, peername })}
       >
-        {isDrain ? t.remedies.drain(peername) : t.peers.manage}
+        {isDrain ? `Drain ${peername}…` : 'Manage'}
       </button>
       {opened && <ManagePeer peer={opened} isDrain={isDrain} onClose={() => setOpened(undefined)} />}
     </>
@@ -43,36 +48,38 @@ function ManagePeer({
   isDrain: boolean
   onClose: () => void
 }): JSX.Element {
-  const t = texts.value.manage
   const choices = CHOICES.filter((choice) =>
     choice === 'uncordon' ? peer.schedulingState !== '' : choice !== peer.schedulingState
   )
   const [choice, setChoice] = useState<Choice>(
     isDrain ? 'drain' : peer.schedulingState === '' ? 'maintenance' : 'uncordon'
   )
+  const [action, , result] = LABELS[choice]
   return (
     <Dialog
-      title={t.title(peer.peername)}
-      action={t.actions[choice]}
+      title={`Manage ${peer.peername}`}
+      action={action}
       isDangerous={choice === 'drain'}
       onSubmit={(form) => apply(peer.id, choice, formText(form, 'for').trim())}
-      done={t.done[choice](peer.peername)}
+      done={`${peer.peername} is ${result}.`}
       onClose={onClose}
     >
       <fieldset>
-        <legend class="hidden">{t.title(peer.peername)}</legend>
+        <legend class="hidden">Manage {peer.peername}</legend>
         {choices.map((each) => (
           <label key={each} class="choice">
             <input type="radio" name="choice" checked={each === choice} onChange={() => setChoice(each)} />
             <span>
-              {t.actions[each]}
-              <small>{t.meanings[each](peer.allocated)}</small>
+              {LABELS[each][0]}
+              <small>{LABELS[each][1]}</small>
             </span>
           </label>
         ))}
       </fieldset>
-      {choice === 'maintenance' && <Field label={t.duration} name="for" format="duration" placeholder="2h" />}
-      {choice === 'maintenance' && <MaintenanceEffect peer={peer.id} />}
+      {choice === 'maintenance' && (
+        <Field label="Duration (optional), such as 2h or 3d" name="for" format="duration" placeholder="2h" />
+      )}
+      {choice === 'maintenance' && <LossEffect peer={peer.id} label="While the peer is down" />}
       {choice === 'drain' && <DrainEffect peer={peer.id} />}
     </Dialog>
   )

@@ -4,25 +4,27 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { DialogButton, SecretDialog } from '../../components/dialog.tsx'
 import { Checkbox, Field } from '../../components/fields.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText, wordsOf } from '../../logic/form-text.ts'
+import { counted, formatTime } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { goTo } from '../../state/route.ts'
-import { formatTime } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Creates an invitation, and shows its command once. */
 export function InvitePeer({ allowsFollowers }: { allowsFollowers: boolean }): JSX.Element {
-  const t = texts.value.membership
   const [invitation, setInvitation] = useState<Invitation>()
   const invite = async (form: FormData): Promise<void> =>
     setInvitation(await client.value.peerInvite({ tags: tagsIn(form), follower: form.has('follower') }))
   if (invitation !== undefined) {
     return (
-      <SecretDialog title={t.invite} secret={invitation.command} onClose={() => setInvitation(undefined)}>
-        {[t.runBefore(formatTime(invitation.expires.toMilliseconds())), ...invitation.notes].map((line) => (
+      <SecretDialog title="Invite a peer" secret={invitation.command} onClose={() => setInvitation(undefined)}>
+        {[
+          `Run this command on the new machine before ${formatTime(invitation.expires.toMilliseconds())}. It contains the cluster secret.`,
+          ...invitation.notes
+        ].map((line) => (
           <p key={line}>
             <Untrusted text={line} max={500} />
           </p>
@@ -32,21 +34,20 @@ export function InvitePeer({ allowsFollowers }: { allowsFollowers: boolean }): J
   }
   return (
     <DialogButton
-      label={t.invite}
-      title={t.invite}
-      action={texts.value.create}
+      label="Invite a peer"
+      title="Invite a peer"
+      action="Create"
       isMain
-      done={t.invited}
+      done="Invitation created."
       onSubmit={invite}
     >
-      <Field label={texts.value.peer.tags} name="tags" placeholder="region=eu" />
-      {allowsFollowers && <Checkbox label={t.asFollower} name="follower" />}
+      <Field label="Tags" name="tags" placeholder="region=eu" />
+      {allowsFollowers && <Checkbox label="As a follower, which cannot change pins" name="follower" />}
     </DialogButton>
   )
 }
 
 export function TagPeer({ peer }: { peer: PeerOverview }): JSX.Element {
-  const t = texts.value.membership
   const old = Object.entries(peer.tags ?? {})
   const save = (form: FormData): Promise<void> => {
     // An empty value removes a tag. Unchanged ones keep following the configuration of the peer.
@@ -55,59 +56,69 @@ export function TagPeer({ peer }: { peer: PeerOverview }): JSX.Element {
     return client.value.peerChange(peer.id, { tags: Object.fromEntries(changed) })
   }
   return (
-    <DialogButton
-      label={t.tag}
-      title={t.tagTitle(nameOf(peer))}
-      action={texts.value.pin.save}
-      done={t.tagged}
-      onSubmit={save}
-    >
+    <DialogButton label="Edit tags" title={`Tags of ${nameOf(peer)}`} action="Save" done="Tags saved." onSubmit={save}>
       <Field
-        label={texts.value.peer.tags}
+        label="Tags"
         name="tags"
-        value={old.map((pair) => pair.join('=')).join(' ')}
-        hint={t.tagHint}
+        value={tagsOf(peer)}
+        hint="Such as region=eu, separated by spaces. A removed tag returns to its value in service.json."
       />
     </DialogButton>
   )
 }
 
 export function TrustPeer({ peer }: { peer: PeerOverview }): JSX.Element {
-  const t = texts.value.membership
   const trust = (): Promise<void> => client.value.peerChange(peer.id, { trust: true })
   return (
-    <DialogButton label={t.trust} title={t.trustTitle(nameOf(peer))} done={t.trusted} isDangerous onSubmit={trust}>
-      <p>{t.trustMeaning}</p>
-      <p class="cid">{peer.id}</p>
+    <DialogButton
+      label="Trust peer"
+      title={`Trust ${nameOf(peer)}?`}
+      done="The peer is now trusted."
+      isDangerous
+      onSubmit={trust}
+    >
+      <p>The peer can then change all pins and users. Any peer can claim a name, so verify its ID:</p>
+      <Identifier text={peer.id} />
     </DialogButton>
   )
 }
 
 export function RemovePeer({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element {
-  const t = texts.value.peer
   const name = nameOf(peer)
   const remove = async (form: FormData): Promise<void> => {
     await client.value.peerRemove(peer.id, { revoke: form.has('revoke') })
     goTo('peers')
   }
   return (
-    <DialogButton label={t.remove} title={t.removeTitle(name)} done={t.removed(name)} isDangerous onSubmit={remove}>
-      <p>{overview.quorum === undefined ? t.removeFromCrdt : t.removeFromRaft}</p>
+    <DialogButton
+      label="Remove peer"
+      title={`Remove ${name} from the cluster?`}
+      done={`${name} was removed.`}
+      isDangerous
+      onSubmit={remove}
+    >
+      <p>
+        {overview.quorum === undefined
+          ? 'The cluster stops reporting this peer. A peer that is up can be removed only by revoking it.'
+          : 'The peer leaves the Raft cluster and shuts down. It must join again to return.'}
+      </p>
       {peer.allocated > 0 && (
         <p>
-          <State tone="warn">{t.notDrained(peer.allocated)}</State>
+          <State tone="warn">
+            The peer is not drained, and has {counted(peer.allocated, 'pin')}. Drain it first to keep all replicas.
+          </State>
         </p>
       )}
-      <Checkbox label={texts.value.membership.revoke} name="revoke" />
+      <Checkbox label="Never trust this peer again (a production cluster always does that)" name="revoke" />
     </DialogButton>
   )
 }
 
-/** Whether the peer that serves the console trusts another one. */
-export function Trust({ peer: { trust } }: { peer: PeerOverview }): JSX.Element {
-  const t = texts.value.membership.levels
-  if (trust === 'untrusted' || trust === 'revoked') return <State tone="warn">{t[trust]}</State>
-  return <>{trust === 'follower' ? t.follower : t.trusted}</>
+/** The tags of a peer as they are entered, such as `region=eu disk=ssd`. */
+export function tagsOf({ tags = {} }: PeerOverview): string {
+  return Object.entries(tags)
+    .map((pair) => pair.join('='))
+    .join(' ')
 }
 
 function tagsIn(form: FormData): Record<string, string> {

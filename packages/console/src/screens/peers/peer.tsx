@@ -2,28 +2,26 @@ import type { Overview, PeerOverview } from '@ipfs-cluster/api'
 import { Server } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Card, Empty, Heading } from '../../components/layout.tsx'
 import type { Column } from '../../components/layout.tsx'
-import { peerFigures } from '../../components/peer-figures.tsx'
+import { peerFigures, PeerState } from '../../components/peer-figures.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { Trends } from '../../components/trends.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { can, client } from '../../state/api.ts'
+import { useLosses } from '../../state/losses.ts'
 import { linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 import { Checks } from '../overview/checks.tsx'
 import { Timeline } from '../overview/timeline.tsx'
 import { PeerLog } from '../system/logs.tsx'
 import { Drains } from './drains.tsx'
-import { Loss, useLosses } from './loss.tsx'
 import { ManageButton } from './manage-peer.tsx'
-import { PeerStateWithCause } from './peers.tsx'
-import { RemovePeer, TagPeer, Trust, TrustPeer } from './membership.tsx'
+import { RemovePeer, TagPeer, tagsOf, TrustPeer } from './membership.tsx'
 
 /** One peer: its state, checks, charts, events, log and actions. */
 export function PeerScreen(): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
   return (
     <Data of={loaded}>
@@ -32,8 +30,8 @@ export function PeerScreen(): JSX.Element {
         if (peer !== undefined) return <Peer key={peer.id} peer={peer} overview={overview} />
         return (
           <>
-            <Heading title={t.screens.peers} />
-            <Empty icon={Server}>{t.peer.unknown}</Empty>
+            <Heading title="Peers" />
+            <Empty icon={Server}>This peer is not a member of the cluster.</Empty>
           </>
         )
       }}
@@ -42,31 +40,35 @@ export function PeerScreen(): JSX.Element {
 }
 
 function Peer({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element {
-  const t = texts.value
+  const checks = useLoaded((signal) => client.value.healthChecks({ signal }), [client.value])
   const name = peerLabel(peer.id, peer.peername)
   return (
     <>
-      <Heading title={<bdi>{name}</bdi>} lead={<span class="cid">{peer.id}</span>}>
+      <Heading title={<bdi>{name}</bdi>} lead={<Identifier text={peer.id} />}>
         <a class="button" href={linkTo('pins', '', { peer: peer.id })}>
-          {t.peer.showPins}
+          Show pins
         </a>
         <ManageButton peer={peer} />
         {can('cluster:write') && peer.trust !== 'revoked' && <TagPeer peer={peer} />}
         {can('admin:write') && peer.trust === 'untrusted' && <TrustPeer peer={peer} />}
         {can('admin:write') && <RemovePeer peer={peer} overview={overview} />}
       </Heading>
+      <Checks of={checks} peers={[peer]} only={peer.id} />
       <div class="columns">
-        <Card title={t.peer.details}>
+        <Card title="Details">
           <PeerFacts peer={peer} overview={overview} />
         </Card>
         <Timeline peer={peer.id} />
       </div>
       <Drains names={new Map([[peer.id, peer.peername]])} only={peer.id} />
-      <Checks peers={[peer]} only={peer.id} />
       <Trends peer={peer.id} />
       {can('logs:read') && (
-        <Card title={t.screens.logs}>
-          {peer.state === 'up' ? <PeerLog peer={peer.id} /> : <p class="muted">{t.peer.noLog}</p>}
+        <Card title="Logs">
+          {peer.state === 'up' ? (
+            <PeerLog peer={peer.id} />
+          ) : (
+            <p class="muted">The log is available only while the peer is up.</p>
+          )}
         </Card>
       )}
     </>
@@ -74,18 +76,16 @@ function Peer({ peer, overview }: { peer: PeerOverview; overview: Overview }): J
 }
 
 /** The state and figures of a peer, and what its loss would cost. */
-export function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element {
-  const t = texts.value
-  const losses = useLosses(peer.state === 'up' ? [peer.id] : [])
-  const tags = Object.entries(peer.tags ?? {}).map(([name, value]) => `${name}=${value}`)
+function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Overview }): JSX.Element {
+  const losses = useLosses([peer])
   const facts: Column<PeerOverview>[] = [
-    [t.peers.state, () => <PeerStateWithCause peer={peer} peers={overview.peers} />],
-    peer.state === 'up' && [t.losses.title, () => <Loss safety={losses.get(peer.id)} />],
-    ...peerFigures(overview.pins.allocatedEverywhere),
-    [t.membership.level, () => <Trust peer={peer} />],
-    [t.peer.tags, () => <Untrusted text={tags.join(', ') || '–'} />],
-    [t.peers.version, () => <Untrusted text={peer.version || '–'} max={40} />],
-    [t.peers.ipfs, () => <Untrusted text={peer.ipfsAgent || '–'} max={40} />]
+    ['State', () => <PeerState peer={peer} peers={overview.peers} />],
+    peer.state === 'up' && ['If it fails', () => losses.get(peer.id)?.text ?? '–'],
+    ...peerFigures(overview),
+    ['Trust', () => peer.trust],
+    ['Tags', () => <Untrusted text={tagsOf(peer) || '–'} />],
+    ['Version', () => <Untrusted text={peer.version || '–'} max={40} />],
+    ['IPFS node', () => <Untrusted text={peer.ipfsAgent || '–'} max={40} />]
   ]
   return (
     <dl>

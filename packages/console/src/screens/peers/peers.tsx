@@ -1,63 +1,80 @@
-import type { PeerOverview } from '@ipfs-cluster/api'
+import type { PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Card, Heading, Notes, Table } from '../../components/layout.tsx'
 import { peerFigures, PeerState } from '../../components/peer-figures.tsx'
-import { PeerName } from '../../components/peer-name.tsx'
+import { peerLabel, PeerName } from '../../components/peer-name.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { can, client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
+import { Drains } from './drains.tsx'
 import { ManageButton } from './manage-peer.tsx'
-import { InvitePeer, Trust } from './membership.tsx'
+import { InvitePeer, tagsOf } from './membership.tsx'
+import { Rebalancing } from './rebalancing.tsx'
 
-/** All peers with their state, and what an operator can do to them. */
+/** Names in a list of missing connections. */
+const MAX_NAMES = 5
+
+/** All peers with their state and tags, and the moves of pins between them. */
 export function PeersScreen(): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
+  const peers = loaded.value?.peers ?? []
+  const names = new Map(peers.map(({ id, peername }) => [id, peername]))
+  const missingLinks = useMissingLinks(peers)
   return (
     <>
-      <Heading title={t.screens.peers}>
+      <Heading title="Peers">
         {can('admin:write') && <InvitePeer allowsFollowers={loaded.value?.quorum === undefined} />}
       </Heading>
       <Data of={loaded}>
-        {({ peers, pins }) => (
+        {(overview) => (
           <Card>
             <Table
               rows={peers}
               keyOf={({ id }) => id}
               columns={[
-                [t.peers.name, (peer) => <PeerName id={peer.id} name={peer.peername} />],
-                [t.peers.state, (peer) => <PeerStateWithCause peer={peer} peers={peers} />],
-                [t.membership.level, (peer) => <Trust peer={peer} />],
-                ...peerFigures(pins.allocatedEverywhere),
-                [t.peers.version, ({ version }) => <Untrusted text={version || '–'} max={30} />],
-                [t.peers.ipfs, ({ ipfsAgent }) => <Untrusted text={ipfsAgent || '–'} max={30} />]
+                ['Peer', (peer) => <PeerName id={peer.id} name={peer.peername} />],
+                [
+                  'State',
+                  (peer) => (
+                    <>
+                      <PeerState peer={peer} peers={peers} />
+                      <Notes lines={[missingLinks(peer.id)]} />
+                    </>
+                  )
+                ],
+                ['Tags', (peer) => <Untrusted text={tagsOf(peer)} max={80} />, 'name'],
+                ...peerFigures(overview),
+                ['ID', ({ id }) => <Identifier text={id} isShort />]
               ]}
               actions={can('cluster:write') && ((peer) => <ManageButton peer={peer} />)}
             />
           </Card>
         )}
       </Data>
+      <Drains names={names} />
+      <Rebalancing names={names} />
     </>
   )
 }
 
-/** The state of a peer, and why it or its IPFS node does not work. */
-export function PeerStateWithCause({
-  peer,
-  peers
-}: {
-  peer: PeerOverview
-  peers: readonly PeerOverview[]
-}): JSX.Element {
-  const distrusted = peers.filter(({ id }) => peer.distrusts.includes(id)).map(({ peername }) => peername)
-  return (
-    <>
-      <PeerState peer={peer} />
-      <Notes
-        lines={[peer.error, peer.ipfsError, distrusted.length > 0 ? texts.value.peers.distrusts(distrusted) : '']}
-      />
-    </>
+/** Describes which running, trusted peers a peer is not connected to. Empty if there are none, or that is unknown. */
+function useMissingLinks(peers: readonly PeerOverview[]): (peer: PeerId) => string {
+  const up = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted')
+  // Each peer calls all others for the graph.
+  const graph = useLoaded(
+    async (signal) => (up.length === 0 ? undefined : client.value.connectGraph({ signal })),
+    [client.value, up.map(({ id }) => id).join()],
+    { isRenewed: false }
   )
+  return (peer) => {
+    const links = graph.isOutdated === true ? undefined : graph.value?.clusterLinks[peer]
+    if (links === undefined || !up.some(({ id }) => id === peer)) return ''
+    const names = up
+      .filter(({ id }) => id !== peer && !links.includes(id))
+      .map((each) => peerLabel(each.id, each.peername))
+    const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''
+    return names.length === 0 ? '' : `not connected to ${names.slice(0, MAX_NAMES).join(', ')}${more}`
+  }
 }

@@ -4,65 +4,62 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Bar } from '../../components/bar.tsx'
 import { Data } from '../../components/data.tsx'
-import { Card, Heading } from '../../components/layout.tsx'
+import { Card, Table } from '../../components/layout.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
+import { counted, formatBytes, formatCount } from '../../logic/format.ts'
 import { can, client } from '../../state/api.ts'
-import { usePeerNames } from '../../state/names.ts'
 import { perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
-import { Drains } from './drains.tsx'
 
 /** Moves of a plan that are shown. */
 const MAX_SHOWN = 100
 
 type Names = ReadonlyMap<PeerId, string>
 
-/** Moves of pins between peers: drains, and rebalancing with its plan. */
-export function RebalancingScreen(): JSX.Element {
-  const t = texts.value
+/** Plans, starts and follows a rebalancing run. */
+export function Rebalancing({ names }: { names: Names }): JSX.Element {
   const progress = useLoaded((signal) => client.value.rebalanceProgress({ signal }), [client.value])
   const [plan, setPlan] = useState<RebalancePlanInfo>()
-  const names = usePeerNames()
   const apply = async (): Promise<void> => {
-    if (await perform(() => client.value.rebalance(plan), t.rebalancing.started)) setPlan(undefined)
+    if (await perform(() => client.value.rebalance(plan), 'Rebalancing started.')) setPlan(undefined)
   }
   const makePlan = (): Promise<boolean> =>
-    perform(async () => setPlan(await client.value.rebalancePlan()), t.rebalancing.planned)
+    perform(async () => setPlan(await client.value.rebalancePlan()), 'Review the plan. No pins have moved yet.')
   return (
-    <>
-      <Heading title={t.screens.rebalancing} lead={t.rebalancing.lead} />
-      <Card title={t.rebalancing.rebalance}>
-        <Data of={progress}>
-          {({ state, done, total, failed }) =>
-            state === 'idle' ? (
-              <p class="buttons">
-                {total > 0 && <span>{t.rebalancing.last(done, total, failed)}</span>}
-                <button type="button" onClick={() => void makePlan()}>
-                  {t.rebalancing.plan}
+    <Card title="Rebalancing">
+      <p class="muted">Move pins to balance storage and to correct policy violations. You review the plan first.</p>
+      <Data of={progress}>
+        {({ state, done, total, failed }) =>
+          state === 'idle' ? (
+            <p class="buttons">
+              {total > 0 && (
+                <span>
+                  Last run: {done} of {total} moved, {failed} failed.
+                </span>
+              )}
+              <button type="button" onClick={() => void makePlan()}>
+                Create plan
+              </button>
+            </p>
+          ) : (
+            <p class="buttons">
+              <Bar used={done} total={total} isProgress /> Rebalancing: {formatCount(done)} of {formatCount(total)} pins
+              moved
+              {can('cluster:write') && (
+                <button
+                  type="button"
+                  onClick={() => void perform(() => client.value.rebalanceStop(), 'Rebalancing canceled.')}
+                >
+                  Cancel rebalancing
                 </button>
-              </p>
-            ) : (
-              <p class="buttons">
-                <Bar used={done} total={total} isProgress /> {t.work.rebalance(done, total)}
-                {can('cluster:write') && (
-                  <button
-                    type="button"
-                    onClick={() => void perform(() => client.value.rebalanceStop(), t.rebalancing.stopped)}
-                  >
-                    {t.rebalancing.stop}
-                  </button>
-                )}
-              </p>
-            )
-          }
-        </Data>
-        {plan && <Plan plan={plan} names={names} onApply={() => void apply()} />}
-      </Card>
-      <Drains names={names} />
-    </>
+              )}
+            </p>
+          )
+        }
+      </Data>
+      {plan && <Plan plan={plan} names={names} onApply={() => void apply()} />}
+    </Card>
   )
 }
 
@@ -73,48 +70,45 @@ interface PlanProps {
 }
 
 function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
-  const t = texts.value.rebalancing
   const { moves, before, after, capacity = {}, blocked = 0 } = plan
-  if (moves.length === 0) return <p>{blocked > 0 ? t.blocked(blocked) : t.balanced}</p>
+  const space = (used: typeof before, peer: PeerId): JSX.Element => (
+    <>
+      <Bar used={used[peer] ?? 0} total={capacity[peer] ?? 0} />
+      {formatBytes(used[peer] ?? 0)}
+    </>
+  )
+  if (moves.length === 0)
+    return (
+      <p>
+        {blocked > 0
+          ? `${counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.`
+          : 'Storage is balanced. There is nothing to move.'}
+      </p>
+    )
   return (
     <>
-      {blocked > 0 && <p>{t.blocked(blocked)}</p>}
-      <table>
-        <thead>
-          <tr>
-            <th>{texts.value.peers.name}</th>
-            <th>{t.before}</th>
-            <th>{t.after}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {Object.keys(before)
-            .sort((a, b) => (names.get(a) ?? '').localeCompare(names.get(b) ?? ''))
-            .map((peer) => (
-              <tr key={peer}>
-                <td>
-                  <PeerName id={peer} name={names.get(peer) ?? ''} />
-                </td>
-                {[before, after].map((used, index) => (
-                  <td key={index} data-label={index === 0 ? t.before : t.after}>
-                    <Bar used={used[peer] ?? 0} total={capacity[peer] ?? 0} />
-                    {formatBytes(used[peer] ?? 0)}
-                  </td>
-                ))}
-              </tr>
-            ))}
-        </tbody>
-      </table>
+      {blocked > 0 && (
+        <p>{counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.</p>
+      )}
+      <Table
+        rows={Object.keys(before).sort((a, b) => (names.get(a) ?? '').localeCompare(names.get(b) ?? ''))}
+        keyOf={(peer) => peer}
+        columns={[
+          ['Peer', (peer) => <PeerName id={peer} name={names.get(peer) ?? ''} />],
+          ['Now', (peer) => space(before, peer)],
+          ['After', (peer) => space(after, peer)]
+        ]}
+      />
       <p class="buttons">
-        {t.moveCount(moves.length)}
+        {counted(moves.length, 'pin')} to move. Each old replica is kept until the new replica is pinned.
         {can('cluster:write') && (
           <button type="button" class="main" onClick={onApply}>
-            {t.apply}
+            Start rebalancing
           </button>
         )}
       </p>
       <details>
-        <summary>{t.shown(Math.min(moves.length, MAX_SHOWN))}</summary>
+        <summary>Show {counted(Math.min(moves.length, MAX_SHOWN), 'move')}</summary>
         <table>
           <tbody>
             {moves.slice(0, MAX_SHOWN).map(({ cid, from, to, policy }) => (
@@ -124,7 +118,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
                 </td>
                 <td>
                   <Move from={from} to={to} names={names} />
-                  {policy !== undefined && ` (${t.policy(policy)})`}
+                  {policy !== undefined && ` (${`policy ${policy}`})`}
                 </td>
               </tr>
             ))}
@@ -137,13 +131,12 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
 
 /** A policy can also add or remove a replica, or change only the replication factors. */
 function Move({ from, to, names }: Readonly<{ from: PeerId; to: PeerId; names: Names }>): JSX.Element {
-  const t = texts.value.rebalancing
   const peer = (id: PeerId): JSX.Element => <PeerName id={id} name={names.get(id) ?? ''} />
-  if (from === '' && to === '') return <span>{t.setFactors}</span>
+  if (from === '' && to === '') return <span>Change the replication factors</span>
   if (from === '' || to === '')
     return (
       <>
-        {from === '' ? t.addReplica : t.removeReplica} {peer(from || to)}
+        {from === '' ? 'Add a replica on' : 'Remove the replica on'} {peer(from || to)}
       </>
     )
   return (

@@ -4,9 +4,9 @@ import type { JSX } from 'preact'
 import { Select } from '../../components/fields.tsx'
 import type { Choices } from '../../components/fields.tsx'
 import { Card } from '../../components/layout.tsx'
+import { REDUNDANCY_LABELS } from '../../logic/labels.ts'
 import { can } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Placement and alias of new content, as the texts of their fields. */
 export interface AddOptions {
@@ -27,19 +27,16 @@ export function AddOptionFields({
   options: AddOptions
   onChange: (options: AddOptions) => void
 }): JSX.Element {
-  const t = texts.value
-  const policies = usePolicyNames().map((name) => [POLICY_PREFIX + name, t.addOptions.policy(name)] as const)
+  const policies = usePolicyNames().map((name) => [POLICY_PREFIX + name, `Policy ${name}`] as const)
   // The placement of a user's pins is up to the operator.
-  const explicit: Choices = can('cluster:write')
-    ? [['replicas', t.pins.replicas], ...Object.entries(t.redundancies)]
-    : []
-  const choices: Choices = [['', t.addOptions.byDefault], ...policies, ...explicit]
+  const explicit: Choices = can('cluster:write') ? [['replicas', 'Replicas'], ...Object.entries(REDUNDANCY_LABELS)] : []
+  const choices: Choices = [['', 'Default of the cluster'], ...policies, ...explicit]
   return (
-    <Card title={t.addOptions.title}>
+    <Card title="Options">
       <div class="toolbar">
         {choices.length > 1 && (
           <Select
-            label={t.addOptions.protection}
+            label="Redundancy"
             value={options.protection}
             choices={choices}
             onChange={(protection) => onChange({ ...options, protection })}
@@ -47,7 +44,7 @@ export function AddOptionFields({
         )}
         {options.protection === 'replicas' && (
           <label>
-            {t.addOptions.replicas}
+            Number of replicas
             <input
               type="number"
               min="1"
@@ -58,7 +55,7 @@ export function AddOptionFields({
         )}
         {can('aliases:write') && (
           <label>
-            {t.addOptions.alias}
+            Alias (optional)
             <input
               placeholder="www"
               spellcheck={false}
@@ -68,7 +65,9 @@ export function AddOptionFields({
           </label>
         )}
       </div>
-      <p class="hint">{t.addOptions.hint}</p>
+      <p class="hint">
+        The options apply to content that you add from now on. With an alias, each upload becomes its new version.
+      </p>
     </Card>
   )
 }

@@ -12,14 +12,13 @@ import { Usage } from '../../components/usage.tsx'
 import { sourcesOfDrop, sourcesOfFiles } from '../../logic/dropped.ts'
 import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
+import { formatBytes, formatShare } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
 import { cancelUpload, canRetry, retryUpload, upload, uploads } from '../../state/uploads.ts'
 import type { Upload } from '../../state/uploads.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes, formatShare } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 import { AddOptionFields, addParamsOf, NO_OPTIONS } from './add-options.tsx'
 
 /** Makes a field choose a directory. Preact has no type for it, as no standard has it; all browsers know it. */
@@ -27,19 +26,18 @@ const DIRECTORY = { webkitdirectory: true }
 
 /** Adds files and directories of the user, and pins content that is elsewhere. */
 export function AddScreen(): JSX.Element {
-  const t = texts.value
   const [options, setOptions] = useState(NO_OPTIONS)
   const params = addParamsOf(options)
   return (
     <>
-      <Heading title={t.screens.add} />
+      <Heading title="Add" />
       <Usage />
       <AddOptionFields options={options} onChange={setOptions} />
-      <Card title={t.add.uploadTitle}>
+      <Card title="Upload">
         <DropZone onFiles={(sources) => upload(sources, params)} />
         {uploads.value.length > 0 && <Uploads />}
       </Card>
-      <Card title={t.add.pinTitle}>
+      <Card title="Pin content from the IPFS network">
         <PinForm params={params} />
       </Card>
     </>
@@ -47,7 +45,6 @@ export function AddScreen(): JSX.Element {
 }
 
 function DropZone({ onFiles }: { onFiles: (sources: readonly UploadSource[]) => void }): JSX.Element {
-  const t = texts.value.add
   const [isOver, setIsOver] = useState(false)
   const drop = (event: DragEvent): void => {
     event.preventDefault()
@@ -69,13 +66,13 @@ function DropZone({ onFiles }: { onFiles: (sources: readonly UploadSource[]) => 
       onDrop={drop}
     >
       <UploadIcon size={32} aria-hidden="true" />
-      <p>{t.drop}</p>
+      <p>Drop files or directories here</p>
       <label class="button">
-        {t.files}
+        Choose files
         <input type="file" multiple onChange={choose} />
       </label>
       <label class="button">
-        {t.directory}
+        Choose a directory
         <input type="file" {...DIRECTORY} onChange={choose} />
       </label>
     </div>
@@ -83,23 +80,22 @@ function DropZone({ onFiles }: { onFiles: (sources: readonly UploadSource[]) => 
 }
 
 function Uploads(): JSX.Element {
-  const t = texts.value
   return (
     <table class="wide">
       <thead>
         <tr>
-          <th>{t.pins.name}</th>
-          <th>{t.peers.state}</th>
-          <th class="number">{t.add.size}</th>
+          <th>Name</th>
+          <th>State</th>
+          <th class="number">Size</th>
           <th>
-            <span class="hidden">{t.actions}</span>
+            <span class="hidden">Actions</span>
           </th>
         </tr>
       </thead>
       <tbody>
         {uploads.value.map((each) => (
           <tr key={each.id}>
-            <td data-label={t.pins.name}>
+            <td data-label="Name">
               {each.cid === undefined ? (
                 <Untrusted text={each.name} max={80} />
               ) : (
@@ -108,20 +104,20 @@ function Uploads(): JSX.Element {
                 </a>
               )}
             </td>
-            <td data-label={t.peers.state}>
+            <td data-label="State">
               <UploadState upload={each} />
             </td>
-            <td data-label={t.add.size} class="number">
+            <td data-label="Size" class="number">
               {formatBytes(each.size)}
             </td>
             <td class="actions">
               {canRetry(each) && (
-                <button type="button" aria-label={t.add.retryNamed(each.name)} onClick={() => retryUpload(each)}>
-                  {t.add.retry}
+                <button type="button" aria-label={`Retry ${each.name}`} onClick={() => retryUpload(each)}>
+                  Retry
                 </button>
               )}
-              <button type="button" aria-label={t.add.removeNamed(each.name)} onClick={() => cancelUpload(each.id)}>
-                {each.state === 'sending' || each.state === 'waiting' ? t.cancel : t.add.forget}
+              <button type="button" aria-label={`Cancel or hide ${each.name}`} onClick={() => cancelUpload(each.id)}>
+                {each.state === 'sending' || each.state === 'waiting' ? 'Cancel' : 'Hide'}
               </button>
             </td>
           </tr>
@@ -132,7 +128,6 @@ function Uploads(): JSX.Element {
 }
 
 function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Upload }): JSX.Element {
-  const t = texts.value.add
   if (state === 'failed' || cid !== undefined) {
     return (
       <>
@@ -145,11 +140,11 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
       </>
     )
   }
-  if (state === 'waiting') return <>{t.waiting}</>
+  if (state === 'waiting') return <>waiting</>
   return (
     <span class="space">
       <Bar used={sent} total={size} isProgress />
-      {sent >= size ? t.building : t.sent(formatShare(sent, size))}
+      {sent >= size ? 'storing blocks' : `${formatShare(sent, size)} sent`}
     </span>
   )
 }
@@ -157,11 +152,10 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
 /** Replicas of an added item, until all of them are there. */
 function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
   const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
-  return value === undefined ? <>{texts.value.loading}</> : <Replicas info={value} />
+  return value === undefined ? <>Loading…</> : <Replicas info={value} />
 }
 
 function PinForm({ params: { alias, redundancy, ...placement } }: { params: Partial<AddParams> }): JSX.Element {
-  const t = texts.value
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     const form = event.target
@@ -171,7 +165,10 @@ function PinForm({ params: { alias, redundancy, ...placement } }: { params: Part
     const name = formText(fields, 'name')
     const fullPath = path.startsWith('/') ? path : `/ipfs/${path}`
     const pin = async (): Promise<unknown> => {
-      if (redundancy !== undefined) throw new Error(t.addOptions.uploadsOnly)
+      if (redundancy !== undefined)
+        throw new Error(
+          'Erasure coding applies only to uploads. To convert pinned content, choose a policy with erasure coding.'
+        )
       if (alias === undefined) return client.value.pinPath(fullPath, { ...placement, name }, { keep: true })
       return client.value.aliases.set(alias.name, {
         ...placement,
@@ -180,20 +177,20 @@ function PinForm({ params: { alias, redundancy, ...placement } }: { params: Part
         target: fullPath
       })
     }
-    if (await perform(pin, t.add.pinned)) form.reset()
+    if (await perform(pin, 'Pin added. The peers are fetching the content.')) form.reset()
   }
   return (
     <form class="row" onSubmit={(event) => void submit(event)}>
       <label>
-        {t.add.path}
+        CID or path
         <input name="path" required placeholder="bafy…" spellcheck={false} />
       </label>
       <label>
-        {t.pins.name}
+        Name
         <input name="name" />
       </label>
       <button type="submit" class="main">
-        {t.add.pin}
+        Pin
       </button>
     </form>
   )

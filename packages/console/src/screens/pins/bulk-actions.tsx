@@ -1,24 +1,25 @@
-import { cidToText } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import { cidToText, ownerLabels } from '@ipfs-cluster/api'
+import type { SizedPin } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { Dialog } from '../../components/dialog.tsx'
 import { choicesOf, Field, Select } from '../../components/fields.tsx'
+import { Notes } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { counted, formatCount } from '../../logic/format.ts'
+import { messageOf } from '../../logic/message.ts'
 import { bulkChangesOf } from '../../logic/pin-form.ts'
 import { settleAll } from '../../logic/settle-all.ts'
 import type { Rejection } from '../../logic/settle-all.ts'
 import { can, client, requireLoginFor } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
 import { notify } from '../../state/notices.ts'
-import { texts } from '../../texts/index.ts'
-import { messageOf } from '../../texts/message.ts'
 import { unpin, UnpinFields } from './remove-pin.tsx'
 
-type Selected = Pick<Pin, 'cid' | 'name'>
+type Selected = Pick<SizedPin, 'cid' | 'name' | 'owners'>
 
 /** The selected pins of a page. */
 export interface PinSelection {
@@ -50,7 +51,6 @@ const MAX_LISTED = 8
 
 /** Retries, edits or removes the selected pins. Pins that fail stay selected, and are listed with the reason. */
 export function BulkActions({ selection, onDone }: { selection: PinSelection; onDone: () => void }): JSX.Element {
-  const t = texts.value
   const { pins } = selection
   const [dialog, setDialog] = useState<'edit' | 'unpin'>()
   const [outcome, setOutcome] = useState<Outcome>()
@@ -69,34 +69,47 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
   }
   const edit = async (form: FormData): Promise<void> => {
     const changes = bulkChangesOf((name) => formText(form, name))
-    if (Object.keys(changes).length === 0) throw new Error(t.bulk.nothing)
-    await run((cid) => client.value.pinSet(cid, changes), t.bulk.edited)
+    if (Object.keys(changes).length === 0) throw new Error('Fill in at least one field.')
+    await run(
+      (cid) => client.value.pinSet(cid, changes),
+      (number: number) => `${counted(number, 'pin')} updated.`
+    )
   }
   return (
     <>
       {pins.length > 0 && (
         <div class="bulk buttons">
-          <b>{t.bulk.selected(pins.length)}</b>
-          <button type="button" onClick={() => void run((cid) => client.value.recover(cid), t.problems.retried)}>
-            {t.pin.retry}
+          <b>{counted(pins.length, 'pin')} selected</b>
+          <button
+            type="button"
+            onClick={() =>
+              void run(
+                (cid) => client.value.recover(cid),
+                (number: number) => `${counted(number, 'pin')} will be retried.`
+              )
+            }
+          >
+            Retry
           </button>
           <button type="button" onClick={() => setDialog('edit')}>
-            {t.pin.change}
+            Edit…
           </button>
           <button type="button" class="danger" onClick={() => setDialog('unpin')}>
-            {t.pin.remove}
+            Unpin
           </button>
           <button type="button" onClick={() => selection.set(pins, false)}>
-            {t.bulk.clear}
+            Clear selection
           </button>
         </div>
       )}
       {outcome && (
         <div class="outcome" role="alert">
           <p class="buttons">
-            <State tone="bad">{t.bulk.failed(outcome.failures.length, outcome.total)}</State>
+            <State tone="bad">
+              The action failed for {formatCount(outcome.failures.length)} of {counted(outcome.total, 'pin')}.
+            </State>
             <button type="button" onClick={() => setOutcome(undefined)}>
-              {t.close}
+              Close
             </button>
           </p>
           <ul>
@@ -110,8 +123,8 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
       )}
       {dialog === 'edit' && (
         <Dialog
-          title={t.bulk.editTitle(pins.length)}
-          action={t.pin.save}
+          title={`Edit ${counted(pins.length, 'pin')}`}
+          action="Save"
           onSubmit={edit}
           done={undefined}
           onClose={close}
@@ -121,10 +134,15 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
       )}
       {dialog === 'unpin' && (
         <Dialog
-          title={t.bulk.unpinTitle(pins.length)}
-          action={t.pin.remove}
+          title={`Unpin ${counted(pins.length, 'pin')}?`}
+          action="Unpin"
           isDangerous
-          onSubmit={(form) => run((cid) => unpin(cid, form), t.bulk.unpinned)}
+          onSubmit={(form) =>
+            run(
+              (cid) => unpin(cid, form),
+              (number: number) => `${counted(number, 'pin')} removed.`
+            )
+          }
           done={undefined}
           onClose={close}
         >
@@ -132,9 +150,10 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
             {pins.slice(0, MAX_LISTED).map((pin) => (
               <li key={cidToText(pin.cid)}>
                 <Untrusted text={labelOf(pin)} max={80} />
+                {pin.owners && <Notes lines={[`pinned for ${ownerLabels(pin.owners)}`]} />}
               </li>
             ))}
-            {pins.length > MAX_LISTED && <li>{t.problems.more(pins.length - MAX_LISTED)}</li>}
+            {pins.length > MAX_LISTED && <li>and {formatCount(pins.length - MAX_LISTED)} more</li>}
           </ul>
           <UnpinFields />
         </Dialog>
@@ -144,22 +163,21 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
 }
 
 function EditFields(): JSX.Element {
-  const t = texts.value
   const policies = usePolicyNames()
   return (
     <>
-      <p>{t.bulk.editHint}</p>
+      <p>Empty fields keep the value of each pin. Metadata is added to the existing entries.</p>
       {can('cluster:write') && (
         <div class="pair">
-          <Field label={t.pin.fields.min} name="min" type="number" />
-          <Field label={t.pin.fields.max} name="max" type="number" />
+          <Field label="Minimum replicas" name="min" type="number" />
+          <Field label="Maximum replicas" name="max" type="number" />
         </div>
       )}
       {policies.length > 0 && (
-        <Select label={t.pins.policy} name="policy" value="" choices={choicesOf(policies, t.bulk.unchanged)} />
+        <Select label="Policy" name="policy" value="" choices={choicesOf(policies, 'Unchanged')} />
       )}
-      <Field label={t.pin.fields.expiry} name="expiry" type="datetime-local" />
-      <Field label={t.pin.fields.metadata} name="metadata" type="lines" hint={t.pin.metadataHint} />
+      <Field label="Expires" name="expiry" type="datetime-local" />
+      <Field label="Metadata" name="metadata" type="lines" hint="Enter one key=value pair per line." />
     </>
   )
 }

@@ -1,16 +1,22 @@
+import type { Pin } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Pin } from '@ipfs-cluster/api'
+import { Dialog } from '../../components/dialog.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { changesOf, clashOf, formOfPin } from '../../logic/pin-form.ts'
 import type { PinForm } from '../../logic/pin-form.ts'
-import { Dialog } from '../../components/dialog.tsx'
 import { can, client } from '../../state/api.ts'
-import { texts } from '../../texts/index.ts'
+
+const FIELD_LABELS = {
+  name: 'Name',
+  min: 'Minimum replicas',
+  max: 'Maximum replicas',
+  expiry: 'Expires',
+  metadata: 'Metadata'
+}
 
 /** Changes the options of a pin. Changes that others make meanwhile are kept, and replaced only after a question. */
 export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): JSX.Element {
-  const t = texts.value.pin
   const [before, setBefore] = useState(() => formOfPin(pin))
   const save = async (form: FormData): Promise<void> => {
     const edited = readForm(form, before)
@@ -18,40 +24,42 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
     const clash = clashOf(before, edited, current)
     if (clash !== undefined) {
       setBefore({ ...before, [clash]: current[clash] })
-      throw new Error(t.clash(t.fields[clash], current[clash]))
+      throw new Error(
+        `The pin changed while you were editing: “${FIELD_LABELS[clash]}” is now “${current[clash]}”. Save again to overwrite it.`
+      )
     }
     await client.value.pinSet(pin.cid, changesOf(before, edited))
   }
   return (
-    <Dialog title={t.changeTitle} action={t.save} onSubmit={save} done={t.changed} onClose={onClose}>
+    <Dialog title="Edit pin" action="Save" onSubmit={save} done="Pin updated." onClose={onClose}>
       <label>
-        {t.fields.name}
+        Name
         <input name="name" defaultValue={before.name} />
       </label>
       {can('cluster:write') && (
         <>
           <div class="pair">
             <label>
-              {t.fields.min}
+              Minimum replicas
               <input name="min" type="number" min="-1" required defaultValue={before.min} />
             </label>
             <label>
-              {t.fields.max}
+              Maximum replicas
               <input name="max" type="number" min="-1" required defaultValue={before.max} />
             </label>
           </div>
-          <p class="hint">{t.everywhereHint}</p>
+          <p class="hint">Set both to -1 to pin on every peer.</p>
         </>
       )}
       <label>
-        {t.fields.expiry}
+        Expires
         <input name="expiry" type="datetime-local" defaultValue={before.expiry} />
       </label>
       <label>
-        {t.fields.metadata}
+        Metadata
         <textarea name="metadata" rows={4} defaultValue={before.metadata} spellcheck={false} />
       </label>
-      <p class="hint">{t.metadataHint}</p>
+      <p class="hint">Enter one key=value pair per line.</p>
     </Dialog>
   )
 }

@@ -5,14 +5,13 @@ import { useEffect, useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
 import { Card } from '../../components/layout.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { formatBytes, formatCount } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { useGatewayUrl } from '../../state/gateway.ts'
 import { loadPreview, MAX_ENTRIES, MAX_TEXT } from '../../state/preview.ts'
 import type { Preview } from '../../state/preview.ts'
 import { linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 /**
  * A file browser for the content of a pin. Files are shown as text, or as an image whose type cannot contain a script,
@@ -21,20 +20,20 @@ import { texts } from '../../texts/index.ts'
  * @param isStored - false if no peer has the content, so that reading it would wait in vain
  */
 export function Content({ cid, isStored }: { cid: string; isStored: boolean }): JSX.Element {
-  const t = texts.value.content
   const path = route.value.query.get('path') ?? ''
   const segments = path === '' ? [] : path.split('/')
-  const url = [useGatewayUrl(), 'ipfs', cid, ...segments.map(encodeURIComponent)].join('/')
-  const gateway = (
+  const base = useGatewayUrl()
+  const url = [base, 'ipfs', cid, ...segments.map(encodeURIComponent)].join('/')
+  const gateway = base !== undefined && (
     <a href={url} target="_blank" rel="noopener noreferrer">
-      {t.gateway} <ExternalLink size={14} aria-hidden="true" />
+      Open in the gateway <ExternalLink size={14} aria-hidden="true" />
     </a>
   )
   return (
-    <Card title={t.title} actions={gateway}>
+    <Card title="Content" actions={gateway}>
       {path !== '' && (
-        <nav class="breadcrumbs" aria-label={t.path}>
-          {[t.root, ...segments.slice(0, -1)].flatMap((name, depth) => [
+        <nav class="breadcrumbs" aria-label="Path">
+          {['Root', ...segments.slice(0, -1)].flatMap((name, depth) => [
             <a key={depth} href={linkTo('pin', cid, { path: segments.slice(0, depth).join('/') })}>
               <Untrusted text={name} max={60} />
             </a>,
@@ -43,7 +42,11 @@ export function Content({ cid, isStored }: { cid: string; isStored: boolean }): 
           <Untrusted text={segments.at(-1) ?? ''} />
         </nav>
       )}
-      {isStored ? <PreviewOf key={path} cid={cid} path={path} /> : <p class="muted">{t.notStored}</p>}
+      {isStored ? (
+        <PreviewOf key={path} cid={cid} path={path} />
+      ) : (
+        <p class="muted">No running peer has this content, so there is no preview.</p>
+      )}
     </Card>
   )
 }
@@ -55,7 +58,6 @@ function PreviewOf({ cid, path }: { cid: string; path: string }): JSX.Element {
 }
 
 function Shown({ cid, path, preview }: { cid: string; path: string; preview: Preview }): JSX.Element {
-  const t = texts.value.content
   switch (preview.kind) {
     case 'directory':
       return <Directory cid={cid} path={path} entries={preview.entries} />
@@ -63,13 +65,13 @@ function Shown({ cid, path, preview }: { cid: string; path: string; preview: Pre
       return (
         <>
           <pre tabIndex={0}>{preview.text}</pre>
-          {preview.isCut && <p class="hint">{t.first(formatBytes(MAX_TEXT))}</p>}
+          {preview.isCut && <p class="hint">Showing the first {formatBytes(MAX_TEXT)}.</p>}
         </>
       )
     case 'image':
       return <Image image={preview.image} name={path} />
     case 'other':
-      return <p>{t.other(`ipfs-cluster-ctl get ${cid}`)}</p>
+      return <p>No preview is available. To download the file, run: {`ipfs-cluster-ctl get ${cid}`}</p>
   }
 }
 
@@ -80,10 +82,9 @@ interface DirectoryProps {
 }
 
 function Directory({ cid, path, entries }: DirectoryProps): JSX.Element {
-  const t = texts.value.content
   return (
     <>
-      {entries.length === 0 && <p class="muted">{t.empty}</p>}
+      {entries.length === 0 && <p class="muted">The directory is empty.</p>}
       <div class="files">
         <table class="wide" data-rows>
           <tbody>
@@ -100,7 +101,7 @@ function Directory({ cid, path, entries }: DirectoryProps): JSX.Element {
           </tbody>
         </table>
       </div>
-      {entries.length === MAX_ENTRIES && <p class="hint">{t.firstEntries(MAX_ENTRIES)}</p>}
+      {entries.length === MAX_ENTRIES && <p class="hint">Showing the first {formatCount(MAX_ENTRIES)} entries.</p>}
     </>
   )
 }
@@ -112,5 +113,5 @@ function Image({ image, name }: { image: Blob; name: string }): JSX.Element {
     setUrl(made)
     return () => URL.revokeObjectURL(made)
   }, [image])
-  return <img class="preview" src={url} alt={name || texts.value.content.image} />
+  return <img class="preview" src={url} alt={name || 'Content of this pin'} />
 }

@@ -6,9 +6,9 @@ import { PeerName } from '../../components/peer-name.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { formatCount } from '../../logic/format.ts'
+import { STATUS_LABELS } from '../../logic/labels.ts'
 import { timeUntil } from '../../state/ages.ts'
-import { formatCount } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 const TONES: Readonly<Record<TrackerStatus, Tone>> = {
   undefined: 'unknown',
@@ -31,7 +31,6 @@ const EVIDENT: readonly TrackerStatus[] = ['pinned', 'remote', 'cluster_error']
 
 /** State of a pin on each peer, and why the allocator chose this peer or not. */
 export function PinPeers({ info: { peerMap, allocations, allocation } }: { info: ExplainedPinInfo }): JSX.Element {
-  const t = texts.value
   const verdicts = new Map(allocation?.peers.map((verdict) => [verdict.peer, verdict]))
   const isConcerned = (peer: PeerId): boolean =>
     allocations === null || allocations.length === 0 || allocations.includes(peer)
@@ -41,14 +40,14 @@ export function PinPeers({ info: { peerMap, allocations, allocation } }: { info:
       rows={peers}
       keyOf={([peer]) => peer}
       columns={[
-        [t.peers.name, ([peer, { peername }]) => <PeerName id={peer} name={peername} />],
+        ['Peer', ([peer, { peername }]) => <PeerName id={peer} name={peername} />],
         [
-          t.peers.state,
+          'State',
           ([peer, { status }]) => (
-            <State tone={isConcerned(peer) ? TONES[status] : 'unknown'}>{t.statuses[status]}</State>
+            <State tone={isConcerned(peer) ? TONES[status] : 'unknown'}>{STATUS_LABELS[status]}</State>
           )
         ],
-        [t.pin.why, ([peer]) => <Verdict text={verdicts.get(peer)?.text ?? ''} />]
+        ['Reason', ([peer]) => <Verdict text={verdicts.get(peer)?.text ?? ''} />]
       ]}
     />
   )
@@ -70,10 +69,9 @@ function Verdict({ text }: { text: string }): JSX.Element {
 /** What the pin waits for on a peer, and its last error. */
 export function Reasons({ entry: { status, detail, error } }: { entry: PinInfoShort }): JSX.Element | null {
   if (EVIDENT.includes(status)) return null
-  const t = texts.value.pin
   const lines = [detail?.reason ?? '', plainReason(error)]
   if (detail !== undefined && detail.lastError !== error) lines.push(plainReason(detail.lastError))
-  if (detail !== undefined && detail.blocks > 0) lines.push(t.blocks(formatCount(detail.blocks)))
-  if (detail?.nextTry.isZero === false) lines.push(t.nextTry(timeUntil(detail.nextTry.toMilliseconds())))
+  if (detail !== undefined && detail.blocks > 0) lines.push(`${formatCount(detail.blocks)} blocks so far`)
+  if (detail?.nextTry.isZero === false) lines.push(`next attempt ${timeUntil(detail.nextTry.toMilliseconds())}`)
   return <Notes lines={lines} />
 }

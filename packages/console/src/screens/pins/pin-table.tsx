@@ -1,6 +1,7 @@
 import { cidToText, controlKey, displayName, ownerLabels, POLICY_KEY } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, Pin, SizedPin } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
+import { Identifier } from '../../components/identifier.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { PinLink } from '../../components/pin-link.tsx'
 import { PinSize } from '../../components/pin-size.tsx'
@@ -9,16 +10,15 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { plainText } from '../../logic/plain-text.ts'
 import { errorOf, silentPeersOf } from '../../logic/replicas.ts'
 import { settleAll } from '../../logic/settle-all.ts'
-import { ageInCluster } from '../../state/ages.ts'
+import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { usePeerNames } from '../../state/names.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 import type { PinSelection } from './bulk-actions.tsx'
 
 interface PinTableProps {
   readonly pins: readonly GlobalPinInfo[]
-  /** Adds sizes and owners. They are empty for the pins that are not listed here. */
+  /** Adds sizes, expiry and owners. They are empty for the pins that are not listed here. */
   readonly sizes?: readonly SizedPin[] | undefined
   /** The user whose pins these are. @default looked up for each pin */
   readonly owner?: string
@@ -26,12 +26,8 @@ interface PinTableProps {
   readonly selection?: PinSelection | undefined
 }
 
-/** Characters at each end of an abbreviated CID. */
-const CID_END = 7
-
 /** Pins with their health, and the reason if replicas are missing. */
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
-  const t = texts.value
   const names = usePeerNames()
   const requested = useRequestedPins(sizes === undefined ? pins : [])
   const details = sizes ?? requested
@@ -39,7 +35,10 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
   const hasPolicies = pins.some((pin) => policyOf(pin) !== '')
   const reasonOf = (pin: GlobalPinInfo): string => {
     const silent = silentPeersOf(pin).map((peer) => peerLabel(peer, names.get(peer)))
-    return errorOf(pin) || (silent.length === 0 ? '' : t.pins.silent(silent))
+    return (
+      errorOf(pin) ||
+      (silent.length === 0 ? '' : `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable`)
+    )
   }
   return (
     <table class="wide pins" data-rows>
@@ -49,26 +48,27 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
             <th class="select">
               <input
                 type="checkbox"
-                aria-label={t.bulk.selectAll}
+                aria-label="Select all pins on this page"
                 checked={pins.every(selection.has)}
                 onChange={({ currentTarget }) => selection.set(pins, currentTarget.checked)}
               />
             </th>
           )}
-          <th>{t.pins.name}</th>
-          <th>{t.pins.replicas}</th>
-          {sizes && <th class="number">{t.size.title}</th>}
-          {hasOwners && <th>{t.pins.owner}</th>}
-          {hasPolicies && <th>{t.pins.policy}</th>}
-          <th>{t.pins.created}</th>
-          <th>{t.pins.cid}</th>
+          <th>Name</th>
+          <th>Replicas</th>
+          {sizes && <th class="number">Size</th>}
+          {hasOwners && <th>Owner</th>}
+          {hasPolicies && <th>Policy</th>}
+          <th>Added</th>
+          {sizes && <th>Expires</th>}
+          <th>CID</th>
         </tr>
       </thead>
       <tbody>
         {pins.map((info) => {
           const cid = cidToText(info.cid)
           const sized = details.find((each) => each.cid.equals(info.cid))
-          const pin = { ...info, name: displayName({ name: info.name, owners: sized?.owners }) }
+          const pin = { ...info, owners: sized?.owners, name: displayName({ name: info.name, owners: sized?.owners }) }
           const reason = reasonOf(pin)
           return (
             <tr key={cid}>
@@ -76,7 +76,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                 <td class="select">
                   <input
                     type="checkbox"
-                    aria-label={t.bulk.select(plainText(pin.name, 80) || cid)}
+                    aria-label={`Select ${plainText(pin.name, 80) || cid}`}
                     checked={selection.has(pin)}
                     onChange={({ currentTarget }) => selection.set([pin], currentTarget.checked)}
                   />
@@ -85,7 +85,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
               <td class="name">
                 <PinLink pin={pin} />
               </td>
-              <td data-label={t.pins.replicas}>
+              <td data-label="Replicas">
                 <Replicas info={pin} />
                 {reason !== '' && (
                   <span class="note">
@@ -95,20 +95,25 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                 )}
               </td>
               {sizes && (
-                <td data-label={t.size.title} class="number">
+                <td data-label="Size" class="number">
                   {sized && <PinSize pin={sized} />}
                 </td>
               )}
-              {hasOwners && (
-                <td data-label={t.pins.owner}>{plainText(owner || ownerLabels(sized?.owners), 40) || null}</td>
-              )}
+              {hasOwners && <td data-label="Owner">{plainText(owner || ownerLabels(sized?.owners), 40) || null}</td>}
               {hasPolicies && (
-                <td data-label={t.pins.policy}>
+                <td data-label="Policy">
                   {policyOf(pin) !== '' && <span class="badge">{plainText(policyOf(pin), 30)}</span>}
                 </td>
               )}
-              <td data-label={t.pins.created}>{ageInCluster(pin.created.toMilliseconds())}</td>
-              <td class="cid" title={cid}>{`${cid.slice(0, CID_END)}…${cid.slice(-CID_END)}`}</td>
+              <td data-label="Added">{ageInCluster(pin.created.toMilliseconds())}</td>
+              {sizes && (
+                <td data-label="Expires">
+                  {sized?.expireAt.isZero === false && timeUntil(sized.expireAt.toMilliseconds())}
+                </td>
+              )}
+              <td>
+                <Identifier text={cid} isShort />
+              </td>
             </tr>
           )
         })}

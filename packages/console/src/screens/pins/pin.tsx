@@ -1,4 +1,4 @@
-import { cidToText, displayName, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, displayName, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, SizedPin } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import { Inbox } from 'lucide-preact'
@@ -6,17 +6,18 @@ import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Card, Empty, Heading, Notes } from '../../components/layout.tsx'
 import { PinSize } from '../../components/pin-size.tsx'
 import { Replicas } from '../../components/replicas.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { formatCount, formatTime } from '../../logic/format.ts'
 import { lacksReplicas, replicasOf } from '../../logic/replicas.ts'
 import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatTime } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
+import { AliasUses } from './alias-uses.tsx'
 import { ChangePin } from './change-pin.tsx'
 import { Content } from './content.tsx'
 import { PinPeers } from './pin-peers.tsx'
@@ -32,7 +33,7 @@ interface PinDetails {
 /** One pin: its content, where its replicas or shards are, and what can be changed. */
 export function PinScreen(): JSX.Element {
   const cid = tryParseCid(route.value.item)
-  if (cid === undefined) return <p class="failure">{texts.value.pin.badCid}</p>
+  if (cid === undefined) return <p class="failure">This is not a valid CID.</p>
   return <PinOf key={route.value.item} cid={cid} />
 }
 
@@ -40,34 +41,37 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
   const loaded = useLoaded((signal) => loadPin(cid, signal), [client.value])
   // The pin as it was when the dialog was opened: what is typed must not be lost if another user unpins it.
   const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: SizedPin }>()
-  const t = texts.value
   const text = cidToText(cid)
   const { pin, info } = loaded.value ?? {}
   const close = (): void => setDialog(undefined)
-  const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), t.pin.retried)
-  const title = pin === undefined ? t.screens.pins : <Untrusted text={displayName(pin) || t.pins.unnamed} />
+  const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), 'Retrying failed replicas.')
+  const title = pin === undefined ? 'Pins' : <Untrusted text={displayName(pin) || 'unnamed'} />
   return (
     <>
-      <Heading title={title} lead={<span class="cid">{text}</span>}>
+      <Heading title={title} lead={<Identifier text={text} />}>
         {pin && info && can('pins:write') && (
           <>
             {lacksReplicas(info) && (
               <button type="button" class="main" onClick={() => void retry()}>
-                {t.pin.retry}
+                Retry
               </button>
             )}
             <button type="button" onClick={() => setDialog({ kind: 'change', pin })}>
-              {t.pin.change}
+              Edit…
             </button>
             <button type="button" class="danger" onClick={() => setDialog({ kind: 'remove', pin })}>
-              {t.pin.remove}
+              Unpin
             </button>
           </>
         )}
       </Heading>
       <Data of={loaded}>
         {(details) =>
-          pin === undefined ? <Empty icon={Inbox}>{t.pin.notPinned}</Empty> : <Sections pin={pin} info={details.info} />
+          pin === undefined ? (
+            <Empty icon={Inbox}>This CID is not in the pinset.</Empty>
+          ) : (
+            <Sections pin={pin} info={details.info} />
+          )
         }
       </Data>
       {dialog?.kind === 'change' && <ChangePin pin={dialog.pin} onClose={close} />}
@@ -77,22 +81,22 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
 }
 
 function Sections({ pin, info }: { pin: SizedPin; info: ExplainedPinInfo }): JSX.Element {
-  const t = texts.value
   const isCoded = pin.type === 'meta-pin' && pin.mode === 'recursive'
   const isStored = replicasOf(info).some(({ state }) => state === 'there')
   return (
     <>
+      <AliasUses pin={pin} />
       {can('content:read') && <Content cid={cidToText(pin.cid)} isStored={isStored} />}
-      <Card title={isCoded ? t.shards.title : t.pins.replicas} actions={<Replicas info={info} isCoded={isCoded} />}>
+      <Card title={isCoded ? 'Shards' : 'Replicas'} actions={<Replicas info={info} isCoded={isCoded} />}>
         {isCoded ? <ShardPlacement cid={pin.cid} /> : <ReplicaPlacement info={info} />}
         <Notes lines={info.policy?.problems ?? []} />
       </Card>
-      <Card title={t.peer.details}>
+      <Card title="Details">
         <Facts pin={pin} isCoded={isCoded} />
       </Card>
       {can('cluster:read') && !isCoded && (
         <details class="card">
-          <summary>{t.pin.allocator}</summary>
+          <summary>Allocator details</summary>
           <PinPeers info={info} />
         </details>
       )}
@@ -112,29 +116,28 @@ async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
 }
 
 function Facts({ pin, isCoded }: { pin: SizedPin; isCoded: boolean }): JSX.Element {
-  const t = texts.value.pin
   const { timestamp, expireAt, metadata, replicationFactorMin: min, replicationFactorMax: max } = pin
   return (
     <dl>
-      <dt>{texts.value.size.title}</dt>
+      <dt>Size</dt>
       <dd>
         <PinSize pin={pin} />
       </dd>
       {pin.owners && [
-        <dt key="dt">{texts.value.pins.owner}</dt>,
+        <dt key="dt">Owner</dt>,
         <dd key="dd">
           <Untrusted text={ownerLabels(pin.owners)} />
         </dd>
       ]}
-      <dt>{t.created}</dt>
+      <dt>Added</dt>
       <dd>{formatTime(timestamp.toMilliseconds())}</dd>
-      <dt>{t.expires}</dt>
-      <dd>{expireAt.isZero ? t.never : formatTime(expireAt.toMilliseconds())}</dd>
+      <dt>Expires</dt>
+      <dd>{expireAt.isZero ? 'never' : formatTime(expireAt.toMilliseconds())}</dd>
       {!isCoded && [
-        <dt key="dt">{t.wantedReplicas}</dt>,
-        <dd key="dd">{max === -1 ? t.everywhere : t.range(min, max)}</dd>
+        <dt key="dt">Desired replicas</dt>,
+        <dd key="dd">{max === -1 ? 'on every peer' : min === max ? formatCount(max) : `${min} to ${max}`}</dd>
       ]}
-      {Object.entries(metadata ?? {}).flatMap(([key, value]) => [
+      {Object.entries(clientMetadata(metadata) ?? {}).flatMap(([key, value]) => [
         <dt key={`key ${key}`}>
           <Untrusted text={key} max={60} />
         </dt>,

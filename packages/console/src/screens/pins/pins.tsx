@@ -11,15 +11,23 @@ import { Card, Empty, Heading } from '../../components/layout.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { Usage } from '../../components/usage.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { formatCount } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
 import { loadFailures } from '../../state/failures.ts'
 import { usePeerNames, usePolicyNames, useUserNames } from '../../state/names.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 import { BulkActions, useSelection } from './bulk-actions.tsx'
 import { PinTable } from './pin-table.tsx'
+
+const STATE_FILTERS = {
+  failed: 'Failed',
+  unavailable: 'Unavailable',
+  under_replicated: 'Under-replicated',
+  reduced: 'Fewer replicas than desired',
+  uncertain: 'Unknown'
+}
 
 /** Pins on a page: more than a screen shows, and few enough to be there at once. Only one page is in memory. */
 const PAGE_SIZE = 50
@@ -29,7 +37,6 @@ type Filters = Readonly<Record<(typeof FILTERS)[number], string>>
 
 /** The pinset, newest first, in pages. */
 export function PinsScreen(): JSX.Element {
-  const t = texts.value
   const { query } = route.value
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ''])) as Filters
   const isFiltered = Object.values(filters).some((value) => value !== '')
@@ -72,10 +79,10 @@ export function PinsScreen(): JSX.Element {
   useEffect(() => scrollTo(0, 0), [cursor])
   return (
     <>
-      <Heading title={t.screens.pins}>
+      <Heading title="Pins">
         {can('pins:write') && (
           <a class="button main" href={linkTo('add')}>
-            {t.pins.add}
+            Add content
           </a>
         )}
       </Heading>
@@ -84,9 +91,9 @@ export function PinsScreen(): JSX.Element {
         <div class="toolbar">
           <SearchForm filters={filters} />
           {can('cluster:read') && <FilterFields filters={filters} />}
-          {isFiltered && <a href={linkTo('pins')}>{t.pins.all}</a>}
+          {isFiltered && <a href={linkTo('pins')}>Show all pins</a>}
           <span class="loading" role="status">
-            {loaded.isOutdated === true && t.loading}
+            {loaded.isOutdated === true && 'Loading…'}
           </span>
         </div>
         {canSelect && <BulkActions selection={selection} onDone={() => setActions((count) => count + 1)} />}
@@ -94,7 +101,11 @@ export function PinsScreen(): JSX.Element {
           {({ items, next }) => (
             <>
               {items.length === 0 ? (
-                <Empty icon={Inbox}>{isFiltered || cursor !== '' ? t.pins.none : t.pins.empty}</Empty>
+                <Empty icon={Inbox}>
+                  {isFiltered || cursor !== ''
+                    ? 'No pins found.'
+                    : 'There are no pins yet. Upload a file, or pin content by its CID.'}
+                </Empty>
               ) : (
                 <PinTable
                   pins={items}
@@ -104,20 +115,20 @@ export function PinsScreen(): JSX.Element {
                 />
               )}
               {filters.state === 'failed' && items.length === PAGE_SIZE && (
-                <p class="hint">{t.problems.first(PAGE_SIZE)}</p>
+                <p class="hint">Showing the first {formatCount(PAGE_SIZE)} failed pins.</p>
               )}
-              <nav class="pages" aria-label={t.pins.pages}>
+              <nav class="pages" aria-label="Pages">
                 {next !== undefined && (
                   <a class="button" href={linkTo('pins', '', { ...filters, cursor: next })}>
-                    {t.pins.next}
+                    Next page
                   </a>
                 )}
                 {cursor !== '' && (
                   <button type="button" onClick={() => history.back()}>
-                    {t.pins.back}
+                    Back
                   </button>
                 )}
-                {cursor !== '' && <a href={linkTo('pins', '', filters)}>{t.pins.first}</a>}
+                {cursor !== '' && <a href={linkTo('pins', '', filters)}>First page</a>}
               </nav>
             </>
           )}
@@ -134,7 +145,6 @@ async function loadFailedPage(signal: AbortSignal): Promise<Page<GlobalPinInfo>>
 }
 
 function SearchForm({ filters }: { filters: Filters }): JSX.Element {
-  const t = texts.value
   const field = useRef<HTMLInputElement>(null)
   // Set as a property, so that the field keeps the focus when a search begins.
   useEffect(() => {
@@ -144,21 +154,29 @@ function SearchForm({ filters }: { filters: Filters }): JSX.Element {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const search = formText(new FormData(event.target), 'search').trim()
-    if (tryParseCid(search) === undefined) setFilter(filters, 'search', search)
-    else goTo('pin', search)
+    const cid = tryParseCid(search)
+    const searchNames = (): void => setFilter(filters, 'search', search)
+    if (cid === undefined) searchNames()
+    // A pin can be named after another CID.
+    else void client.value.allocation(cid).then(() => goTo('pin', search), searchNames)
   }
   return (
     <form role="search" class="search" onSubmit={submit}>
-      <input ref={field} type="search" name="search" aria-label={t.pins.search} placeholder={t.pins.search} />
-      <button type="submit">{t.pins.find}</button>
+      <input
+        ref={field}
+        type="search"
+        name="search"
+        aria-label="Name, CID or meta:key=value"
+        placeholder="Name, CID or meta:key=value"
+      />
+      <button type="submit">Search</button>
     </form>
   )
 }
 
 function FilterFields({ filters }: { filters: Filters }): JSX.Element {
-  const t = texts.value
   const [peers, users, policies] = [usePeerNames(), useUserNames(), usePolicyNames()]
-  const any = ['', t.filters.any] as const
+  const any = ['', 'Any'] as const
   const select = (name: keyof Filters, label: string, choices: Choices): JSX.Element | false =>
     (choices.length > 0 || filters[name] !== '') && (
       <Select
@@ -170,14 +188,14 @@ function FilterFields({ filters }: { filters: Filters }): JSX.Element {
     )
   return (
     <>
-      {select('state', t.peers.state, Object.entries(t.filters.states))}
+      {select('state', 'State', Object.entries(STATE_FILTERS))}
       {select(
         'peer',
-        t.peers.name,
+        'Peer',
         Array.from(peers, ([id, name]) => [id, peerLabel(id, name)])
       )}
-      {select('owner', t.pins.owner, choicesOf(users))}
-      {select('policy', t.pins.policy, choicesOf(policies))}
+      {select('owner', 'Owner', choicesOf(users))}
+      {select('policy', 'Policy', choicesOf(policies))}
     </>
   )
 }
@@ -190,9 +208,9 @@ function setFilter(filters: Filters, name: keyof Filters, value: string): void {
   else goTo('pins', '', { ...next, ...((next.state === 'failed' || name === 'owner') && { state: '' }) })
 }
 
-/** A search for `key=value` matches the metadata, and any other search the names. */
+/** A search for `meta:key=value` matches the metadata, and any other search the names, which may contain `=`. */
 function pageOptionsOf({ search, state, peer, owner, policy }: Filters): PageOptions {
-  const [, key, value = ''] = /^([^=\s]+)=(.*)$/.exec(search) ?? []
+  const [, key, value = ''] = /^meta:([^=]+)=(.*)$/.exec(search) ?? []
   const replicas = REPLICATION_STATES.filter((each) => each === state)
   return {
     order: 'newest',

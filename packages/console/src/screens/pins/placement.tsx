@@ -3,18 +3,18 @@ import { HardDrive } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
-import { DialogButton } from '../../components/dialog.tsx'
 import { Notes } from '../../components/layout.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
+import { counted } from '../../logic/format.ts'
+import { STATUS_LABELS } from '../../logic/labels.ts'
 import { replicasOf } from '../../logic/replicas.ts'
 import { can, client } from '../../state/api.ts'
 import { usePeerNames } from '../../state/names.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 import { CodedState } from '../overview/coded-at-risk.tsx'
-import { rebuildShards } from '../overview/remedies.tsx'
+import { RebuildShards } from '../overview/remedies.tsx'
 import { Reasons } from './pin-peers.tsx'
 
 const REPLICA_TONES = { there: 'good', busy: 'busy', failed: 'bad', missing: 'bad' } as const
@@ -31,10 +31,9 @@ const MAX_SHARDS = 24
 
 /** The replicas of a pin on their peers, each with the reason if it is not stored yet. */
 export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Element {
-  const t = texts.value
   const names = usePeerNames()
   return (
-    <div class="tiles wide">
+    <div class="tiles">
       {replicasOf(info).map(({ peer, peername, state }) => {
         const entry = info.peerMap[peer]
         return (
@@ -43,7 +42,7 @@ export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Elem
               <HardDrive size={16} aria-hidden="true" />{' '}
               <PeerName id={peer} name={peername || (names.get(peer) ?? '')} />
             </b>
-            <State tone={REPLICA_TONES[state]}>{t.statuses[entry?.status ?? 'cluster_error']}</State>
+            <State tone={REPLICA_TONES[state]}>{STATUS_LABELS[entry?.status ?? 'cluster_error']}</State>
             {entry && <Reasons entry={entry} />}
           </div>
         )
@@ -54,27 +53,26 @@ export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Elem
 
 /** The shards of an erasure-coded pin on their peers. */
 export function ShardPlacement({ cid }: { cid: CID }): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => client.value.codedStatus(cid, { signal }), [client.value])
   return (
     <Data of={loaded}>
       {(status) => (
         <>
           <div class="buttons">
-            <span>{t.shards.code(status.data, status.parity)}</span>
+            <span>
+              {status.data} data and {status.parity} parity shards per group
+            </span>
             <CodedState item={status} />
             {can('cluster:write') && status.shards.some(({ state }) => state === 'lost' || state === 'reduced') && (
-              <DialogButton {...t.remedies.rebuild} isMain onSubmit={() => rebuildShards(cid)}>
-                <p>{t.remedies.rebuild.meaning}</p>
-              </DialogButton>
+              <RebuildShards cid={cid} />
             )}
           </div>
-          <div class="tiles wide">
+          <div class="tiles">
             {[...shardsByPeer(status)].map(([peer, placed]) => (
               <Holder key={peer} placed={placed} />
             ))}
           </div>
-          <p class="hint">{t.shards.legend}</p>
+          <p class="hint">D: data shard. P: parity shard. I: index shard, which lists the blocks of its group.</p>
         </>
       )}
     </Data>
@@ -106,7 +104,6 @@ function shardsByPeer({ shards }: CodedStatusInfo): Map<PeerId, Placed[]> {
 }
 
 function Holder({ placed }: { placed: readonly Placed[] }): JSX.Element | null {
-  const t = texts.value
   const sorted = placed.toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'))
   const [worst] = sorted
   if (worst === undefined) return null
@@ -125,7 +122,7 @@ function Holder({ placed }: { placed: readonly Placed[] }): JSX.Element | null {
         ))}
       </div>
       <State tone={worst.tone}>
-        {status === 'down' ? t.peerState(status) : t.shards.stored(stored, placed.length)}
+        {status === 'down' ? status : `${stored} of ${counted(placed.length, 'shard')} stored`}
       </State>
       <Notes lines={[domain, worst.tone === 'good' ? '' : detail]} />
     </div>

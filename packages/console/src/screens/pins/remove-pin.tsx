@@ -8,23 +8,32 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { can, client } from '../../state/api.ts'
 import { notify } from '../../state/notices.ts'
 import { goTo } from '../../state/route.ts'
-import { texts } from '../../texts/index.ts'
+import { AliasUses } from './alias-uses.tsx'
 
 /** Asks before a pin is removed. */
 export function RemovePin({ pin, onClose }: { pin: SizedPin; onClose: () => void }): JSX.Element {
-  const t = texts.value.pin
   const submit = async (form: FormData): Promise<void> => {
     await unpin(pin.cid, form)
     goTo('pins')
   }
   return (
-    <Dialog title={t.removeTitle} action={t.remove} isDangerous onSubmit={submit} done={t.removed} onClose={onClose}>
+    <Dialog
+      title="Unpin this content?"
+      action="Unpin"
+      isDangerous
+      onSubmit={submit}
+      done="Pin removed."
+      onClose={onClose}
+    >
       <p>
         <Untrusted text={displayName(pin) || cidToText(pin.cid)} />
       </p>
+      <AliasUses pin={pin} />
       {pin.owners && (
         <p>
-          <Untrusted text={t.keptFor(ownerLabels(pin.owners))} />
+          <Untrusted
+            text={`Unless you remove it for all owners, the content stays pinned for ${ownerLabels(pin.owners)}.`}
+          />
         </p>
       )}
       <UnpinFields mayHaveOwners={pin.owners !== undefined} />
@@ -34,11 +43,12 @@ export function RemovePin({ pin, onClose }: { pin: SizedPin; onClose: () => void
 
 /** The consequences of an unpin, and the choice to force it. */
 export function UnpinFields({ mayHaveOwners = true }: { mayHaveOwners?: boolean }): JSX.Element {
-  const t = texts.value.pin
   return (
     <>
-      {mayHaveOwners && can('cluster:write') && <Checkbox label={t.force} name="force" />}
-      <p>{t.removeMeaning}</p>
+      {mayHaveOwners && can('cluster:write') && (
+        <Checkbox label="Also remove it for all users and aliases" name="force" />
+      )}
+      <p>All peers may delete their replicas. If the trash is enabled, you can restore the pin until then.</p>
     </>
   )
 }
@@ -47,5 +57,5 @@ export function UnpinFields({ mayHaveOwners = true }: { mayHaveOwners?: boolean 
 export async function unpin(cid: CID, form: FormData): Promise<void> {
   const force = form.has('force')
   const { owners } = await client.value.unpin(cid, { force })
-  if (owners !== undefined && !force) notify(texts.value.pin.keptFor(ownerLabels(owners)))
+  if (owners !== undefined && !force) notify(`The content stays pinned for ${ownerLabels(owners)}.`)
 }

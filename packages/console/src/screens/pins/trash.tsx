@@ -3,42 +3,44 @@ import { Trash2 } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
 import { DialogButton } from '../../components/dialog.tsx'
+import { Identifier } from '../../components/identifier.tsx'
 import { Heading } from '../../components/layout.tsx'
 import { ListCard } from '../../components/list-card.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { formatBytes } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { formatBytes } from '../../texts/format.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Removed pins that can be restored. */
 export function TrashScreen(): JSX.Element {
-  const t = texts.value
   const loaded = useLoaded((signal) => take(client.value.trash.list({ signal })), [client.value])
   return (
     <>
-      <Heading title={t.screens.trash} lead={t.trash.lead}>
+      <Heading
+        title="Trash"
+        lead="Peers keep removed pins for the period in cluster.trash_retention, unless they need the disk space."
+      >
         {can('cluster:write') && (
-          <DialogButton label={t.trash.empty} title={t.trash.empty} isDangerous done={t.trash.emptied} onSubmit={empty}>
-            <p>{t.trash.emptyMeaning}</p>
+          <DialogButton label="Empty trash" title="Empty trash" isDangerous done="Trash emptied." onSubmit={empty}>
+            <p>This permanently deletes the removed pins of all owners.</p>
           </DialogButton>
         )}
       </Heading>
       <ListCard
         of={loaded}
         icon={Trash2}
-        empty={t.trash.none}
+        empty="The trash is empty."
         command="trash ls"
         keyOf={({ cid }) => cidToText(cid)}
         columns={[
-          [t.pins.name, (entry) => <Untrusted text={displayName(entry) || t.pins.unnamed} max={80} />, 'name'],
-          [t.pins.owner, ({ owners }) => <Untrusted text={ownerLabels(owners)} max={40} />],
-          [t.size.title, ({ size }) => size > 0 && formatBytes(size), 'number'],
-          [t.trash.removed, ({ removed }) => ageInCluster(removed.toMilliseconds())],
-          [t.trash.due, ({ due }) => timeUntil(due.toMilliseconds())],
-          [t.pins.cid, ({ cid }) => cidToText(cid), 'cid']
+          ['Name', (entry) => <Untrusted text={displayName(entry) || 'unnamed'} max={80} />, 'name'],
+          ['Owner', ({ owners }) => <Untrusted text={ownerLabels(owners)} max={40} />],
+          ['Size', ({ size }) => size > 0 && formatBytes(size), 'number'],
+          ['Removed', ({ removed }) => ageInCluster(removed.toMilliseconds())],
+          ['Deletion', ({ due }) => timeUntil(due.toMilliseconds())],
+          ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />]
         ]}
         actions={
           can('pins:write') &&
@@ -50,11 +52,10 @@ export function TrashScreen(): JSX.Element {
 }
 
 function Restore({ cid, name }: { cid: CID; name: string }): JSX.Element {
-  const t = texts.value.trash
   const restore = (): Promise<unknown> => client.value.trash.restore(cid)
   return (
-    <DialogButton label={t.restore} subject={name} title={t.restoreNamed(name)} done={t.restored} onSubmit={restore}>
-      <p>{t.restoreMeaning}</p>
+    <DialogButton label="Restore" subject={name} title={`Restore ${name}?`} done="Pin restored." onSubmit={restore}>
+      <p>The pin returns with its options and owners. An expiry that has passed is removed.</p>
     </DialogButton>
   )
 }

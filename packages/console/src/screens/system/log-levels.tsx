@@ -3,29 +3,27 @@ import { formText } from '../../logic/form-text.ts'
 import { client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 
 const LEVELS = ['debug', 'info', 'warn', 'error']
 
 /** Changes how much each component of the peer logs. */
 export function LogLevels(): JSX.Element {
-  const t = texts.value.logs
   const { value: levels = {} } = useLoaded((signal) => client.value.logLevels({ signal }), [client.value])
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
     const [component, level] = [formText(form, 'component'), formText(form, 'level')]
-    void perform(() => client.value.setLogLevels({ [component]: level }), t.levelSet(component, level))
+    void perform(() => client.value.setLogLevels({ [component]: level }), `${component}: ${level}`)
   }
   return (
     <details>
-      <summary>{t.levels}</summary>
+      <summary>Change log levels</summary>
       <form class="row" onSubmit={submit}>
         <label>
-          {t.component}
+          Component
           <select name="component">
-            <option value="all">{t.all}</option>
+            <option value="all">All components</option>
             {Object.entries(levels)
               .sort()
               .map(([component, level]) => (
@@ -36,16 +34,16 @@ export function LogLevels(): JSX.Element {
           </select>
         </label>
         <label>
-          {t.level}
+          Level
           <select name="level">
             {LEVELS.map((level) => (
               <option key={level}>{level}</option>
             ))}
           </select>
         </label>
-        <button type="submit">{t.setLevel}</button>
+        <button type="submit">Set</button>
       </form>
-      <p class="hint">{t.levelsHint}</p>
+      <p class="hint">Changes last until the peer restarts.</p>
     </details>
   )
 }

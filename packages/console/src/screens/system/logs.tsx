@@ -6,12 +6,11 @@ import { Card, Heading } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { messageOf } from '../../logic/message.ts'
 import { plainText } from '../../logic/plain-text.ts'
 import { take } from '../../logic/take.ts'
 import { can, client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
-import { messageOf } from '../../texts/message.ts'
 import { LogLevels } from './log-levels.tsx'
 
 /** Lines that are kept, the newest. */
@@ -23,16 +22,15 @@ const PACE = 250
 /** Levels that stand out. */
 const TONES: Readonly<Record<string, Tone>> = { warn: 'warn', error: 'bad' }
 
-/** Component that logs each request, also those of this page. Shown only if it is searched for. */
+/** Component that logs each request. Shown only if it is searched for. */
 const ACCESS_LOG = 'restapilog'
 
 /** The log of the peer that serves this page, as it is written. */
 export function LogsScreen(): JSX.Element {
-  const t = texts.value
   const { lines, error } = useLog()
   return (
     <>
-      <Heading title={t.screens.logs} lead={t.logs.lead} />
+      <Heading title="Logs" lead="The live log of this peer. The page of each peer shows its own log." />
       <Card>
         {can('cluster:write') && <LogLevels />}
         {error !== undefined && <p class="failure">{messageOf(error)}</p>}
@@ -50,7 +48,7 @@ export function PeerLog({ peer }: { peer: PeerId }): JSX.Element {
   return (
     <Data of={loaded}>
       {(lines) => (
-        <div class="files" role="region" aria-label={texts.value.screens.logs} tabIndex={0}>
+        <div class="files" role="region" aria-label="Logs" tabIndex={0}>
           <LogTable lines={lines} />
         </div>
       )}
@@ -60,7 +58,6 @@ export function PeerLog({ peer }: { peer: PeerId }): JSX.Element {
 
 /** @param lines - the newest first */
 function LogTable({ lines }: { lines: readonly LogLine[] }): JSX.Element {
-  const t = texts.value
   const [search, setSearch] = useState('')
   const words = search.toLowerCase()
   const isFound = ({ level, component, message }: LogLine): boolean =>
@@ -72,20 +69,20 @@ function LogTable({ lines }: { lines: readonly LogLine[] }): JSX.Element {
         <div class="search">
           <input
             type="search"
-            aria-label={t.logs.find}
-            placeholder={t.logs.find}
+            aria-label="Level, component or text"
+            placeholder="Level, component or text"
             onInput={({ currentTarget }) => setSearch(currentTarget.value)}
           />
         </div>
-        <p class="hint">{t.logs.hint(ACCESS_LOG)}</p>
+        <p class="hint">To show API requests, search for {ACCESS_LOG}.</p>
       </div>
       <table class="wide log">
         <thead>
           <tr>
-            <th>{t.logs.time}</th>
-            <th>{t.logs.level}</th>
-            <th>{t.logs.component}</th>
-            <th>{t.logs.message}</th>
+            <th>Time (UTC)</th>
+            <th>Level</th>
+            <th>Component</th>
+            <th>Message</th>
           </tr>
         </thead>
         <tbody>

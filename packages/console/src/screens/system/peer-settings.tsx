@@ -6,21 +6,19 @@ import { Card } from '../../components/layout.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
-import { texts } from '../../texts/index.ts'
 
 /** Settings of the peer that serves this page: value, origin and meaning. */
 export function PeerSettings(): JSX.Element {
-  const t = texts.value.settings
   const loaded = useLoaded((signal) => client.value.config({ signal }), [client.value])
   const [search, setSearch] = useState('')
   const isFound = ({ key, doc }: SettingInfo): boolean => `${key} ${doc}`.toLowerCase().includes(search.toLowerCase())
   return (
-    <Card title={t.peer}>
+    <Card title="This peer">
       <div class="search">
         <input
           type="search"
-          aria-label={t.find}
-          placeholder={t.find}
+          aria-label="Search"
+          placeholder="Search"
           onInput={({ currentTarget }) => setSearch(currentTarget.value)}
         />
       </div>
@@ -29,9 +27,9 @@ export function PeerSettings(): JSX.Element {
           <table class="wide">
             <thead>
               <tr>
-                <th>{t.setting}</th>
-                <th>{t.value}</th>
-                <th>{t.origin}</th>
+                <th>Setting</th>
+                <th>Value</th>
+                <th>Set by</th>
               </tr>
             </thead>
             <tbody>
@@ -47,17 +45,16 @@ export function PeerSettings(): JSX.Element {
 }
 
 function SettingRow({ setting: { key, value, origin, doc } }: { setting: SettingInfo }): JSX.Element {
-  const t = texts.value.settings
   return (
     <tr>
       <td>
         {key}
         <div class="note">{doc.replaceAll('`', '')}</div>
       </td>
-      <td data-label={t.value} class="value">
-        {value === '' ? <span class="muted">{t.hidden}</span> : <Untrusted text={value} max={500} />}
+      <td data-label="Value" class="value">
+        {value === '' ? <span class="muted">hidden</span> : <Untrusted text={value} max={500} />}
       </td>
-      <td data-label={t.origin} class={origin === 'default' ? 'muted' : 'origin'}>
+      <td data-label="Set by" class={origin === 'default' ? 'muted' : 'origin'}>
         <span title={origin}>{origin.replace(/^.*[/]|^environment /, '')}</span>
       </td>
     </tr>

@@ -1,5 +1,4 @@
-import { computed } from '@preact/signals'
-import { language } from './language.ts'
+const LOCALE = 'en'
 
 const SIZES = ['kilobyte', 'megabyte', 'gigabyte', 'terabyte', 'petabyte'] as const
 
@@ -11,14 +10,19 @@ const UNITS = [
   ['second', 1_000]
 ] as const
 
-// Made once for each language: a table needs hundreds of results, and making a format takes longer than using it.
-const counts = computed(() => new Intl.NumberFormat(language.value))
-const shares = computed(() => new Intl.NumberFormat(language.value, { style: 'percent', maximumFractionDigits: 0 }))
-const distances = computed(() => new Intl.RelativeTimeFormat(language.value, { style: 'short', numeric: 'auto' }))
+// Made once: a table needs hundreds of results, and making a format takes longer than using it.
+const counts = new Intl.NumberFormat(LOCALE)
+const shares = new Intl.NumberFormat(LOCALE, { style: 'percent', maximumFractionDigits: 0 })
+const distances = new Intl.RelativeTimeFormat(LOCALE, { style: 'short', numeric: 'auto' })
 
 /** `12,400` */
 export function formatCount(count: number): string {
-  return counts.value.format(count)
+  return counts.format(count)
+}
+
+/** `1 pin`, `12,400 pins` */
+export function counted(count: number, one: string, many: string = `${one}s`): string {
+  return `${formatCount(count)} ${count === 1 ? one : many}`
 }
 
 /** `1.3 GB`, in units of 1,000. */
@@ -27,7 +31,7 @@ export function formatBytes(bytes: number | bigint): string {
   let unit = -1
   for (; value >= 1000 && unit < SIZES.length - 1; unit++) value /= 1000
   if (unit < 0) return `${value}\u00a0B`
-  const format = new Intl.NumberFormat(language.value, {
+  const format = new Intl.NumberFormat(LOCALE, {
     style: 'unit',
     unit: SIZES[unit] ?? 'byte',
     unitDisplay: 'short',
@@ -39,7 +43,7 @@ export function formatBytes(bytes: number | bigint): string {
 
 /** `62%` */
 export function formatShare(part: number, whole: number): string {
-  return shares.value.format(whole === 0 ? 0 : part / whole)
+  return shares.format(whole === 0 ? 0 : part / whole)
 }
 
 /** `5 min. ago`. Times after `now` are shown as now. */
@@ -51,28 +55,28 @@ export function formatAge(time: number, now: number): string {
 export function formatDistance(distance: number): string {
   const length = Math.abs(distance)
   const [unit, size] = UNITS.find(([, milliseconds]) => length >= milliseconds) ?? (['second', 1_000] as const)
-  return distances.value.format(Math.trunc(distance / size), unit)
+  return distances.format(Math.trunc(distance / size), unit)
 }
 
 /** `60 min.`: a length of time. */
 export function formatDuration(milliseconds: number): string {
-  return new Intl.NumberFormat(language.value, { style: 'unit', unit: 'minute', unitDisplay: 'long' }).format(
+  return new Intl.NumberFormat(LOCALE, { style: 'unit', unit: 'minute', unitDisplay: 'long' }).format(
     Math.round(milliseconds / 60_000)
   )
 }
 
 /** Date and time in the time zone of the user. */
 export function formatTime(time: number): string {
-  return new Intl.DateTimeFormat(language.value, { dateStyle: 'medium', timeStyle: 'medium' }).format(time)
+  return new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium', timeStyle: 'medium' }).format(time)
 }
 
 /** `12,400`, but `1.2M` for a number that is too wide for the axis of a chart. */
 export function formatCompact(count: number): string {
   if (count < 100_000) return formatCount(count)
-  return new Intl.NumberFormat(language.value, { notation: 'compact', maximumSignificantDigits: 4 }).format(count)
+  return new Intl.NumberFormat(LOCALE, { notation: 'compact', maximumSignificantDigits: 4 }).format(count)
 }
 
 /** Hour and minute in the time zone of the user. */
 export function formatClock(time: number): string {
-  return new Intl.DateTimeFormat(language.value, { timeStyle: 'short', hourCycle: 'h23' }).format(time)
+  return new Intl.DateTimeFormat(LOCALE, { timeStyle: 'short', hourCycle: 'h23' }).format(time)
 }

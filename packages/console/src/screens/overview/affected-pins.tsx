@@ -1,0 +1,53 @@
+import type { Overview, ReplicationState } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { Data } from '../../components/data.tsx'
+import { Card } from '../../components/layout.tsx'
+import { counted, formatCount } from '../../logic/format.ts'
+import { client } from '../../state/api.ts'
+import { linkTo } from '../../state/route.ts'
+import { useLoaded } from '../../state/use-loaded.ts'
+import { PinTable } from '../pins/pin-table.tsx'
+import { CodedAtRisk } from './coded-at-risk.tsx'
+import { Failures } from './failures.tsx'
+
+/** Pins that are shown of each state; a link leads to the others. */
+const MAX_SHOWN = 5
+
+/** The pins that have failed, or lack replicas or shards, the most urgent first. */
+export function AffectedPins({ overview: { pins, erasure, peers } }: { overview: Overview }): JSX.Element {
+  const failed = peers.reduce((sum, peer) => sum + (peer.failed ?? 0), 0)
+  const coded = erasure === undefined ? 0 : erasure.lost + erasure.critical + erasure.reduced + erasure.unknown
+  const list = (state: ReplicationState, count: number, label: string): JSX.Element | false =>
+    count > 0 && <LackingReplicas state={state} count={count} title={`${counted(count, 'pin')} ${label}`} />
+  return (
+    <>
+      {list('unavailable', pins.unavailable, 'unavailable')}
+      {list('under_replicated', pins.underReplicated, 'under-replicated')}
+      {list('uncertain', pins.uncertain, 'with an unknown replica count')}
+      {list('reduced', pins.reduced, 'with fewer replicas than desired')}
+      {coded > 0 && <CodedAtRisk count={coded} />}
+      {failed > 0 && <Failures count={failed} />}
+    </>
+  )
+}
+
+interface LackingReplicasProps {
+  readonly state: ReplicationState
+  /** Number of such pins. Listing them reads the pinset, so the list is loaded again only when it changes. */
+  readonly count: number
+  readonly title: string
+}
+
+function LackingReplicas({ state, count, title }: LackingReplicasProps): JSX.Element {
+  const loaded = useLoaded(
+    (signal) => client.value.statusPage(0, { signal, replicas: [state], limit: MAX_SHOWN }),
+    [client.value, state, count],
+    { isRenewed: false }
+  )
+  const all = count > MAX_SHOWN && <a href={linkTo('pins', '', { state })}>Show all {formatCount(count)}</a>
+  return (
+    <Card title={title} actions={all}>
+      <Data of={loaded}>{({ items }) => <PinTable pins={items} />}</Data>
+    </Card>
+  )
+}

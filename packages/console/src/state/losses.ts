@@ -1,0 +1,18 @@
+import type { PeerId, PeerOverview } from '@ipfs-cluster/api'
+import { lossOf } from '../logic/loss.ts'
+import type { Loss } from '../logic/loss.ts'
+import { client } from './api.ts'
+import { useLoaded } from './use-loaded.ts'
+
+/** The effect of losing each of these peers that is up, by its ID; empty until it is known. */
+export function useLosses(peers: readonly PeerOverview[]): ReadonlyMap<PeerId, Loss> {
+  const ids = peers.filter(({ state }) => state === 'up').map(({ id }) => id)
+  return useLoaded((signal) => loadLosses(ids, signal), [client.value, ids.join()]).value ?? new Map()
+}
+
+export async function loadLosses(peers: readonly PeerId[], signal: AbortSignal): Promise<ReadonlyMap<PeerId, Loss>> {
+  const now = await client.value.safety({ signal })
+  const losses = new Map<PeerId, Loss>()
+  for (const peer of peers) losses.set(peer, lossOf(now, await client.value.safety({ without: [peer], signal })))
+  return losses
+}
