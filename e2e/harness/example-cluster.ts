@@ -2,7 +2,6 @@ import { Time } from '@ipfs-cluster/api'
 import { browserClient } from '@ipfs-cluster/client/browser'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { randomBytes } from 'node:crypto'
-import { nodeClient } from '@ipfs-cluster/client/node'
 import { TestCluster } from './cluster.ts'
 import { until } from './until.ts'
 
@@ -29,16 +28,27 @@ const PINS: Readonly<Record<string, number>> = {
 /** Days for which a database dump is kept. */
 const DUMP_DAYS = 30
 
-/** The cluster of a small organization, for screenshots: five peers with pins, users, policies and a website. */
+/** Credentials of the administrator. */
+export const ADMIN = { username: 'ingrid', password: 'only-for-screenshots' }
+
+/** The well-configured cluster of a small organization, for screenshots: five peers with pins, users and a website. */
 export async function exampleCluster(): Promise<TestCluster> {
   const cluster = new TestCluster({
+    intervals: 'default',
     env: {
       CLUSTER_REPLICATIONFACTORMIN: '2',
       CLUSTER_REPLICATIONFACTORMAX: '3',
       CLUSTER_DISABLEREPINNING: 'false',
       CLUSTER_REPAIR_AFTER: '10m',
       CLUSTER_LIMITS_STORAGE: STORAGE_MAX,
-      CLUSTER_TRASHRETENTION: '24h'
+      CLUSTER_TRASHRETENTION: '24h',
+      ...Object.fromEntries(
+        ['RESTAPI', 'PINSVCAPI', 'IPFSPROXY'].map((api) => [
+          `CLUSTER_${api}_BASICAUTHCREDENTIALS`,
+          `${ADMIN.username}:${ADMIN.password}`
+        ])
+      ),
+      CLUSTER_IPFSHTTP_AUTHSECRET: `bearer:${ADMIN.password}`
     }
   })
   for (const [name, region] of Object.entries(PEERS)) {
@@ -47,15 +57,21 @@ export async function exampleCluster(): Promise<TestCluster> {
       env: { CLUSTER_PEERNAME: name, CLUSTER_TAGS_TAGS: `group:default,region:${region}` }
     })
   }
-  await cluster.joinAll(cluster.peers)
-  const client = nodeClient({ hosts: [`/ip4/127.0.0.1/tcp/${cluster.at(0).restPort}`] })
+  for (const peer of cluster.peers) peer.env['CLUSTER_CRDT_TRUSTEDPEERS'] = cluster.peers.map(({ id }) => id).join()
+  for (const peer of cluster.peers) await cluster.join(peer)
+  const host = new URL(cluster.at(0).rest)
+  const client = browserClient({ host, auth: ADMIN })
+  for (const metric of ['freespace', 'tag:group', 'tag:region'])
+    await until(async () => (await client.metrics(metric)).length === cluster.peers.length)
   // The charts need a sample from before the uploads.
   await until(async () => (await client.trends()).some(({ written }) => written !== undefined))
   for (const [name, size] of Object.entries(PINS)) {
     const expireAt = name.endsWith('.dump') ? Time.fromDate(new Date(Date.now() + DUMP_DAYS * 86_400_000)) : Time.ZERO
-    await Array.fromAsync(client.add([{ type: 'file', name, content: randomBytes(size * 1000) }], { name, expireAt }))
+    await Array.fromAsync(
+      client.add([{ type: 'file', name, content: randomBytes(size * 1000) }], { name, expireAt, streamChannels: false })
+    )
   }
-  await addRecords(client, new URL(cluster.at(0).rest))
+  await addRecords(client, host)
   await client.close()
   return cluster
 }
@@ -73,7 +89,13 @@ async function addRecords(client: ClusterClient, host: URL): Promise<void> {
       content: Buffer.from(`<h1>${name}</h1>\n`.repeat(file.length * 20))
     }))
     await Array.fromAsync(
-      client.add(files, { name, wrap: true, alias: { name: 'www' }, metadata: { policy: 'two-regions' } })
+      client.add(files, {
+        name,
+        streamChannels: false,
+        wrap: true,
+        alias: { name: 'www' },
+        metadata: { policy: 'two-regions' }
+      })
     )
     await until(async () => (await client.aliases.get('www')).versions[0]?.state === 'current')
   }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathOf } from '../../../scripts/lib/testing/prerequisites.ts'
 import { ConsolePage } from '../console-page.ts'
-import { exampleCluster } from '../example-cluster.ts'
+import { ADMIN, exampleCluster } from '../example-cluster.ts'
 
 const DIRECTORY = join(import.meta.dirname, '../../../docs/images/console')
 const DESKTOP = { width: 1360, height: 1000 }
@@ -30,6 +30,10 @@ await using cluster = await exampleCluster()
 await using browser = await ConsolePage.open(chromium, `${cluster.at(0).rest}/`)
 const { page } = browser
 const encoder = await page.context().newPage()
+
+await page.getByLabel('Username').fill(ADMIN.username)
+await page.getByLabel('Password').fill(ADMIN.password)
+await page.getByRole('button', { name: 'Log in' }).click()
 
 await take('overview', async () => {
   await page.getByText('all health checks passed').waitFor()

@@ -93,7 +93,7 @@ describe('the effect of losing a peer', () => {
   it.each([
     [{}, 'no pins at risk'],
     [{ underReplicated: 7 }, '2 more pins would be under-replicated'],
-    [{ unavailable: 1, blockedWrites: ['too few peers'] }, '1 pin would be unavailable; new pins would fail'],
+    [{ unavailable: 1 }, '1 pin would be unavailable'],
     [{ possiblyUnavailable: 1 }, 'unknown']
   ])('with %j is: %s', (changes, text) => expect(lossOf(now, { ...now, ...changes }).text).toBe(text))
 })

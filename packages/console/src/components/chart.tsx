@@ -20,6 +20,7 @@ interface ChartProps {
   /** Null for an unknown value, which leaves a gap. */
   readonly values: readonly (number | null)[]
   readonly format: (value: number) => string
+  /** Applies while the latest value is not zero. */
   readonly tone: Tone
 }
 
@@ -59,7 +60,7 @@ export function Chart({ title, times, values, format, tone }: ChartProps): JSX.E
       </figcaption>
       <div
         ref={canvas}
-        class={`plot ${tone}`}
+        class={`plot ${values.at(-1) === 0 ? 'busy' : tone}`}
         role="img"
         aria-label={`${title}: minimum ${describe(range[0])}, maximum ${describe(range[1])}`}
       />
@@ -74,7 +75,7 @@ function optionsFor(
   onHover: (index: number | undefined) => void
 ): uPlot.Options {
   const style = getComputedStyle(element)
-  const axis = { stroke: () => style.outlineColor, font: `12px ${style.fontFamily}`, ticks: { show: false }, gap: 4 }
+  const axis = { stroke: () => style.outlineColor, font: `12px ${style.fontFamily}`, ticks: { show: false }, gap: 8 }
   return {
     width: element.clientWidth,
     height: HEIGHT,
@@ -88,7 +89,7 @@ function optionsFor(
     axes: [
       {
         ...axis,
-        size: 22,
+        size: 28,
         space: 70,
         incrs: [60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200],
         grid: { show: false },
@@ -96,7 +97,7 @@ function optionsFor(
       },
       {
         ...axis,
-        size: 72,
+        size: 76,
         space: 28,
         incrs: STEPS,
         grid: { stroke: () => style.borderTopColor, width: 1 },
@@ -109,9 +110,22 @@ function optionsFor(
         stroke: () => style.color,
         fill: () => style.color.replace(')', ', 0.12)'),
         width: 2,
-        points: { show: ({ data }) => data[0].length < 3 }
+        points: {
+          show: true,
+          size: 6,
+          fill: () => style.color,
+          filter: ({ data: [, values = []] }) => isolatedOf(values)
+        }
       }
     ],
     hooks: { setCursor: [({ cursor }) => onHover(cursor.idx ?? undefined)] }
   }
+}
+
+/** Indexes of the values between two gaps, which a line cannot show. */
+function isolatedOf(values: ArrayLike<number | null | undefined>): number[] {
+  const isKnown = (index: number): boolean => typeof values[index] === 'number'
+  return Array.from(values, (_, index) => index).filter(
+    (index) => isKnown(index) && !isKnown(index - 1) && !isKnown(index + 1)
+  )
 }

@@ -5,16 +5,18 @@ import { counted } from './format.ts'
 export interface Loss {
   readonly tone: 'good' | 'unknown' | 'warn' | 'bad'
   readonly text: string
+  /** Reasons why new pins would fail. */
+  readonly blockedWrites: readonly string[]
 }
 
 /** Describes what gets worse without a peer, so that existing problems are not attributed to it. */
 export function lossOf(now: Safety, without: Safety): Loss {
   const lost = without.unavailable - without.alreadyUnavailable
   const weakened = without.underReplicated - now.underReplicated
-  const blocksWrites = (without.blockedWrites?.length ?? 0) > (now.blockedWrites?.length ?? 0)
   const effect = (tone: Loss['tone'], text: string): Loss => ({
     tone,
-    text: blocksWrites ? `${text}; new pins would fail` : text
+    text,
+    blockedWrites: without.blockedWrites ?? []
   })
   if (lost > 0) return effect('bad', `${counted(lost, 'pin')} would be unavailable`)
   if (without.possiblyUnavailable > 0 || without.erasure === undefined) return effect('unknown', 'unknown')
@@ -22,5 +24,5 @@ export function lossOf(now: Safety, without: Safety): Loss {
     const pins = counted(weakened, now.underReplicated > 0 ? 'more pin' : 'pin')
     return effect('warn', `${pins} would be under-replicated`)
   }
-  return effect(blocksWrites ? 'warn' : 'good', 'no pins at risk')
+  return effect('good', 'no pins at risk')
 }

@@ -48,9 +48,7 @@ export function Checks({ of, peers, only }: ChecksProps): JSX.Element | null {
                     </details>
                   )}
                 </div>
-                {check.state !== 'unknown' && (
-                  <Remedies name={check.name} peers={peers.filter(({ id }) => check.peers.includes(id))} />
-                )}
+                {check.state !== 'unknown' && <Remedies name={check.name} peers={peersToFix(check, peers)} />}
               </li>
             ))}
           </ul>
@@ -58,6 +56,12 @@ export function Checks({ of, peers, only }: ChecksProps): JSX.Element | null {
       </Data>
     </Card>
   )
+}
+
+/** The `trust` check names the peers that distrust others, but its fix is on the page of the untrusted peer. */
+function peersToFix({ name, peers: named }: HealthCheck, peers: readonly PeerOverview[]): PeerOverview[] {
+  const untrusted = name === 'trust' ? peers.filter(({ trust }) => trust === 'untrusted') : []
+  return untrusted.length > 0 ? untrusted : peers.filter(({ id }) => named.includes(id))
 }
 
 function withAges(text: string): string {

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { Data } from '../../components/data.tsx'
 import { Notes } from '../../components/layout.tsx'
 import { State } from '../../components/state.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
 import { counted, formatBytes } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
 import { loadLosses } from '../../state/losses.ts'
@@ -14,9 +15,18 @@ export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JS
   return (
     <Data of={loaded}>
       {(loss) => (
-        <p>
-          {label}: <State tone={loss?.tone ?? 'unknown'}>{loss?.text}</State>
-        </p>
+        <>
+          <p>
+            {label}: <State tone={loss?.tone ?? 'unknown'}>{loss?.text}</State>
+          </p>
+          {loss?.blockedWrites.map((reason) => (
+            <p key={reason}>
+              <State tone="warn">
+                <Untrusted text={reason} max={500} />
+              </State>
+            </p>
+          ))}
+        </>
       )}
     </Data>
   )

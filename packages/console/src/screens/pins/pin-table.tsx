@@ -108,7 +108,12 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
               <td data-label="Added">{ageInCluster(pin.created.toMilliseconds())}</td>
               {sizes && (
                 <td data-label="Expires">
-                  {sized?.expireAt.isZero === false && timeUntil(sized.expireAt.toMilliseconds())}
+                  {sized &&
+                    (sized.expireAt.isZero ? (
+                      <span class="muted">never</span>
+                    ) : (
+                      timeUntil(sized.expireAt.toMilliseconds())
+                    ))}
                 </td>
               )}
               <td>
