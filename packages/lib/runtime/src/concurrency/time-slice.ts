@@ -38,7 +38,7 @@ const clocks = new AsyncLocalStorage<Clock>()
 const background: Clock = { time: 0 }
 /** Sorted by `due`. */
 const waiting: Waiter[] = []
-/** The `due` of the last computation that has resumed. */
+/** Advances with each waiter's share of the elapsed time, and to the `due` of a computation that resumes. */
 let virtualTime = 0
 /** When the time of this turn ends. Undefined until a step runs in it. */
 let sliceEndsAt: number | undefined
@@ -113,9 +113,12 @@ function waitForTurn(due: number, isLong: boolean, signal: AbortSignal | undefin
 /** Resumes one computation in each turn, so that I/O is handled in between. */
 async function resumeAll(): Promise<void> {
   isResuming = true
-  while (waiting.length > 0) {
+  for (let before = performance.now(); waiting.length > 0;) {
     await setImmediate()
     const now = performance.now()
+    // Otherwise new requests would always start before a waiting one, and a stream of them would starve it.
+    virtualTime += Math.max(0, now - before) / Math.max(1, waiting.length)
+    before = now
     const index = waiting.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
     if (index < 0) {
       await sleep(1)

@@ -51,6 +51,26 @@ it('a short request passes the long steps of others, which leave most of the tim
   expect(events[2]![1] - events[0]![1]).toBeGreaterThanOrEqual(99)
 })
 
+it('a request that has used some time is not starved by a stream of new ones', async () => {
+  await nextTurn()
+  let now = 0
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false, served: 0 }
+  const others = Array.from({ length: 10 }, async () => {
+    for (; !state.isDone && state.served < 1000; state.served++) {
+      now += 11
+      await withTimeShare(yieldIfDue)
+    }
+  })
+  await withTimeShare(async () => {
+    await timeSliced(() => (now += 11))
+    await yieldIfDue()
+  })
+  state.isDone = true
+  await Promise.all(others)
+  expect(state.served).toBeLessThan(100)
+})
+
 it('skips a long step whose request has ended', async () => {
   const [step, abort] = [jest.fn(), new AbortController()]
   const result = timeSliced(step, { estimate: 100, signal: abort.signal })
