@@ -1,6 +1,5 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
-import { linksOf, traverse } from '@ipfs-cluster/dag/read'
-import { timeSliced } from '@ipfs-cluster/runtime'
+import { decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { IpfsConnector, IpfsPinOptions } from './interface.ts'
 import { readContent } from './ipfs-content.ts'
@@ -23,7 +22,7 @@ export async function measureDag(
     const data = await readContent(cid, { signal }, (limited) => ipfs.getBlock(cid, { signal: limited, isLocal }))
     bytes += data.length
     onBytes?.(bytes)
-    return timeSliced(() => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
+    return decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
   })
   return bytes
 }

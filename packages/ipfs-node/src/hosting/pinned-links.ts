@@ -1,8 +1,7 @@
 import { RAW } from '@ipfs-cluster/dag'
-import { linksOf } from '@ipfs-cluster/dag/read'
+import { decoding, linksOf } from '@ipfs-cluster/dag/read'
 import type { BlockReader } from '@ipfs-cluster/dag/read'
 import type { Denylist } from '@ipfs-cluster/denylist'
-import { timeSliced } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { keyOf } from '../store/block-store.ts'
@@ -63,13 +62,13 @@ export class PinnedLinks {
   async #remember(root: CID, cid: CID, bytes: Uint8Array): Promise<Uint8Array> {
     if (cid.code === RAW) return bytes
     const key = linkKey(root) + linkKey(cid)
-    let decoding = this.#decoded.get(key)
-    if (decoding === undefined) {
+    let decoded = this.#decoded.get(key)
+    if (decoded === undefined) {
       // Fails for codecs that only the client knows.
-      decoding = timeSliced(() => this.#add(linksOf(cid, bytes), root)).catch(() => {})
-      this.#decoded.set(key, decoding)
+      decoded = decoding(cid, bytes, () => this.#add(linksOf(cid, bytes), root)).catch(() => {})
+      this.#decoded.set(key, decoded)
     }
-    await decoding
+    await decoded
     return bytes
   }
 

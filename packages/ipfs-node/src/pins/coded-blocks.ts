@@ -1,7 +1,6 @@
 import { DAG_CBOR } from '@ipfs-cluster/dag'
-import { decode } from '@ipfs-cluster/dag/read'
+import { decode, decoding } from '@ipfs-cluster/dag/read'
 import type { BlockReader } from '@ipfs-cluster/dag/read'
-import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import type { Database } from '../store/database.ts'
 import { codedKey, codedPrefix, pinKey } from '../store/rows.ts'
@@ -84,7 +83,7 @@ async function readIndex(blocks: BlockReader, cid: CID): Promise<{ inner: CID[];
 async function readShard(blocks: BlockReader, cid: CID): Promise<ShardNode | undefined> {
   try {
     const bytes = await blocks.get(cid, { offline: true })
-    const node = await timeSliced(() => decode(cid, bytes))
+    const node = await decoding(cid, bytes, decode)
     return isShardNode(node) ? node : undefined
   } catch {
     return undefined

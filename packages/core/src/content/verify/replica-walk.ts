@@ -1,7 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
-import { linksOf, traverse } from '@ipfs-cluster/dag/read'
-import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import { decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../../ipfs/interface.ts'
 import { checkBlock, REPAIR_BATCH_BYTES, restoreBlocks } from '../shards/index.ts'
@@ -61,7 +61,9 @@ export class ReplicaWalk {
     const data = cid.multihash.code === IDENTITY ? cid.multihash.digest : await this.#read(cid)
     if (this.#isBatchDue) await this.#flush()
     if (data === undefined || !isRecursive) return undefined
-    const links = await timeSliced(() => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
+    const links = await decoding(cid, data, () =>
+      Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes))
+    )
     // Otherwise a small DAG with shared subtrees could take exponential time.
     if (links.length > 0) this.#seen.add(cid.bytes)
     return links

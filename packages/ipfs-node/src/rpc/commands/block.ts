@@ -1,6 +1,5 @@
 import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
-import { assertPinnable, codecByName, resolveBlock } from '@ipfs-cluster/dag/read'
-import { timeSliced } from '@ipfs-cluster/runtime'
+import { assertPinnable, codecByName, decoding, resolveBlock } from '@ipfs-cluster/dag/read'
 import { CID } from 'multiformats/cid'
 import { digest, hashCode } from '../../dag/hashes.ts'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
@@ -45,7 +44,7 @@ export const blockPut: Command = {
       const { bytes, release } = await buffers.read(body)
       const cid = CID.create(prefix.version, prefix.codec, digest(bytes, prefix.hash, prefix.hashLength))
       // A pin with unreadable links would stop all garbage collection.
-      if (pin) await timeSliced(() => assertPinnable(cid, bytes))
+      if (pin) await decoding(cid, bytes, assertPinnable)
       await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
         if (pin) await pins.record(cid, 'recursive')
         await reply.emit({ Key: encode(cid), Size: bytes.length })

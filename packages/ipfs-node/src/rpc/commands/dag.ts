@@ -2,6 +2,7 @@ import { FingerprintSet } from '@ipfs-cluster/dag'
 import {
   codecByCode,
   codecByName,
+  codecTime,
   decode,
   decodeExactly,
   decoding,
@@ -51,7 +52,8 @@ export const dagPut: Command = {
     const buffers = blockBuffers(options)
     for await (const { body } of files()) {
       const { bytes: given } = await buffers.read(body)
-      const bytes = await convert(given, () => timeSliced(() => decodeExactly(input, given)), store)
+      const read = (): Promise<unknown> => timeSliced(() => decodeExactly(input, given), { estimate: codecTime(given) })
+      const bytes = await convert(given, read, store)
       if (bytes.length > maxBlockSize(options)) throw blockTooLarge(maxBlockSize(options))
       const cid = CID.createV1(store.code, digest(bytes, hash))
       await node.blocks.put(cid, bytes, lease)
@@ -86,7 +88,7 @@ export const dagGet: Command<ReadContext> = {
 async function convert(block: Uint8Array, read: () => Promise<unknown>, codec: Codec): Promise<Uint8Array> {
   using _lock = block.length > LARGE_VALUE ? await largeValues.lock() : undefined
   const value = await read()
-  return await timeSliced(() => encodeValue(codec, value))
+  return await timeSliced(() => encodeValue(codec, value), { estimate: codecTime(block) })
 }
 
 /** `dag/resolve` */

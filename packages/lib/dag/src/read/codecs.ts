@@ -215,6 +215,11 @@ export function decodePb(cid: CID, bytes: Uint8Array): dagPb.PBNode {
 /** Bytes of a block that take a millisecond to decode, if its author has chosen the worst content. */
 const DECODED_PER_MS = 5000
 
+/** Most milliseconds to decode a block, or to encode its value. */
+export function codecTime(block: Uint8Array): number {
+  return block.length / DECODED_PER_MS
+}
+
 /** Runs a step that decodes a block, in its turn. See `timeSliced`. */
 export async function decoding<T>(
   cid: CID,
@@ -224,7 +229,7 @@ export async function decoding<T>(
 ): Promise<T> {
   const isCheap = cid.code === raw.code || (cid.code === dagPb.code && isPbLeaf(bytes))
   using _waiting = new Hold(memory, isCheap ? 0 : bytes.length)
-  return await timeSliced(() => step(cid, bytes), { estimate: isCheap ? 0 : bytes.length / DECODED_PER_MS, signal })
+  return await timeSliced(() => step(cid, bytes), { estimate: isCheap ? 0 : codecTime(bytes), signal })
 }
 
 /** Size of the varint that gives the length of a field, at most. */
