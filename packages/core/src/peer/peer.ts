@@ -1,5 +1,6 @@
 import { EventBus, messageOf, nullLogger, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
+import type { PeerId } from '@ipfs-cluster/api'
 import { countRefusals } from '../access/admission/count-refusals.ts'
 import { adder } from '../content/import/index.ts'
 import type { ClusterEvents } from '../members/events.ts'
@@ -14,6 +15,7 @@ import { Lifecycle } from './lifecycle.ts'
 import { registerGauges } from './register-gauges.ts'
 import { servers } from './servers.ts'
 import { createUseCases } from './use-cases.ts'
+import { namedPeersLogger } from './named-peers-logger.ts'
 
 /** A peer with all of its components. */
 export interface Peer {
@@ -42,8 +44,12 @@ export function createPeer(init: PeerInit): Peer {
   return workers.collect(() => assemble(init, workers))
 }
 
-function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
-  const { peerId, logger = nullLogger, metrics: registry, tracer, overrides = {} } = init
+function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
+  // Components can log before the one that knows the names exists.
+  let nameOf: (peer: PeerId) => string = String
+  const logger = namedPeersLogger(given.logger ?? nullLogger, (peer) => nameOf(peer))
+  const init = { ...given, logger }
+  const { peerId, metrics: registry, tracer, overrides = {} } = init
   const log = logger.forComponent('cluster')
   const events = new EventBus<ClusterEvents>((err) => log.error(`an event listener failed: ${messageOf(err)}`))
   const later: LaterParts = { tracking: () => tracking, monitoring: () => monitoring, useCases: () => useCases }
@@ -71,6 +77,7 @@ function assemble(init: PeerInit, workers: WorkerRegistry): Peer {
       ...init.cluster
     }
   )
+  nameOf = useCases.peers.nameOf
 
   const { store = stores.datastore, helpers = [], services = [], onStartFailure } = stores.setup
   const { tracker, identity } = tracking

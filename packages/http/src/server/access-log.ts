@@ -13,13 +13,17 @@ const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 /** Characters that could end the line or a quoted field. */
 const UNSAFE = /[^ !#-[\]-~]/
 
+/** Paths that return stored content or credentials. */
+const DOWNLOAD = /^\/(?:content|backup)\b/
+
 /** Characters that may wait for a slow disk. Further lines are dropped rather than kept in memory. */
 const MAX_WAITING = 1024 * 1024
 
 /**
  * Writes a line for each request in the Common Log Format, to a file or to the log of the peer. As in the Go release it
  * is on by default; `--loglevel info,restapilog:warn` turns it off. Anyone can cause refused requests, so the log
- * of the peer gets only a few of them per minute, and their number. A file gets all.
+ * of the peer gets only a few of them per minute, and their number. It gets the console's polling at the debug level.
+ * A file gets all.
  */
 export class AccessLog {
   readonly #logger: Logger
@@ -39,7 +43,7 @@ export class AccessLog {
   }
 
   /** @param target - target of the request line as the client sent it */
-  write({ raw: request, tokenUser }: HttpRequest, target: string, response: ServerResponse, size: number): void {
+  write({ raw: request, url, tokenUser }: HttpRequest, target: string, response: ServerResponse, size: number): void {
     const { method = '-', httpVersion, socket, headers } = request
     const user = tokenUser ?? redactTokens(readBasic(headers.authorization ?? '')?.user || '-')
     const client = `${socket.remoteAddress ?? '-'} - ${escape(user)}`
@@ -48,6 +52,7 @@ export class AccessLog {
       if (this.#file.writableLength < MAX_WAITING) this.#file.write(`${line}\n`)
     } else if (isRefused(request, response)) this.#refusals.info('refused requests', line)
     else if (method === 'OPTIONS') this.#refusals.info('preflight requests', line)
+    else if (isPoll(request, url, response)) this.#logger.debug(line)
     else this.#logger.info(line)
   }
 
@@ -68,6 +73,11 @@ export class AccessLog {
     this.#file.end()
     await once(this.#file, 'close')
   }
+}
+
+/** True for a successful refresh of the console. Any client can send its header, so downloads never count. */
+function isPoll({ method, headers }: IncomingMessage, url: string, { statusCode }: ServerResponse): boolean {
+  return method === 'GET' && statusCode < 400 && 'x-cluster-poll' in headers && !DOWNLOAD.test(url)
 }
 
 /** True for the responses that a client can get without credentials. */

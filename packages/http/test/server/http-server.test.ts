@@ -191,6 +191,22 @@ describe('connections', () => {
 })
 
 describe('the access log', () => {
+  it.each([
+    ['GET', '/version', 'debug'],
+    ['GET', '/allocations/bafkqabtimvwgy3yk', 'info'],
+    ['GET', '/%63ontent/bafkqabtimvwgy3yk', 'info'],
+    ['POST', '/pins/bafkqabtimvwgy3yk', 'info']
+  ])('logs %s %s of the console at the level %s', async (method, path, level) => {
+    const levels: string[] = []
+    const at = (name: string) => (line: string) => void (line.includes(path) && levels.push(name))
+    const log = { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') }
+    {
+      await using served = await serve({}, { forComponent: () => log })
+      await served.send({ method, path, headers: { 'X-Cluster-Poll': '1' } })
+    }
+    expect(levels).toEqual([level])
+  })
+
   it('has a line for each request except health probes', async () => {
     await inDirectory(async (directory) => {
       const httpLogFile = join(directory, 'access.log')

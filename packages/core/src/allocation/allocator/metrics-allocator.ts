@@ -1,4 +1,4 @@
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, isDefined } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
@@ -83,7 +83,8 @@ export class MetricsAllocator implements Allocator {
     const reasons = peers.slice(0, SHORTAGE_LOG_PEERS).map(verdictText)
     const more = peers.length > reasons.length ? [`${peers.length - reasons.length} more`] : []
     const known = peers.length === 0 ? ['no peer is known'] : [...reasons, ...more]
-    this.#log.warn(`not enough peers for ${cidToText(request.pin.cid)}: ${known.join('; ')}`)
+    const subject = isDefined(request.pin.cid) ? cidToText(request.pin.cid) : 'an upload'
+    this.#log.warn(`not enough peers for ${subject}: ${known.join('; ')}`)
   }
 
   /** Caches the last ranking, since most pins have the same candidates with the same metrics. */
