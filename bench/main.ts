@@ -15,31 +15,22 @@ import type { Scenario } from './lib/scenario.ts'
 import { median } from './lib/statistics.ts'
 import { adds } from './scenarios/adds.ts'
 import { backup } from './scenarios/backup.ts'
-import { calls } from './scenarios/calls.ts'
-import { changes } from './scenarios/changes.ts'
-import { churn } from './scenarios/churn.ts'
 import { cluster } from './scenarios/cluster.ts'
 import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
-import { erasure } from './scenarios/erasure.ts'
 import { gateway } from './scenarios/gateway.ts'
-import { gets } from './scenarios/gets.ts'
 import { history, historyLoad, historyPins } from './scenarios/history.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
 import { neighbours } from './scenarios/neighbours.ts'
 import { pins } from './scenarios/pins.ts'
-import { queue } from './scenarios/queue.ts'
 import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
 import { repairs } from './scenarios/repairs.ts'
-import { requests } from './scenarios/requests.ts'
 import { largePinset } from './scenarios/scale.ts'
-import { scrape } from './scenarios/scrape.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
-import { tokens } from './scenarios/tokens.ts'
 import { content } from './scenarios/content.ts'
 import { snapshot } from './scenarios/snapshot.ts'
 import { replacement } from './scenarios/replacement.ts'
@@ -49,9 +40,6 @@ const SCENARIOS: readonly Scenario[] = [
   idle,
   neighbours,
   pins,
-  calls,
-  changes,
-  churn,
   cluster,
   joining,
   history,
@@ -62,20 +50,14 @@ const SCENARIOS: readonly Scenario[] = [
   state,
   backup,
   largePinset,
-  scrape,
-  requests,
-  tokens,
   recovery,
-  queue,
   adds,
-  gets,
   gateway,
   content,
   snapshot,
   replacement,
   codedAdds,
   repairs,
-  erasure,
   webConsole
 ]
 
