@@ -127,7 +127,7 @@ describe('init', () => {
   ])('with %j and %j sets disable_repinning to %s and repair.after to %s', async (flags, env, isDisabled, after) => {
     const { cluster, limits } = await initialized(flags, env)
     expect([cluster.disableRepinning, cluster.repair.after]).toEqual([isDisabled, after])
-    expect([cluster.repair.rebuildShards, limits.storage]).toEqual([true, 0])
+    expect(limits.storage).toBe(0)
   })
 
   it.each<[string[], Record<string, string>, number]>([

@@ -1,8 +1,5 @@
 import { bool, list } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
-
-export type BalancedConfig = ConfigOf<typeof balancedSection>
 
 export const balancedSection = section({
   key: 'balanced',

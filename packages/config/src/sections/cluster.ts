@@ -14,13 +14,9 @@ import {
   uint
 } from '../schema/kinds.ts'
 import { group, option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { randomSecret } from '../secret.ts'
 import { above0, notBelow0, unsetOrNotBelow0 } from './checks.ts'
 import { replicationFailure } from './replication.ts'
-
-/** The `cluster` section, which is required. */
-export type ClusterConfig = ConfigOf<typeof clusterSection>
 
 export const clusterSection = section({
   key: 'cluster',
@@ -250,20 +246,13 @@ export const clusterSection = section({
           'How long a peer or its IPFS node must be down before its pins are reallocated. Applies only if ' +
           '`disable_repinning` is false. By default there is no delay, but `init --embedded-ipfs` sets 10 minutes.'
       }),
-      rebuild_shards: option(bool, {
-        default: true,
-        written: 'changed',
-        doc:
-          'If true, lost shards of erasure-coded content are rebuilt on other peers, even if `disable_repinning` ' +
-          'is true.'
-      }),
       rebuild_shards_after: option(optionalDuration, {
         default: undefined,
         written: 'changed',
         ...unsetOrNotBelow0('cluster.repair.rebuild_shards_after is invalid'),
         doc:
           'How long a peer or its IPFS node must be down before its shards are rebuilt. Defaults to ' +
-          '`repair.after`, or to 10 minutes if neither option is set.'
+          '`repair.after`, or to 10 minutes if neither option is set. Applies even if `disable_repinning` is true.'
       }),
       release_after: option(duration, {
         default: 600_000,

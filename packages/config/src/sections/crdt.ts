@@ -1,10 +1,7 @@
 import { duration, int, text, trustedPeers } from '../schema/kinds.ts'
 import { group, option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
 import { historyOption } from './history.ts'
-
-export type CrdtConfig = ConfigOf<typeof crdtSection>
 
 export const crdtSection = section({
   key: 'crdt',

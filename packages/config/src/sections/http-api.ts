@@ -4,12 +4,9 @@ import { identityFromJson } from '../identity.ts'
 import { addresses, bool, duration, int, list, map, mapOfLists, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
 import { baseUrl } from '../schema/urls.ts'
-import type { ConfigOf, Option } from '../schema/option.ts'
+import type { Option } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
-
-/** Settings of an HTTP API, common to `restapi` and `pinsvcapi`. */
-export type HttpApiConfig = ConfigOf<typeof pinsvcapiSection>
 
 const MIN_HEADER_BYTES = 4096
 

@@ -1,12 +1,6 @@
 import { choice, duration, int, map } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
-
-export type NumpinConfig = ConfigOf<typeof numpinSection>
-export type DiskConfig = ConfigOf<typeof diskSection>
-export type PinqueueConfig = ConfigOf<typeof pinqueueSection>
-export type TagsConfig = ConfigOf<typeof tagsSection>
 
 const TYPE_FAILURE = 'disk.metric_type is invalid'
 

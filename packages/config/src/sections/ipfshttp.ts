@@ -1,10 +1,7 @@
 import { authorizationOf } from '@ipfs-cluster/api'
 import { address, bool, duration, int, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { notBelow0 } from './checks.ts'
-
-export type IpfsHttpConfig = ConfigOf<typeof ipfshttpSection>
 
 export const ipfshttpSection = section({
   key: 'ipfshttp',

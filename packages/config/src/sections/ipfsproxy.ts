@@ -1,10 +1,7 @@
 import { address, addresses, bool, duration, int, list, map, path, text } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 import { notBelow0 } from './checks.ts'
-
-export type IpfsProxyConfig = ConfigOf<typeof ipfsproxySection>
 
 const MIN_HEADER_BYTES = 4096
 

@@ -4,7 +4,6 @@ import type { ConfigOf } from '../schema/option.ts'
 import { baseUrl } from '../schema/urls.ts'
 import { allowedHosts } from './allowed-hosts.ts'
 
-export type MetricsConfig = ConfigOf<typeof metricsSection>
 export type TracingConfig = ConfigOf<typeof tracingSection>
 
 export const metricsSection = section({

@@ -1,9 +1,6 @@
 import { duration } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { above0 } from './checks.ts'
-
-export type PubsubmonConfig = ConfigOf<typeof pubsubmonSection>
 
 export const pubsubmonSection = section({
   key: 'pubsubmon',

@@ -1,9 +1,6 @@
 import { duration, int } from '../schema/kinds.ts'
 import { option, section } from '../schema/option.ts'
-import type { ConfigOf } from '../schema/option.ts'
 import { above0, notBelow0 } from './checks.ts'
-
-export type StatelessConfig = ConfigOf<typeof statelessSection>
 
 export const statelessSection = section({
   key: 'stateless',

@@ -89,7 +89,7 @@ const shards: ClusterCheck = {
   name: 'shards',
   severity: 'critical',
   ok: 'every erasure-coded pin has full redundancy',
-  find({ erasure, peers, rebuildsShards }) {
+  find({ erasure, peers }) {
     if (erasure === undefined) return 'unknown'
     const { lost, critical, reduced, unknown } = erasure
     const down = peers.filter(({ state }) => state === 'down')
@@ -103,10 +103,9 @@ const shards: ClusterCheck = {
     const count = critical + reduced
     if (count === 0) return unknown > 0 ? 'unknown' : undefined
     const text = `${counted(count, 'erasure-coded pin')} ${has(count)} reduced redundancy`
-    const inspect =
+    const advice =
       'list the pins with "ipfs-cluster-ctl ec ls --at-risk", and add a peer if several shards share one peer'
-    const rebuild = `${restart(down)}, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"`
-    return { state: 'warning', text, advice: down.length === 0 || rebuildsShards ? inspect : rebuild, ...common }
+    return { state: 'warning', text, advice, ...common }
   }
 }
 

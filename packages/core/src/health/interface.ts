@@ -26,8 +26,6 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   /** See `PeerReport.settings`. */
   readonly settings: ReadonlyMap<PeerId, Readonly<Record<string, string>> | undefined>
   readonly writeFailures: readonly WriteFailure[]
-  /** True if lost shards are rebuilt automatically. */
-  readonly rebuildsShards: boolean
   readonly aliases: readonly Alias[]
   readonly policies: PolicyReport
   /** The checks whose results the peers report in `problems`. */

@@ -61,7 +61,6 @@ export interface OverviewComponents {
 export interface OverviewInit {
   clusterName: string
   isRepinning: boolean
-  rebuildsShards: boolean
   isFollower: boolean
 }
 
@@ -77,7 +76,7 @@ export interface StateOptions extends AbortOptions {
 /** Queries all members in parallel, and counts the pins without scanning the pinset. */
 export async function readState(
   components: OverviewComponents,
-  { clusterName, isRepinning, rebuildsShards, isFollower }: OverviewInit,
+  { clusterName, isRepinning, isFollower }: OverviewInit,
   { isLocal = false, ...options }: StateOptions = {}
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, down } = components
@@ -131,7 +130,6 @@ export async function readState(
     peer: peerId,
     cluster: clusterName,
     repinning: isRepinning,
-    rebuildsShards,
     quorum: consensus.quorum,
     pins,
     erasure,
@@ -159,7 +157,6 @@ export function overviewOf(state: ClusterState): Overview {
     aliases: _aliases,
     peerChecks: _peerChecks,
     repair: _repair,
-    rebuildsShards: _rebuilds,
     clocks: _clocks,
     isComplete: _isComplete,
     isSettled: _isSettled,

@@ -192,7 +192,6 @@ function createReports(
       clusterName,
       isFollower,
       isRepinning: !disableRepinning,
-      rebuildsShards: init.repair?.rebuildShards ?? true,
       pingTtl: pingTtl(init.monitorPingInterval)
     }
   )

@@ -42,7 +42,6 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
     policies: EMPTY_POLICY_REPORT,
     peerChecks: testHealth().checks,
     repinning,
-    rebuildsShards: true,
     pins: {
       total: 10,
       ...none,
@@ -113,25 +112,13 @@ describe('nextSteps', () => {
       ['2 erasure-coded pins cannot be read. Restart node2']
     ],
     [
-      'lost shards that are not rebuilt automatically',
-      {
-        ...state([node1, down]),
-        rebuildsShards: false,
-        erasure: { total: 9, reduced: 0, critical: 1, lost: 0, unknown: 0 }
-      },
-      [
-        '1 erasure-coded pin has reduced redundancy. Restart node2, or rebuild the shards with "ipfs-cluster-ctl ec repair --all"',
-        'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain node2"'
-      ]
-    ],
-    [
-      'lost shards that are rebuilt automatically',
+      'lost shards',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
       [`1 erasure-coded pin has reduced redundancy. ${LIST_AT_RISK}`]
     ],
     [
       'crowded items, while all peers are up',
-      { ...state([node1, node2]), rebuildsShards: false, erasure: { ...NO_ITEMS, total: 9, reduced: 1, critical: 1 } },
+      { ...state([node1, node2]), erasure: { ...NO_ITEMS, total: 9, reduced: 1, critical: 1 } },
       [`2 erasure-coded pins have reduced redundancy. ${LIST_AT_RISK}`]
     ],
     [

@@ -23,7 +23,6 @@ const healthy: ClusterState = {
   policies: EMPTY_POLICY_REPORT,
   peerChecks: testHealth().checks,
   repinning: false,
-  rebuildsShards: true,
   pins: { ...pins, byReplicas: { 2: 3 } },
   peers: [],
   repair: { failed: 0, reasons: [] },

@@ -65,7 +65,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
   }
 }
 
-const init = { clusterName: 'films', isRepinning: false, rebuildsShards: true, isFollower: false }
+const init = { clusterName: 'films', isRepinning: false, isFollower: false }
 
 async function createOverview(components: OverviewComponents, options = init): Promise<Overview> {
   return overviewOf(await readState(components, options))

@@ -9,7 +9,7 @@ import { aliasRoutes } from './routes/aliases.ts'
 import { allocationRoutes } from './routes/allocations.ts'
 import { configRoute } from './routes/config.ts'
 import type { ReadSettings } from './routes/config.ts'
-import { contentRoute, ecgetRoute } from './routes/content.ts'
+import { contentRoute } from './routes/content.ts'
 import { denylistRoutes } from './routes/denylist.ts'
 import { erasureRoutes } from './routes/erasure.ts'
 import { eventRoute } from './routes/events.ts'
@@ -70,7 +70,6 @@ export function restRoutes(
     ...oidcRoutes(oidc),
     configRoute(settings),
     contentRoute,
-    ecgetRoute,
     eventRoute(feed),
     ...logRoutes(log)
   ]

@@ -72,7 +72,6 @@ describe('isolation', () => {
     'GET /content/CID',
     'HEAD /content/CID',
     'GET /content/CID?format=tar',
-    'GET /ecget/CID',
     'GET /erasure/CID',
     'POST /pins/CID/recover',
     'POST /pins/bafkqaalb?pin-update=CID',

@@ -26,7 +26,7 @@ const READ_OWN =
   names(`user publicKeys tokens pinRequests statusAll status pinCounts allocations allocation codedStatus events
   getPins getPinByRequestId aliases alias trash`)
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
-const CONTENT = names('content ecget')
+const CONTENT = names('content')
 const PINS =
   names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
   deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore`)

@@ -130,7 +130,7 @@ describe('GET /content', () => {
     expect(tar.includes(PAGE)).toBe(true)
     expect(tar.includes(LARGE.subarray(0, 1000))).toBe(true)
     expect(tar.length % 512).toBe(0)
-    expect(await served.send({ path: `/ecget/${entries[2]?.cid}` })).toMatchObject({
+    expect(await served.send({ path: `/content/${entries[2]?.cid}?format=tar` })).toMatchObject({
       status: 200,
       body: expect.stringContaining(PAGE)
     })
@@ -157,11 +157,10 @@ describe('GET /content', () => {
   it('returns 504 if no peer sends pinned content, and 404 for other content', async () => {
     await using other = await serve()
     other.cluster.source = new IpfsContent({ getBlock: () => Promise.reject(new DOMException('', 'TimeoutError')) })
-    const statuses = async (): Promise<number[]> =>
-      Promise.all(['content', 'ecget'].map(async (name) => (await other.send({ path: `/${name}/${UNKNOWN}` })).status))
-    expect(await statuses()).toEqual([404, 404])
+    const status = async (): Promise<number> => (await other.send({ path: `/content/${UNKNOWN}` })).status
+    expect(await status()).toBe(404)
     await other.send({ method: 'POST', path: `/pins/${UNKNOWN}` })
-    expect(await statuses()).toEqual([504, 504])
+    expect(await status()).toBe(504)
   })
 
   it.each([

@@ -1,9 +1,6 @@
 import { path } from '../../schema/kinds.ts'
 import { option, section } from '../../schema/option.ts'
-import type { ConfigOf } from '../../schema/option.ts'
 import { engineSettings } from '../../settings.ts'
-
-export type LeveldbConfig = ConfigOf<typeof leveldbSection>
 
 export const leveldbSection = section({
   key: 'leveldb',

@@ -30,13 +30,7 @@ export interface RepairInit {
      */
     after?: number | undefined
     /**
-     * Rebuild lost shards of erasure-coded pins on other peers, whatever `disableRepinning` is.
-     *
-     * @default true
-     */
-    rebuildShards?: boolean
-    /**
-     * Like `after`, for erasure-coded shards.
+     * Like `after`, for erasure-coded shards. They are rebuilt whatever `disableRepinning` is.
      *
      * @default `after` if that is set; otherwise 600,000
      */

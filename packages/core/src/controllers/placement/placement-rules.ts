@@ -25,14 +25,12 @@ import type { PeerState, PinPlan } from './plan.ts'
 export class PlacementRules {
   readonly #components: RepairComponents & { states: PeerStates }
   readonly isRepinning: boolean
-  readonly rebuildsShards: boolean
   /** Milliseconds before its report of a failed merge from which a peer may lack changes. */
   readonly #mergeMargin: number
 
   constructor(components: RepairComponents & { states: PeerStates }, init: RepairInit) {
     this.#components = components
     this.isRepinning = !(init.disableRepinning ?? true)
-    this.rebuildsShards = init.repair?.rebuildShards ?? true
     // A peer notices the failure when it is polled.
     this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
   }
@@ -61,7 +59,7 @@ export class PlacementRules {
     const unsettled = (forShards: boolean): ((view: PinView) => boolean) =>
       byPlacement((placement) => {
         const stateOf = (peer: PeerId): PeerState => states.get(peer, performance.now(), forShards)
-        const repairs = forShards ? this.rebuildsShards : this.isRepinning
+        const repairs = forShards || this.isRepinning
         // The policy of the pin is unknown here, so any may apply.
         const [hasLostSpread, hasSparePeer] = [() => policies.isEnabled, () => this.#hasSparePeer(placement)]
         const rules = { stateOf, isTrusted, isSupplementary, hasLostSpread, hasSparePeer, repairs, trims: repairs }
@@ -87,7 +85,7 @@ export class PlacementRules {
 
   /** True if the lost replicas of a pin are replaced automatically. */
   repairs(pin: Pin): boolean {
-    return isCodedShard(pin) ? this.rebuildsShards : this.isRepinning
+    return isCodedShard(pin) || this.isRepinning
   }
 
   isOwner(pin: Pin): boolean {

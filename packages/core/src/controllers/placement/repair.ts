@@ -80,7 +80,7 @@ export class Repair implements ClusterRepair {
   readonly #survey: ShardSurvey
   readonly #moves: Moves
   readonly #rules: PlacementRules
-  readonly #queues: { repair: Queue; moves: Queue; supplements: Queue; shards?: Queue }
+  readonly #queues: { repair: Queue; moves: Queue; supplements: Queue; shards: Queue }
   /** Milliseconds for which an IPFS node is down before its peer counts as offline. */
   readonly #nodeTimeout: number
   readonly #rebalancer: Rebalancer
@@ -137,7 +137,7 @@ export class Repair implements ClusterRepair {
       supplements: runtime.add(supplementController({ ...withStates, rules }, interval)),
       repair: runtime.add(this.#reallocator),
       moves: runtime.add(this.#moves),
-      ...(rules.rebuildsShards && { shards: runtime.add(this.#survey) })
+      shards: runtime.add(this.#survey)
     }
     runtime.add(this.#drainController(init.removedAfter ?? REMOVED_AFTER))
     const onError = (err: unknown): void => this.#log.error(messageOf(err))
@@ -309,7 +309,7 @@ export class Repair implements ClusterRepair {
       placed: this.#reallocator.placed,
       trimmed: this.#moves.trimmed,
       waiting: moves.size,
-      failed: repair.failing + moves.failing + (shards?.failing ?? 0),
+      failed: repair.failing + moves.failing + shards.failing,
       reasons: [
         ...Object.values(this.#queues).flatMap((queue) => queue.failures()),
         ...(moves.size > 0 ? this.#moves.refusals() : [])
@@ -401,7 +401,7 @@ export class Repair implements ClusterRepair {
     }
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of recovered) this.#log.info(`${peer} is back online, and its replicas are counted again`)
-    const downForShards = this.#rules.rebuildsShards ? this.#states.down(performance.now(), true) : []
+    const downForShards = this.#states.down(performance.now(), true)
     const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
     this.#downForShards = downForShards
     if (newlyDown.length > 0 || hasLostShards) this.#resync()

@@ -148,8 +148,7 @@ describe('the rebuilding of shards', () => {
 
   it.each([
     ['by default', {}],
-    ['for their own delay', { after: 0, rebuildShardsAfter: HOUR }],
-    ['if it is disabled', { after: 0, rebuildShards: false }]
+    ['for their own delay', { after: 0, rebuildShardsAfter: HOUR }]
   ])('waits %s, while other pins are repaired', async (_, repair) => {
     cluster = new Simulation({ repair })
     const [shard] = cluster.shards(A, B, C)
@@ -238,14 +237,6 @@ describe('shards on the same peer', () => {
     const shards = cluster.shards(A, A, B)
     await cluster.start()
     await until('the shards have moved', async () => new Set(await settledPeers(shards)).size === 3)
-  })
-
-  it('are not moved if rebuilding is disabled', async () => {
-    cluster = new Simulation({ repair: { rebuildShards: false } })
-    cluster.shards(A, A, B)
-    await cluster.start()
-    await cluster.scanAll()
-    expect(cluster.writes).toBe(0)
   })
 })
 

@@ -148,37 +148,6 @@ export const contentRoute: Route<Cluster> = clusterRoute({
   }
 })
 
-/** `/content/{cid}?format=tar`, under the name that a fork with erasure coding has for it. */
-export const ecgetRoute: Route<Cluster> = clusterRoute({
-  name: 'ecget',
-  isBulk: true,
-  method: 'GET',
-  path: '/ecget/{cid}',
-  access: 'content:read',
-  isExtension: true,
-  supportsHead: true,
-  headers: HEADERS,
-  summary: 'Alias of `/content/{cid}?format=tar`',
-  params: { cid: cidParameter },
-  requestHeaders: IF_NONE_MATCH,
-  responses: [
-    NOT_MODIFIED,
-    { status: 200, type: schemas.bytes, contentType: 'application/x-tar', doc: 'The file or directory as an archive' }
-  ],
-  errors: {
-    400: 'The CID is invalid, or the content is not a file or directory',
-    404: NOT_FOUND,
-    410: DENIED,
-    500: FAILED,
-    504: TIMED_OUT
-  },
-  handle: (cluster, { cid }, request) => {
-    const path: ContentPath = { namespace: 'ipfs', root: cid, segments: [] }
-    const form: ContentForm = { format: 'tar', filename: '', isDownload: false }
-    return clusterContent(cluster, path, form, request)
-  }
-})
-
 async function resolveName(cluster: Cluster, { namespace, name }: NamedPath, signal: AbortSignal): Promise<CID> {
   if (namespace === 'alias') {
     const cid = await cluster.aliases.resolve(name)
