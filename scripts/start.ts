@@ -166,7 +166,7 @@ function printUserSteps(peer: QuickstartPeer, loginScript: string): void {
     'To add a user with a quota, run in another terminal:',
     `  . ${shown(loginScript)}`,
     `  ipfs-cluster-ctl${hostFlag(peer)} user add alice --max-bytes 10MB`,
-    `  ipfs-cluster-ctl${hostFlag(peer)} token create --user alice`
+    `  ipfs-cluster-ctl${hostFlag(peer)} token add --user alice`
   ])
 }
 

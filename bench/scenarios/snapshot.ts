@@ -27,7 +27,7 @@ export const snapshot: Scenario = {
     await client.add(['first add', 'second add'], ['--rmin', '3', '--rmax', '3'])
     if (context.bins !== OUR_BINS) return client.figures
     await client.add(['multipart add'], ['--rmin', '3', '--rmax', '3'], true)
-    await client.ctl('key', 'new')
+    await client.ctl('key', 'add')
     await client.add(
       ['first encrypted add', 'second encrypted add'],
       ['--rmin', '3', '--rmax', '3', '--encrypt', '--alias', 'tree']

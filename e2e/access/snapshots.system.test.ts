@@ -23,7 +23,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const env = { CLUSTER_TOKEN: token, CLUSTER_KEY_FILE: `${user}.txt`, CTL: `ipfs-cluster-ctl --host ${link.host}` }
     const run = (script: string): Promise<string> =>
       shell(peer, script, { ...env, XDG_CONFIG_HOME: `${peer.directory}/${user}` })
-    await run('$CTL key new; $CTL key publish')
+    await run('$CTL key add; $CTL key publish')
     const client = clientOf(peer, token)
     return { run, client, usage: async () => (await client.access.whoami()).user!.usage }
   }
@@ -97,7 +97,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
       await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - -a @imported | tar t')
     ).toContain('manifest.age')
 
-    await bob.run('$CTL alias unshare docs --with carol')
+    await bob.run('$CTL alias share docs --with carol --cancel')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')
     await bob.run(`$CTL alias share docs --with carol; $CTL alias rm docs; ${add('docs')}`)
     expect(await carol.client.aliases.list()).toEqual([])

@@ -74,7 +74,7 @@ export async function withstandTenants(milliseconds: { idle: number; attack: num
   const peer = cluster.at(0)
   const addUser = async (name: string, ...quotas: string[]): Promise<string> => {
     await admin(peer, 'user', 'add', ...quotas, name)
-    return admin(peer, 'token', 'create', '--user', name)
+    return admin(peer, 'token', 'add', '--user', name)
   }
   const honest = await addUser('honest')
   const tokens: Targets['tokens'] = {
@@ -101,7 +101,7 @@ export async function withstandTenants(milliseconds: { idle: number; attack: num
   expect(pids()).toEqual(before)
 
   const backup = join(peer.directory, 'backup.ndjson.gz')
-  await admin(peer, 'backup', 'create', backup)
+  await admin(peer, 'backup', 'export', backup)
   await using other = new TestCluster({ env: ENV })
   const restored = await other.add(OUR_BINS, { ipfsPort: undefined })
   await admin(restored, 'backup', 'restore', backup)

@@ -55,7 +55,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
 
   it('backs up the running peer', async () => {
     const path = join(directory.path, 'backup.json')
-    expect(await ctl('backup', 'create', path)).toEqual({ code: 0, stdout: '', stderr: '' })
+    expect(await ctl('backup', 'export', path)).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(readFileSync(path, 'utf8').match(/"listed"/g)).toHaveLength(CIDS.length)
   })
 
@@ -63,7 +63,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     const script = '"$0" "$@" | "$NODE" --eval "$READER"'
     const env = { NODE: process.execPath, READER: SLOW_READER }
     for (let run = 0; run < 8; run++) {
-      const args = ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl'), ...host(), 'backup', 'create', '-']
+      const args = ['-c', script, join(OUR_BINS, 'ipfs-cluster-ctl'), ...host(), 'backup', 'export', '-']
       const { stdout } = await runProgram('/bin/sh', args, { env })
       // A backup has a header and a footer.
       expect(stdout.match(/\n/g)).toHaveLength(CIDS.length + 2)
@@ -106,13 +106,13 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     expect(stdout).toMatch(/^peer2: (\d+) of \1 pins moved\nThe drain is complete\. You can now stop peer2\./)
     expect((await ctl('pin', 'ls')).stdout).not.toContain(cluster.at(2).id)
     expect((await ctl('peers', 'maintenance')).stdout).toContain('peer2  drain  ')
-    expect(await ctl('peers', 'drain', '--stop', 'peer2')).toMatchObject({ code: 0, stdout: '' })
+    expect(await ctl('peers', 'drain', '--cancel', 'peer2')).toMatchObject({ code: 0, stdout: '' })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
   })
 
   it('plans a rebalance and reports its progress', async () => {
-    expect((await ctl('rebalance', '--plan')).stdout).toMatch(/^Plan: \d+ moves?\./)
-    expect((await ctl('rebalance')).stdout).toMatch(/^idle( +\d+){4}$/m)
+    expect((await ctl('rebalance', '--dry-run')).stdout).toMatch(/^Plan: \d+ moves?\./)
+    expect((await ctl('rebalance', '--status')).stdout).toMatch(/^idle( +\d+){4}$/m)
   })
 
   it('benchmarks the peer and cleans up afterward', async () => {
@@ -160,7 +160,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
     expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/ peer2 +down +- +0 .*; drained$/m)
     // Its name is still good for commands.
-    expect(await ctl('peers', 'uncordon', 'peer2')).toMatchObject({ code: 0 })
+    expect(await ctl('peers', 'cordon', '--cancel', 'peer2')).toMatchObject({ code: 0 })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
   })
 

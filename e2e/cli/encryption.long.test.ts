@@ -27,7 +27,7 @@ needs('age', 'bash', 'bun', 'time').describe('client-side encryption', () => {
       await using cluster = new TestCluster()
       const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
       createData(peer, 1 << 30, 1000)
-      await shell(peer, '$CTL key new')
+      await shell(peer, '$CTL key add')
       const add = await measure(peer, 'add --encrypt -r -Q data')
       await expectEncryptedData(peer, add.stdout)
       const get = await measure(peer, `get -o restored ${add.stdout}`)

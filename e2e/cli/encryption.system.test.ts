@@ -11,7 +11,7 @@ needs('linux', 'age', 'bash').describe('client-side encryption', () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
     createData(peer, 2 << 20, 10)
-    await shell(peer, '$CTL key new; age-keygen -o other.txt')
+    await shell(peer, '$CTL key add; age-keygen -o other.txt')
     for (const form of ['bun', 'node']) {
       const env = { IPFS_CLUSTER_CTL_FORM: form }
       const cid = await shell(peer, '$CTL add --encrypt --to $(age-keygen -y other.txt) -r -Q data', env)
@@ -50,13 +50,13 @@ needs('linux', 'age', 'bash').describe('client-side encryption', () => {
       return shellOf(user, (await access.createToken({ user })).token)
     }
     const [admin, alice, bob] = [shellOf('admin', 'secret'), await addUser('alice'), await addUser('bob')]
-    await bob('$CTL key new; $CTL key publish')
-    await alice('$CTL key new; echo hello > letter')
+    await bob('$CTL key add; $CTL key publish')
+    await alice('$CTL key add; echo hello > letter')
     const cid = await alice('$CTL add --encrypt --to bob -Q letter')
     await bob(`$CTL pin add ${cid}`)
     for (const reader of [alice, bob]) expect(await reader(`$CTL get -o - ${cid}`)).toBe('hello')
 
-    await access.setPublicKeys('bob', [await admin('$CTL key new')])
+    await access.setPublicKeys('bob', [await admin('$CTL key add')])
     await expect(admin(`$CTL get -o - ${cid}`)).rejects.toThrow('not encrypted for any key')
     await expect(admin('$CTL key publish')).rejects.toThrow('token of a user')
     await expect(alice('$CTL add --encrypt --to bob letter')).rejects.toThrow('public keys of bob have changed')

@@ -182,13 +182,13 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   const ctl = (line: string, more?: Env): Promise<string> => output(run(line, more))
 
   // Loads all commands.
-  expect(await ctl('completion bash')).toContain('uncordon')
+  expect(await ctl('completion bash')).toContain('cordon')
   expect(await ctl('--help')).toContain('COMMANDS')
   expect((await run('statsu')).stderr).toContain("did you mean 'status'")
   await ctl(`config set host /dns4/localhost/tcp/${peer.restPort}`)
-  await ctl('settings set timeout 600')
-  expect(await ctl('config get timeout')).toContain('600')
-  await ctl('config unset timeout')
+  await ctl('config set timeout 600')
+  expect(await ctl('config ls')).toContain('600')
+  await ctl('config rm timeout')
   expect(await ctl('config ls')).toContain('localhost')
 
   expect(await ctl('--enc table peers ls')).toContain('peer0')
@@ -211,9 +211,9 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   writeFileSync(join(peer.directory, 'file'), 'content')
   expect((await runProgram(CTL, ['login', '--jwt-file', 'file'], options)).stdout).toMatch(/JWT/)
 
-  await ctl('key new')
+  await ctl('key add')
   await ctl('user add alice')
-  const alice = (await ctl('token create --user alice')).trim()
+  const alice = (await ctl('token add --user alice')).trim()
   await ctl('key publish', { CLUSTER_TOKEN: alice })
   await ctl(`key trust alice ${(await ctl('key show')).trim()}`)
   const cid = (await ctl('add -Q --wait --encrypt file')).trim()

@@ -84,7 +84,7 @@ it(
       [100_000, '--rmin=-1', '--rmax=-1'],
       [150, '--rmin=2', '--rmax=2'],
       [50, '--redundancy=standard'],
-      [50, '--erasure', '--data-shards=2', '--parity-shards=1', '--shard-size=2000000']
+      [50, '--data-shards=2', '--parity-shards=1', '--shard-size=2000000']
     ] as const) {
       await truncate(file, megabytes * MB)
       const { code, stdout } = await large.ctl('add', ...flags, file)

@@ -54,7 +54,7 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   ]
   expect(await others(urlsOf([secret, `${site}/secret`]), 200)).toEqual([])
 
-  expect(await ctl(first, 'deny', secret, '--reason', 'case 7')).toContain('still pinned')
+  expect(await ctl(first, 'denylist', 'add', secret, '--reason', 'case 7')).toContain('still pinned')
   await until(async () => (await others(urlsOf([secret]), 410)).length === 0)
   expect(await others(denied, 410)).toEqual([])
   expect(await others(urlsOf([`${site}/open`]), 200)).toEqual([])
@@ -73,7 +73,7 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   await ctl(second, 'denylist', 'rm', secret)
   await until(async () => (await others(urlsOf([secret]), 200)).length === 0)
 
-  await ctl(first, 'deny', '--unpin', site)
+  await ctl(first, 'denylist', 'add', '--unpin', site)
   await until(async () => !(await (await fetch(`${second.ipfsRpc}/pin/ls`, { method: 'POST' })).text()).includes(site))
 })
 
@@ -93,10 +93,10 @@ needs('kubo').describe('an exported denylist', () => {
       return ctl(peer, 'add', '-Q', join(directory.path, name))
     }
     const [plain, hashed, open] = await Promise.all([add('plain'), add('hashed'), add('open')])
-    await ctl(peer, 'deny', plain)
+    await ctl(peer, 'denylist', 'add', plain)
     await ctl(peer, 'denylist', 'export', '--file', join(lists, 'plain.deny'))
     await ctl(peer, 'denylist', 'rm', plain)
-    await ctl(peer, 'deny', hashed)
+    await ctl(peer, 'denylist', 'add', hashed)
     await ctl(peer, 'denylist', 'export', '--hashed', '--file', join(lists, 'hashed.deny'))
     await kubo.stop()
     await kubo.start()

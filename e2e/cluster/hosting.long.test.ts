@@ -134,7 +134,7 @@ needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gat
 
   it('serves erasure-coded content', async () => {
     const file = randomBytes(3_000_000)
-    const cid = await add(holder, { file }, '--erasure', '--data-shards=1', '--parity-shards=1', '--shard-size=2000000')
+    const cid = await add(holder, { file }, '--data-shards=1', '--parity-shards=1', '--shard-size=2000000')
     await untilKnown(cid)
     expect(file.equals(await (await fetch(`${edge.gateway}/ipfs/${cid}/file`)).bytes())).toBe(true)
   })

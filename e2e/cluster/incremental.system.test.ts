@@ -120,7 +120,7 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
 
   it.each(['', '--encrypt'])('restores what rsync compares after add --archive %s', async (flag) => {
     const script = `
-      [ -e key.txt ] || { $CTL key new > /dev/null; ${TREE}; }
+      [ -e key.txt ] || { $CTL key add > /dev/null; ${TREE}; }
       umask 0
       $CTL get -o restored${flag} $($CTL add --archive -Q ${flag} link/)
       rsync -nic -rlpt --omit-link-times --delete home/ restored${flag}/
@@ -136,7 +136,7 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
       'warning: skipping'
     )
     await expect(run(`touch $D/$'latin-\\xe9'; ${add}`, env)).rejects.toThrow(/exited with 4:[^]*not valid UTF-8/)
-    expect(await run('$CTL --enc json alias log $D | grep -c \'"state"\'', env)).toBe('1')
+    expect(await run('$CTL --enc json alias show $D | grep -c \'"state"\'', env)).toBe('1')
     await run(`echo new > $D/new; ${add.replace('-r', "-r --ignore 'latin-*'")}`, env)
     expect(await run('$CTL ls @$D@1', env)).toMatch(/^MODE.*\n-rw-r--r-- +2.1 MB .* file$/)
     expect(await run('$CTL get -o - @$D/new', env)).toBe('new')

@@ -82,7 +82,7 @@ needs('namespaces').describe('the operational lifecycle of a cluster', () => {
   })
 
   it('restores a backup on new machines', async () => {
-    await succeeds(at(0), 'backup', 'create', backup)
+    await succeeds(at(0), 'backup', 'export', backup)
     await using others = new TestCluster({ env: SOON })
     for (let i = 0; i < 3; i++) await others.add(OUR_BINS, await machines.add())
     await others.settled()

@@ -57,7 +57,7 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
 
   /** Creates a policy on peer 0, and uses it on peer 2. */
   async function addInEurope(policy: string): Promise<string> {
-    await ctl(at(0), `policy set ${policy} --rmin 1 --rmax 3 --require region=eu`)
+    await ctl(at(0), `policy add ${policy} --rmin 1 --rmax 3 --require region=eu`)
     await until(async () => (await read(at(2), `/policies/${policy}`)).includes('"version"'))
     const cid = await addRandomFile(at(2), join(at(2).directory, policy), ['--policy', policy, '--wait'])
     expect(await holdersOf(cid)).toEqual([1])
@@ -66,7 +66,7 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
 
   it('places a pin by a policy from another peer, and moves it when it gets another policy', async () => {
     const cid = await addInEurope('eu')
-    await ctl(at(2), 'policy set us --rmin 1 --require region=us')
+    await ctl(at(2), 'policy add us --rmin 1 --require region=us')
     await ctl(at(2), `pin set --policy us --wait ${cid}`)
     expect(await holdersOf(cid)).toContain(0)
     await until(async () => (await holdersOf(cid)).join() === '0')
@@ -78,9 +78,9 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
     expect(await ctl(at(2), `${change} --dry-run`)).toContain('would make 1 move.')
     await ctl(at(2), change)
     expect(await ctl(at(2), `status --why ${cid}`)).toContain('require.region=us: peer1 is not eligible')
-    expect(await ctl(at(2), 'rebalance --plan')).toMatch(/peer1 +peer0 +policy edited/)
+    expect(await ctl(at(2), 'rebalance --dry-run')).toMatch(/peer1 +peer0 +policy edited/)
     expect(await holdersOf(cid)).toEqual([1])
-    await ctl(at(2), 'rebalance --apply')
+    await ctl(at(2), 'rebalance')
     await until(async () => (await holdersOf(cid)).join() === '0')
   })
 

@@ -55,7 +55,7 @@ it('restores the content from the follower of a pinning ring', async () => {
     cid = (await peer.ctl('add', '--quieter', '--wait', file)).stdout.trim()
     await follower.run('--embedded-ipfs', '--init', publisher.publish('service.json', templateOf(peer)))
     await until(async () => (await follower.pinned()).includes(cid))
-    await succeeds(peer.ctl('backup', 'create', ringBackup))
+    await succeeds(peer.ctl('backup', 'export', ringBackup))
   }
 
   await using cluster = new TestCluster()

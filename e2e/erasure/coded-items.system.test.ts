@@ -644,9 +644,9 @@ describe('the status of an erasure-coded item', () => {
 
   it.each([
     [0, 'pinned', pinned],
-    [1, 'pinned degraded: tolerates the loss of 1 peer. Run "ipfs-cluster-ctl ec status CID"', pinned],
-    [2, 'pinned degraded: tolerates the loss of 0 peers. Run "ipfs-cluster-ctl ec status CID"', pinned],
-    [3, 'pin_error unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"', pinError]
+    [1, 'pinned degraded: tolerates the loss of 1 peer. Run "ipfs-cluster-ctl ec show CID"', pinned],
+    [2, 'pinned degraded: tolerates the loss of 0 peers. Run "ipfs-cluster-ctl ec show CID"', pinned],
+    [3, 'pin_error unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec show CID"', pinError]
   ])('without %i shards is the same on all members, and selects it in listings', async (lost, expected, filter) => {
     await lose(lost)
     expect(statusesOf(await peer.cluster.status(root))).toEqual([expected])

@@ -82,7 +82,7 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
       const pins = await shardPins(cluster.at(0))
       expect(pins.map(({ cid }) => cid).toSorted()).toEqual([...shards, index].toSorted())
       expect(pins.flatMap(({ allocations }) => allocations)).not.toContain(id)
-      const status = await cluster.at(0).ctl('ec', 'status', root)
+      const status = await cluster.at(0).ctl('ec', 'show', root)
       expect(status).toMatchObject({
         code: 2,
         stdout: expect.stringMatching(/crowded\s+tolerates the loss of 1 peer instead of 2/)

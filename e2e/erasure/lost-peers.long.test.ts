@@ -71,7 +71,7 @@ for (const { nodes, name, limit } of KINDS) {
         for (const { id } of peers.cluster.peers) await command('peers', 'maintenance', id)
       })
       afterAll(async () => {
-        for (const { id } of peers.cluster.peers) await command('peers', 'maintenance', '--end', id)
+        for (const { id } of peers.cluster.peers) await command('peers', 'maintenance', '--cancel', id)
       })
 
       it.each(PAIRS)(

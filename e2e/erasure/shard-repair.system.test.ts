@@ -50,7 +50,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     await until(async () => (await (await fetch(`${at(0).rest}/health/alerts`)).text()).includes(away.id))
     expect([...(await holders()).values()].flat()).toContain(away.id)
 
-    expect(await at(0).ctl('peers', 'maintenance', '--end', away.id)).toMatchObject({ code: 0 })
+    expect(await at(0).ctl('peers', 'maintenance', '--cancel', away.id)).toMatchObject({ code: 0 })
     await everyPin(shards, view(), ({ allocations, live }) => allocations.length === 1 && live === 1)
   })
 

@@ -16,7 +16,7 @@ beforeAll(async () => {
     await cluster.make(OUR_BINS, { ipfsPort: undefined, env: inRegion(region) })
   await cluster.joinAll(cluster.peers)
   await untilTagged(cluster)
-  await ctl(cluster.at(0), `policy set cold --redundancy standard --require region=eu ${UNLIMITED}`)
+  await ctl(cluster.at(0), `policy add cold --redundancy standard --require region=eu ${UNLIMITED}`)
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
@@ -64,7 +64,7 @@ it('erasure-codes an upload with a redundancy policy', async () => {
 it('converts the upload of a user with a redundancy policy', async () => {
   const peer = cluster.at(0)
   await ctl(peer, 'user add alice --policy cold')
-  const login = `--token ${await ctl(peer, 'token create --user alice')}`
+  const login = `--token ${await ctl(peer, 'token add --user alice')}`
   const added = await add(`${login} add`)
   await expectConversion(added)
   await until(async () => (await ctl(peer, `${login} status ${added.cid}`)).match(/PINNED|SHARDED/) !== null)

@@ -38,7 +38,7 @@ it('invalid pinset entries do not hide valid pins and can be removed', async () 
   ).toEqual([])
 
   const file = join(host.directory, 'backup.json')
-  const exported = await host.ctl('backup', 'create', file)
+  const exported = await host.ctl('backup', 'export', file)
   expect(exported).toMatchObject({ code: 2, stdout: '' })
   for (const cid of UNREADABLE) expect(exported.stderr).toContain(cid.toString())
   expect(readFileSync(file, 'utf8')).toContain('"pins":3,')
@@ -51,7 +51,7 @@ it('invalid pinset entries do not hide valid pins and can be removed', async () 
   const batch = await fetch(`${host.rest}/pins/batch`, { method: 'POST', body: JSON.stringify({ cid: batched }) })
   expect(await batch.text()).toContain('"pin":')
   await untilPinsetsMatch([host, member], [...pins, pinned, batched], 20_000)
-  expect(await host.ctl('backup', 'create', file)).toMatchObject({ code: 0, stderr: '' })
+  expect(await host.ctl('backup', 'export', file)).toMatchObject({ code: 0, stderr: '' })
 
   // One peer removes the entry for all.
   await member.stop()

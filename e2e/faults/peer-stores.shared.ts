@@ -40,7 +40,7 @@ export function testPeerStores(cells: readonly Cell[]): void {
     contents.set(...(await addOnlyTo(peer)))
     const backup = join(peer.directory, 'backup')
     for (const each of cluster.peers) await untilComplete(each, contents, token)
-    expect(await peer.ctl('backup', 'create', backup)).toMatchObject({ code: 0 })
+    expect(await peer.ctl('backup', 'export', backup)).toMatchObject({ code: 0 })
     await peer.stop()
 
     const original = join(peer.directory, 'original')
@@ -69,7 +69,7 @@ export function testPeerStores(cells: readonly Cell[]): void {
     if (!peer.running) await peer.start()
 
     if (count === 1 && state !== 'back') {
-      expect((await peer.ctl('backup', 'create', backup)).code).toBe(2)
+      expect((await peer.ctl('backup', 'export', backup)).code).toBe(2)
       await expectStored(peer, contents)
       expect(await peer.ctl('backup', 'restore', backup)).toMatchObject({ code: 0 })
       if (store === 'records') await peer.ctl('state', 'accept-loss', '--force')
@@ -93,7 +93,7 @@ async function addOnlyTo(peer: Peer): Promise<[string, Buffer]> {
 
 async function addUser(peer: Peer): Promise<string> {
   await peer.ctl('user', 'add', 'alice')
-  return (await peer.ctl('token', 'create', '--user', 'alice')).stdout.trim()
+  return (await peer.ctl('token', 'add', '--user', 'alice')).stdout.trim()
 }
 
 function untilComplete(peer: Peer, contents: ReadonlyMap<string, Buffer>, token: string): Promise<void> {

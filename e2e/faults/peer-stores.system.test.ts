@@ -20,7 +20,7 @@ it.each(['crdt', 'raft'])('removes nothing because of "state import", with %s', 
   const peer = await cluster.make(OUR_BINS, { init: ['--consensus', consensus] })
   await cluster.join(peer)
   await peer.ctl('user', 'add', 'alice')
-  const token = (await peer.ctl('token', 'create', '--user', 'alice')).stdout.trim()
+  const token = (await peer.ctl('token', 'add', '--user', 'alice')).stdout.trim()
   const [released, owned] = [String(rawCid('released')), String(rawCid('owned'))]
   for (const cid of [released, owned]) await peer.ctl('--token', token, 'pin', 'add', '--no-status', cid)
   const exported = (await pinset(peer)).join('\n')
@@ -46,7 +46,7 @@ it('refuses backups and fails a check until a peer with an empty datastore has s
   for (const peer of [b, a]) await peer.stop()
   rmSync(join(b.directory, 'peer/leveldb'), { recursive: true })
   await b.start()
-  const backup = ['backup', 'create', join(b.directory, 'backup')]
+  const backup = ['backup', 'export', join(b.directory, 'backup')]
   expect(await b.ctl(...backup)).toMatchObject({ code: 2, stderr: expect.stringContaining('the first sync') })
   await until(async () => (await b.ctl('health', 'checks')).stdout.includes('has reached no other member'))
 

@@ -195,8 +195,7 @@ needs('kubo', 'go-release').describe('every form of a CID or path gives the same
     ['pin set --name x @', 'cid', 0],
     ['status @', 'cid', 0],
     ['recover @', 'cid', 0],
-    ['ec status @', 'cid', 2],
-    ['ec check @', 'cid', 2],
+    ['ec show @', 'cid', 2],
     ['ec repair @', 'cid', 2]
   ])('in ipfs-cluster-ctl %s', async (line, kind, status) => {
     const texts = kind === 'path' ? allForms() : [...forms.encodings, ...(kind === 'cid' ? forms.roots : [])]

@@ -52,7 +52,7 @@ needs('go-release').describe('initial sync of a new peer', () => {
 
   it('receives removed pins again when a TypeScript peer restores a backup', async () => {
     const backup = join(ours.directory, 'backup.json')
-    expect(await ours.ctl('backup', 'create', backup)).toMatchObject({ code: 0 })
+    expect(await ours.ctl('backup', 'export', backup)).toMatchObject({ code: 0 })
     const removed = cids.slice(0, 10)
     for (const cid of removed) await unpin(go, cid)
     await untilPinsetsMatch(cluster.peers, cids.slice(10), 30_000)

@@ -90,7 +90,7 @@ it.each(['crdt', 'raft'])(
 
     for (const peer of cluster.peers) {
       await call(peer.ipfsRpc, 'repo/gc')
-      expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'log', 'www')).versions).toHaveLength(5)
+      expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'show', 'www')).versions).toHaveLength(5)
     }
     expect((await ctl(reader, 'get', '-o', '-', '@archive/index.html')) === pageOf('v0').trim()).toBe(true)
     const start = performance.now()
@@ -146,7 +146,7 @@ needs('namespaces').describe('across networks', () => {
     const content = async (): Promise<string> => (await fetch(`${peer.rest}/content/@docs`)).text()
     const isReported = async (): Promise<boolean> =>
       (await (await fetch(`${peer.rest}/health/checks`)).text()).includes('cannot follow')
-    await ctl(peer, 'alias', 'set', 'docs', '/ipns/docs.example', '--follow', '2s', '--wait')
+    await ctl(peer, 'alias', 'set', 'docs', '/ipns/docs.example', '--follow-every', '2s', '--wait')
     expect(await content()).toBe('a')
     const start = performance.now()
     publish(recordOf('/ipfs/bafkqaalc'))
@@ -159,6 +159,6 @@ needs('namespaces').describe('across networks', () => {
       publish(recordOf('/ipfs/bafkqaalc'))
       await until(async () => !(await isReported()))
     }
-    expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'log', 'docs')).versions).toHaveLength(2)
+    expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'show', 'docs')).versions).toHaveLength(2)
   })
 })

@@ -129,7 +129,7 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
 
   it('uploads through the proxy with a token', async () => {
     await ctl('user', 'add', 'alice')
-    const token = await ctl('token', 'create', '--user', 'alice', '--scope', 'add-only')
+    const token = await ctl('token', 'add', '--user', 'alice', '--scope', 'add-only')
     const page = await open(app)
     const cid = await page.evaluate<string>(`upload('${peer.ipfsProxy}', '${token}')`)
     expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe('from a browser')

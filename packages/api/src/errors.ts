@@ -29,7 +29,7 @@ export const ERRORS = {
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
   /** An alias does not have the expected content or version, or it needs the pin that you tried to change. */
-  ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias log`.' },
+  ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show`.' },
   /** A placement policy has an unknown or invalid setting. */
   ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
   /** The minimum and maximum replication factors are not a valid pair. */
@@ -61,7 +61,7 @@ export const ERRORS = {
     next: 'Nothing was changed. Correct the invalid line, or use a complete export.'
   },
   /** The input of a restore is not a complete backup. */
-  ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup create`.' },
+  ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup export`.' },
   /** A multiaddress is malformed or uses an unsupported protocol. */
   ERR_BAD_MULTIADDR: { status: 400, next: 'Use a multiaddress such as `/ip4/10.1.2.3/tcp/4001/p2p/12D3KooW...`.' },
   /** A peer ID is malformed. */
@@ -344,7 +344,7 @@ export const ERRORS = {
     status: 500,
     next:
       'Wait until the peer is back up. To rebuild the shard instead, end the maintenance with `ipfs-cluster-ctl ' +
-      'peers maintenance --end`.'
+      'peers maintenance --cancel`.'
   },
   /** The peer is shutting down. */
   ERR_SHUTTING_DOWN: { status: 500, next: 'Restart the peer, or send the request to another peer.' },
@@ -353,7 +353,7 @@ export const ERRORS = {
   /** Too many peers are under maintenance, cordoned, drained or lost. */
   ERR_SCHEDULING_LIMIT: {
     status: 500,
-    next: 'Run `ipfs-cluster-ctl peers uncordon` for peers that no longer exist, then retry.'
+    next: 'Run `ipfs-cluster-ctl peers cordon --cancel` for peers that no longer exist, then retry.'
   },
   /** The request did not finish within its timeout. */
   ERR_TIMEOUT: { status: 0, next: 'Increase the timeout, or check whether the peer is overloaded.' },

@@ -8,9 +8,9 @@ inode() { ls -i latest.json 2>/dev/null || true; }
 cd /backup
 first=$(inode)
 for host in $HOSTS; do
-  # "backup create" never replaces latest.json by an empty backup. Status 2 is either a refusal or a backup with warnings.
+  # "backup export" never replaces latest.json by an empty backup. Status 2 is either a refusal or a backup with warnings.
   status=0
-  ctl --timeout 30 health ready && ctl backup create latest.json || status=$?
+  ctl --timeout 30 health ready && ctl backup export latest.json || status=$?
   if [ "$(inode)" = "$first" ]; then continue; fi
   name=backup-$(date -u +%Y%m%dT%H%M%SZ).json
   cp -p latest.json .partial

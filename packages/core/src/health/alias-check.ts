@@ -18,7 +18,7 @@ export const aliasCheck: ClusterCheck = {
       state: 'warning',
       text: `the alias ${quote(first.name)}${more} is out of date`,
       detail: aliasProblem(first) ?? '',
-      advice: `run "ipfs-cluster-ctl alias log ${first.name}", then fix the cause or deploy again`
+      advice: `run "ipfs-cluster-ctl alias show ${first.name}", then fix the cause or deploy again`
     }
   }
 }

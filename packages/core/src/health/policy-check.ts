@@ -39,7 +39,7 @@ export const policyCheck: ClusterCheck = {
       text: `${counted(violations, 'pin')} ${violations === 1 ? 'violates its' : 'violate their'} placement policy`,
       detail: usages.flatMap(({ examples }) => examples)[0] ?? '',
       advice:
-        'move the pins with "ipfs-cluster-ctl rebalance --apply". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
+        'move the pins with "ipfs-cluster-ctl rebalance". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
     }
   }
 }

@@ -82,7 +82,7 @@ export const pinResultFlags = {
 
 export const keyFileFlag = string({
   env: 'CLUSTER_KEY_FILE',
-  summary: 'file with your private keys, instead of the default file of "key new"'
+  summary: 'file with your private keys, instead of the default file of "key add"'
 })
 
 /** @throws ExitError if a flag is on the command line together with one of the others, which would be ignored */

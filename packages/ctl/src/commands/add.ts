@@ -151,7 +151,7 @@ With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until the alias has switched. See "alias set".
 
 With --encrypt, each file is encrypted in the age format, and a directory hides
-its file names. The recipients are you (see "key new"), those in --to, the
+its file names. The recipients are you (see "key add"), those in --to, the
 USER in "--alias USER:NAME", and those that you have shared the alias with. A
 new version of an alias uploads only the files that have changed. The name and
 metadata of the pin are not encrypted.

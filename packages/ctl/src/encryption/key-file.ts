@@ -87,6 +87,6 @@ function pathOf(io: Io, flag: string): string {
 
 function unreadable(reason: string): ExitError {
   return new ExitError(`error reading the key file: ${reason}`, 1, {
-    hints: ['Select a key with --key-file, or create one with "ipfs-cluster-ctl key new".']
+    hints: ['Select a key with --key-file, or create one with "ipfs-cluster-ctl key add".']
   })
 }

@@ -74,7 +74,7 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
   if (!isImported(existing) && !covers(existing, wanted.mode)) {
     throw new Error(
       existing.type === 'pin'
-        ? 'the cluster has a direct pin that no import created. Make it recursive with "pin add --keep --mode recursive CID"'
+        ? 'the cluster has a direct pin that no import created. Make it recursive with "pin set --mode recursive CID"'
         : 'this CID is a shard or a cluster DAG in this cluster. Import the root of the content instead'
     )
   }

@@ -80,7 +80,7 @@ export function policyChangePrinter(
 function movesView({ plan, usage, problems }: PolicyInfo, nameOf: NameOf): Block[] {
   if (usage?.violations === 0) return []
   if (plan === undefined)
-    return problems.length > 0 ? [] : ['', 'To move the existing pins, run "ipfs-cluster-ctl rebalance --apply".']
+    return problems.length > 0 ? [] : ['', 'To move the existing pins, run "ipfs-cluster-ctl rebalance".']
   return [
     '',
     `Rebalancing would make ${plan.isComplete ? '' : 'more than '}${countOf(plan.moves.length, 'move')}.`,

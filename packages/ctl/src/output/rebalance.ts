@@ -69,7 +69,7 @@ function summaryOf({ moves, before, isComplete }: RebalancePlanInfo): string[] {
     return [`Plan: 0 moves. ${reason}.`]
   }
   return [
-    `Plan: ${countOf(moves.length, 'move')}. To start, run "ipfs-cluster-ctl rebalance --apply".`,
+    `Plan: ${countOf(moves.length, 'move')}. To start, run "ipfs-cluster-ctl rebalance".`,
     ...(isComplete ? [] : ['This plan has reached its size limit. Rebalance again after it completes.'])
   ]
 }
@@ -80,6 +80,6 @@ export const rebalancePrinter: Printer<RebalanceProgressInfo> = {
   view: ({ state, total, done, moving, failed, reasons }) => [
     { columns: PROGRESS_COLUMNS, rows: [[state, total, done, moving, failed]] },
     { details: reasons.map((reason) => [['-'], reason]) },
-    ...(state === 'idle' ? ['', 'To check the balance, run "ipfs-cluster-ctl rebalance --plan".'] : [])
+    ...(state === 'idle' ? ['', 'To check the balance, run "ipfs-cluster-ctl rebalance --dry-run".'] : [])
   ]
 }

@@ -76,7 +76,7 @@ describe('commands with a peer as argument', () => {
     expect(peer.requests).toEqual(['GET /peers/known', 'GET /peers', `DELETE /peers/${A}`])
   })
 
-  it.each([['drain', '--stop'], ['maintenance', '--end'], ['uncordon']])(
+  it.each([['drain', '--cancel'], ['maintenance', '--cancel'], ['uncordon']])(
     '%s accepts an abbreviated ID',
     async (...words) => {
       await using peer = await cannedPeer(answers(true))
@@ -87,7 +87,7 @@ describe('commands with a peer as argument', () => {
 
   it('send no request for a complete ID', async () => {
     await using peer = await cannedPeer(answers(true))
-    await run(['--host', peer.host, 'peers', 'uncordon', A])
+    await run(['--host', peer.host, 'peers', 'cordon', '--cancel', A])
     expect(peer.requests).toEqual([`DELETE /peers/${A}/scheduling`])
   })
 

@@ -43,11 +43,11 @@ it('warns of a quota for a role that has none', async () => {
 
 it('creates a token, and revokes it without sending its secret', async () => {
   const { name } = await served.user()
-  const token = await outputOf(`token create --user ${name} --scope add-only --max-bytes 1MB --expire-in 1h`)
+  const token = await outputOf(`token add --user ${name} --scope add-only --max-bytes 1MB --expire-in 1h`)
   expect(rowsOf(await outputOf('whoami', token))).toEqual(
     expect.arrayContaining([`User | ${name}`, 'Upload limit | 1.0 MB'])
   )
-  const { stderr } = await ctl(`--debug token revoke ${token}`)
+  const { stderr } = await ctl(`--debug token rm ${token}`)
   expect(stderr).toContain(`/tokens/${token.split('_')[1]}\n`)
   expect(await outputOf(`token ls --user ${name}`)).toMatch(/add-only +revoked/)
   expect(await ctl('whoami', token)).toMatchObject({ status: 2, stdout: expect.stringContaining('was revoked') })
@@ -55,7 +55,7 @@ it('creates a token, and revokes it without sending its secret', async () => {
 
 it('revokes all tokens of a user', async () => {
   const { name, token } = await served.user()
-  expect(await ctl(`token revoke --all-of ${name}`)).toMatchObject({ status: 0 })
+  expect(await ctl(`token rm --all-of ${name}`)).toMatchObject({ status: 0 })
   expect((await ctl('whoami', token)).stdout).toContain('was revoked')
 })
 
@@ -96,9 +96,9 @@ it.each([
   ['user add bob --role boss', 'unknown role'],
   ['user add bob --max-bytes much', 'invalid size'],
   ['user set bob', 'specify --role'],
-  ['token create bob', 'unexpected argument'],
-  ['token create --user=', 'specify the name'],
-  ['token revoke', 'specify a token ID'],
+  ['token add bob', 'unexpected argument'],
+  ['token add --user=', 'specify the name'],
+  ['token rm', 'specify a token ID'],
   ['backup restore /absent', 'no such file'],
   ['--token a\r\nb whoami', 'invalid characters']
 ])('rejects %j', async (line, message) => {

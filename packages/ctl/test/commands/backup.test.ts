@@ -35,7 +35,7 @@ async function deploy(name: string): Promise<string> {
 
 async function backUp(): Promise<string> {
   const file = join(directory, randomUUID())
-  expect(await ctl(`backup create ${file}`)).toEqual({ status: 0, stdout: '', stderr: '' })
+  expect(await ctl(`backup export ${file}`)).toEqual({ status: 0, stdout: '', stderr: '' })
   return file
 }
 
@@ -82,11 +82,11 @@ describe('a restore into the same cluster', () => {
     const [revoked, removed] = [await live.user(), await live.user()]
     const [owned, denied] = [await add(removed), await add()]
     const file = await backUp()
-    await ctl(`token revoke ${revoked.id}`)
+    await ctl(`token rm ${revoked.id}`)
     // Deletes the record of the revoked token.
-    await ctl(`token create --user ${revoked.name}`)
+    await ctl(`token add --user ${revoked.name}`)
     await ctl(`user rm --unpin ${removed.name}`)
-    await ctl(`deny --unpin ${denied}`)
+    await ctl(`denylist add --unpin ${denied}`)
 
     const { status, stdout } = await ctl(`backup restore ${file}`)
     expect([status, stdout]).toEqual([0, expect.stringMatching(`${denied}.*denied`)])
@@ -160,7 +160,7 @@ describe('a restore after a total loss', () => {
   it('brings back tokens and revocations, warns of later ones, and needs a flag for webhooks', async () => {
     const [user, revoked, namesake] = [await live.user(), await live.user(), await live.user()]
     const [cid, site] = [await add(user), await deploy('site')]
-    await ctl(`token revoke ${revoked.id}`)
+    await ctl(`token rm ${revoked.id}`)
     await ctl('webhook add http://127.0.0.1:1/hook')
     const file = await backUp()
     await rewrite(file, (text) => text.replace(new RegExp(`(user:${namesake.name}.*created.":.")\\d+`), '$12001'))
@@ -212,15 +212,15 @@ describe('bad input', () => {
     const file = await backUp()
     await ctl(`pin rm ${cid}`)
     await live.datastore.delete('/ts/backup/id')
-    expect(await ctl(`backup create ${file}`)).toMatchObject({ status: 2, stderr: expect.stringContaining('was kept') })
+    expect(await ctl(`backup export ${file}`)).toMatchObject({ status: 2, stderr: expect.stringContaining('was kept') })
   })
 
   it('keeps the previous file if the peer is empty or refuses', async () => {
     await add()
     const file = await backUp()
     const [before, { token }] = [await readFile(file, 'utf8'), await live.user({ role: 'operator' })]
-    expect((await ctl(`backup create ${file}`, empty)).stderr).toContain('the peer has no pins')
-    expect((await ctl(`backup create ${file}`, live, `--token ${token}`)).status).toBe(2)
+    expect((await ctl(`backup export ${file}`, empty)).stderr).toContain('the peer has no pins')
+    expect((await ctl(`backup export ${file}`, live, `--token ${token}`)).status).toBe(2)
     expect([await readFile(file, 'utf8'), (await stat(file)).mode & 0o777]).toEqual([before, 0o600])
     expect((await readdir(directory)).filter((name) => name.endsWith('.tmp'))).toEqual([])
   })

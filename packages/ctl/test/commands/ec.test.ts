@@ -54,7 +54,7 @@ describe('ec ls', () => {
   })
 })
 
-it('ec status shows each shard, the tolerated losses and the next step', async () => {
+it('ec show shows each shard, the tolerated losses and the next step', async () => {
   const shard = { shard: SHARD, group: 0, size: 1_500_000 }
   const holder = { peer: PEER, peername: 'node1', domain: 'region=eu', status: 'pinned' }
   const shards = [

@@ -26,7 +26,7 @@ const otherKey = async (): Promise<string> => identityToRecipient(await generate
 
 beforeEach(async () => {
   home = await mkdtemp(join(tmpdir(), 'ctl-encryption-'))
-  publicKey = (await ctl('key', 'new')).stdout.trim()
+  publicKey = (await ctl('key', 'add')).stdout.trim()
   mkdirSync(at('out'))
   mkdirSync(at('secret-directory'))
   writeFileSync(at('secret-directory/secret-name'), 'secret-content', { mode: 0o700 })
@@ -38,7 +38,7 @@ describe('key', () => {
   it('creates a private file, and never overwrites it', async () => {
     expect(publicKey).toMatch(/^age1\w{58}$/)
     expect(statSync(keyFile()).mode & 0o777).toBe(0o600)
-    expect(await ctl('key', 'new')).toMatchObject(failure('file exists'))
+    expect(await ctl('key', 'add')).toMatchObject(failure('file exists'))
     expect(JSON.parse((await ctl('--enc', 'json', 'key', 'show')).stdout)).toEqual([publicKey])
   })
 
@@ -81,7 +81,7 @@ describe('add --encrypt', () => {
 
   it('needs either a key file or a recipient', async () => {
     await rm(keyFile())
-    expect(await add(['--encrypt'])).toMatchObject({ ...failure('key new'), requests: [] })
+    expect(await add(['--encrypt'])).toMatchObject({ ...failure('key add'), requests: [] })
     expect(await add(['--encrypt', '--to', publicKey])).toMatchObject({
       status: 0,
       recipients: 1,

@@ -91,7 +91,7 @@ describe('peers drain', () => {
 
   it('is stopped by --stop', async () => {
     await using peer = await cannedPeer(() => (_, response) => response.writeHead(204).end())
-    expect(await run(['--host', peer.host, 'peers', 'drain', '--stop', PEER])).toMatchObject({ status: 0, stdout: '' })
+    expect(await run(['--host', peer.host, 'peers', 'drain', '--cancel', PEER])).toMatchObject({ status: 0, stdout: '' })
     expect(peer.requests).toEqual([`DELETE /peers/${PEER}/scheduling`])
   })
 
@@ -102,7 +102,7 @@ describe('peers drain', () => {
     expect(stderr).toMatch(/^hint: The peer may run the Go release/)
   })
 
-  it.each([[['drain']], [['drain', 'x']], [['drain', PEER, OTHER]], [['drain', '--stop', '--wait', PEER]]])(
+  it.each([[['drain']], [['drain', 'x']], [['drain', PEER, OTHER]], [['drain', '--cancel', '--wait', PEER]]])(
     'rejects %j',
     async (words) => {
       expect(await run(['--host', '/ip4/127.0.0.1/tcp/1', 'peers', ...words])).toMatchObject({ status: 1, stdout: '' })
@@ -202,7 +202,7 @@ describe('scheduling states', () => {
       'node2  maintenance  2026-11-21T09:36:40Z  2026-11-21T11:36:40Z\n'
     expect((await run([...host, '--for', '2h', PEER])).stdout).toBe(line)
     expect((await run(host)).stdout).toBe(line)
-    expect((await run([...host, '--end', PEER])).stdout).toBe('')
+    expect((await run([...host, '--cancel', PEER])).stdout).toBe('')
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
       `GET /safety?without=${PEER}`,
       `POST /peers/${PEER}/maintenance?for=2h0m0s`,
@@ -345,9 +345,9 @@ describe('rebalance', () => {
 
   it('prints the summary of a plan before its moves', async () => {
     await using peer = await cannedPeer(named(() => ({ document: plan })))
-    const { stdout } = await run(['--host', peer.host, 'rebalance', '--plan'])
+    const { stdout } = await run(['--host', peer.host, 'rebalance', '--dry-run'])
     expect(rowsOf(stdout)).toEqual([
-      'Plan: 1 move. To start, run "ipfs-cluster-ctl rebalance --apply".',
+      'Plan: 1 move. To start, run "ipfs-cluster-ctl rebalance".',
       '',
       'PEER | USED NOW | USED AFTER',
       'node1 | 1.0 kB (10%) | 3.0 kB (30%)',
@@ -356,12 +356,12 @@ describe('rebalance', () => {
       'CID | FROM | TO',
       `${CID} | node2 | node1`
     ])
-    expect(await run(['rebalance', '--plan', '--apply'])).toMatchObject({ status: 1, stdout: '' })
+    expect(await run(['rebalance', '--dry-run', '--apply'])).toMatchObject({ status: 1, stdout: '' })
   })
 
   it('reports that there is nothing to do', async () => {
     await using peer = await cannedPeer(named(() => ({ document: { ...plan, moves: [], after: plan.before } })))
-    const { stdout } = await run(['--host', peer.host, 'rebalance', '--plan'])
+    const { stdout } = await run(['--host', peer.host, 'rebalance', '--dry-run'])
     expect(stdout).toMatch(/^Plan: 0 moves\. No move would improve the balance\.\n\nPEER.*\n(node.*\n){2}$/)
   })
 })

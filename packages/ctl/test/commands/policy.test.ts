@@ -40,7 +40,7 @@ it('reads a policy from flags and from its own JSON, and prints removed settings
   await outputOf(
     'policy set all --rmin 2 --rmax 3 --require a=1,2 --require a=3 --forbid b=4 --spread c=2 --after 90d=cold --allow-untrusted --changes-per-hour 5'
   )
-  const json = await outputOf('--enc json policy get all')
+  const json = await outputOf('--enc json policy show all')
   expect(JSON.parse(json)).toEqual({
     name: 'all',
     replicas: { min: 2, max: 3 },
@@ -81,7 +81,7 @@ it('names the setting that no peer satisfies', async () => {
   expect(await outputOf('status --why bafkqaald')).toContain('moon (satisfied)')
   for (const line of [change, 'policy ls', 'status --why bafkqaald', 'pin add --policy moon bafkqaale'])
     expect((await ctl(line)).stdout).toContain(problem)
-  expect(await outputOf('rebalance --plan')).toContain('1 policy violation cannot be corrected')
+  expect(await outputOf('rebalance --dry-run')).toContain('1 policy violation cannot be corrected')
 })
 
 it('sets and clears the policies of a user', async () => {

@@ -30,7 +30,7 @@ describe.each([
 
   it('selects by name and metadata, newest first', async () => {
     await using peer = await peerOf()
-    const flags = ['--name', 'film', '--match', 'ipartial', '--meta', 'app=a b', '--newest', '--limit', '5']
+    const flags = ['--name', 'film', '--match', 'ipartial', '--metadata', 'app=a b', '--newest', '--limit', '5']
     const { status, stdout } = await run(['--host', peer.host, ...words, ...flags])
     expect({ status, items: stdout.split(CID).length - 1 }).toEqual({ status: 0, items: 5 })
     const [, request = ''] = peer.requests

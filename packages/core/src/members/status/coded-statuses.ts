@@ -16,14 +16,14 @@ export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
 export function codedStatusOf({ state, margin, toleratedPeers }: Assessment): CodedStatus {
   if (state === 'healthy') return { status: 'pinned', error: '' }
   if (state === 'lost')
-    return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec status CID"' }
+    return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec show CID"' }
   if (margin < 0)
     return {
       status: 'cluster_error',
-      error: 'cannot determine whether enough shards are available. Run "ipfs-cluster-ctl ec status CID"'
+      error: 'cannot determine whether enough shards are available. Run "ipfs-cluster-ctl ec show CID"'
     }
   const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
-  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec status CID"` }
+  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec show CID"` }
 }
 
 /** True if a listing with this filter has to include or leave out erasure-coded pins by their status. */

@@ -408,7 +408,7 @@ function checkConditions({ intended, current, newest }: History, { ifCid, ifNewe
 function conflict(problem: string): ClusterError {
   return new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias log"`
+    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias show"`
   )
 }
 

@@ -299,5 +299,5 @@ function readHeader({ text = '' }: BackupLine): BackupHeader {
 }
 
 function badBackup(problem: string): ClusterError {
-  return new ClusterError('ERR_BAD_BACKUP', `${problem}. Use a file from "ipfs-cluster-ctl backup create"`)
+  return new ClusterError('ERR_BAD_BACKUP', `${problem}. Use a file from "ipfs-cluster-ctl backup export"`)
 }

@@ -22,7 +22,7 @@ const printer: Printer<RestoreResult> = {
 export class BackupRestoreCommand extends CtlCommand {
   static override summary = 'Restore missing pins, users, aliases and policies'
   static override description = `
-Verifies a file from "backup create", and adds the entries that the running
+Verifies a file from "backup export", and adds the entries that the running
 cluster lacks, including those that were removed on purpose. It never removes
 content, shortens an expiry, changes an alias that exists, or undoes a token
 revocation, a user removal or a denial. You can repeat a restore.
@@ -30,7 +30,7 @@ revocation, a user removal or a denial. You can repeat a restore.
 The command lists the entries that it skips or changes, and with --dry-run all
 that are missing. If an entry fails, it continues and exits with status 2.
 `
-  static override args = { file: arg({ required: true, description: 'file from "backup create"' }) }
+  static override args = { file: arg({ required: true, description: 'file from "backup export"' }) }
   static override flags = {
     'dry-run': bool({ summary: 'list the missing entries, and change nothing' }),
     cid: strings({ summary: 'restore only this CID, with its owners. Can be repeated' }),

@@ -8,7 +8,7 @@ export class ContextRmCommand extends GoCommand<Globals> {
   static override summary = 'Delete a context'
   static override description = `
 Deletes a context from this machine. Its token stays valid until you run
-"token revoke".
+"token rm".
 `
   static override usage = '<name>'
   static override args = { name: contextArg }

@@ -4,8 +4,8 @@ import { denialPrinter } from '../../deny/printers.ts'
 export class DenylistLsCommand extends CtlCommand {
   static override summary = 'List the denied CIDs'
   static override description = `
-Lists the entries that "deny" has added. The rules in the .deny files of the
-peers are not included.
+Lists the entries of "denylist add". The rules in the .deny files of the peers
+are not included.
 `
 
   async run(): Promise<number> {

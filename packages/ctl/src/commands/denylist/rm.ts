@@ -6,7 +6,7 @@ import { CtlCommand } from '../../command.ts'
 export class DenylistRmCommand extends CtlCommand {
   static override summary = 'Remove a CID from the denylist'
   static override description = `
-Allows a CID again, unless a .deny file also denies it. Pins that "deny --unpin"
+Allows a CID again, unless a .deny file also denies it. Pins that "denylist add --unpin"
 has removed are not restored.
 `
   static override args = { cid: arg({ description: 'denied CID, in any encoding', required: true }) }

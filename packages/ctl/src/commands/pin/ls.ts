@@ -18,7 +18,7 @@ single pin. To check whether the peers have actually pinned the content, run
 "status". With "--enc table", the list includes the users and aliases that own
 each pin, and the names that they gave it.
 
-To search the pinset, use --name, --meta, --replicas, --peer or --owner. To
+To search the pinset, use --name, --metadata, --replicas, --peer or --owner. To
 select pins by type, use --filter with these values:
 
   - all: every type (default)

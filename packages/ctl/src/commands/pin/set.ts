@@ -41,7 +41,7 @@ stays on the same peers unless it needs more or fewer replicas.
 
 With --policy, the pin moves to the peers of that policy. The former peers keep
 their replicas until the new peers have the content. To move shards, also run
-"rebalance --apply".
+"rebalance".
 
 To change the number of replicas of every pin:
 

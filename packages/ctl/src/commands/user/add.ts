@@ -6,7 +6,7 @@ export class UserAddCommand extends CtlCommand {
   static override summary = 'Add a user'
   static override description = `
 Adds a user to the cluster. Users have no password, so run
-"token create --user NAME" next. The role determines what the user can do:
+"token add --user NAME" next. The role determines what the user can do:
 
   - user: manage their own pins within their quotas (default)
   - viewer: list all pins and peers, and check the health of the cluster
