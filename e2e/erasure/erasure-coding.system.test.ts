@@ -60,11 +60,11 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
       code: 0,
       stdout: expect.stringMatching(/^CID .*\n\S+ +healthy +2 +3\+2 .* file\n$/)
     })
-    const check = await cluster.at(1).ctl('ec', 'check', root)
+    const check = await cluster.at(1).ctl('verify', root)
     expect(check).toMatchObject({
       code: 0,
       stdout: '',
-      stderr: expect.stringMatching(/^8 shards read, .*: no damage\n$/)
+      stderr: expect.stringMatching(/^\d+ replicas read, .*: no damage\n$/)
     })
   })
 

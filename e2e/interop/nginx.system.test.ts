@@ -49,8 +49,6 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   codedItems: (client) => client.codedItems(),
   measure: (client) => client.measure(CID),
   measureAll: (client) => client.measure(),
-  checkCodedItems: (client) => client.checkShards(undefined),
-  checkCodedItem: (client) => client.checkShards(CID),
   verifyPins: (client) => client.verify(undefined),
   verifyPin: (client) => client.verify(CID),
   repairCodedItems: (client) => client.repairShards(undefined),
@@ -120,8 +118,7 @@ needs('nginx').describe('streamed responses behind nginx', () => {
   afterAll(() => resources.disposeAsync())
 
   it('covers every route that streams lines', () => {
-    // The client does not use this alias.
-    expect([...Object.keys(CALLS), 'ecrecovery'].sort()).toEqual(routes.map(({ name }) => name).sort())
+    expect(Object.keys(CALLS).sort()).toEqual(routes.map(({ name }) => name).sort())
   })
 
   describe.each([...Object.entries(CALLS), ['content', archive] as const])('the client of %s', (name, call) => {

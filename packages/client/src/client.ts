@@ -45,7 +45,6 @@ import {
   Safety,
   SchedulingStateInfo,
   SettingInfo,
-  ShardCheckInfo,
   ShardRepairInfo,
   SizedPin,
   statusFilterNames,
@@ -814,15 +813,6 @@ export class ClusterClient {
     for await (const check of this.#requester.stream('POST', path, ReplicaCheckInfo, options)) {
       if (check.state !== 'running') yield check
     }
-  }
-
-  /**
-   * Verifies the shards of an erasure-coded pin on all peers. Yields a result for each shard and peer.
-   *
-   * @param cid - the root CID, or undefined for all erasure-coded pins
-   */
-  checkShards(cid: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
-    return this.#requester.stream('POST', `${itemPath(cid)}/check`, ShardCheckInfo, options)
   }
 
   /**

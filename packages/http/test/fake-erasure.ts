@@ -1,4 +1,4 @@
-import type { CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import type { CodedPinInfo, CodedStatusInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ClusterErasure } from '@ipfs-cluster/core/peer'
 import { Holders } from '@ipfs-cluster/core/replicas'
@@ -7,7 +7,6 @@ import type { CID } from 'multiformats/cid'
 /** Returns the items, checks and repairs that a test adds. */
 export class FakeErasure implements ClusterErasure {
   readonly known: CodedStatusInfo[] = []
-  readonly checks: ShardCheckInfo[] = []
   readonly repairs: ShardRepairInfo[] = []
   readonly #called: (call: string) => void
 
@@ -19,11 +18,6 @@ export class FakeErasure implements ClusterErasure {
   async *codedPins(): AsyncGenerator<CodedPinInfo, void, undefined> {
     this.#called('erasure.codedPins')
     yield* this.known
-  }
-
-  async *check(root: CID | undefined): AsyncGenerator<ShardCheckInfo, void, undefined> {
-    this.#called(`erasure.check ${root === undefined ? 'all' : cidToText(root)}`)
-    yield* this.checks
   }
 
   async *repair(

@@ -50,7 +50,6 @@ export const ACTIONS = {
   convert: 'cluster:write',
   measure: 'cluster:write',
   verify: 'cluster:write',
-  'check-shards': 'cluster:write',
   'repair-shards': 'cluster:write',
   maintenance: 'cluster:write',
   cordon: 'cluster:write',

@@ -102,26 +102,6 @@ export const DamagedBlockInfo = struct('DamagedBlock', {
   state: field('state', word('missing', 'corrupt'))
 })
 
-/** Result of verifying a shard on a peer. */
-export interface ShardCheckInfo extends Infer<typeof ShardCheckInfo> {}
-export const ShardCheckInfo = struct('ShardCheck', {
-  /** Root CID of the content that the shard belongs to. */
-  cid: field('cid', cid),
-  ...ShardPlaceInfo.fields,
-  /** ID of the peer. */
-  peer: field('peer', peerId),
-  /** Name of the peer. */
-  peername: field('peername', text),
-  /** Number of verified blocks. */
-  blocks: field('blocks', integer),
-  /** Total size of the verified blocks in bytes. */
-  size: field('size', integer),
-  /** Blocks that are corrupt or missing. */
-  damaged: field('damaged', list(DamagedBlockInfo)),
-  /** Reason why the shard could not be checked. Empty if the check ran. */
-  error: optional('error', text)
-})
-
 /** Repair of a shard, planned or executed. */
 export interface ShardRepairInfo extends Infer<typeof ShardRepairInfo> {}
 export const ShardRepairInfo = struct('ShardRepair', {

@@ -149,7 +149,6 @@ const UNREACHABLE: Member = {
   getBlock: async () => refuse(),
   putBlocks: async () => refuse(),
   verify: async () => refuse(),
-  checkShard: async () => refuse(),
   repairShard: async () => refuse(),
   damagedShards: async () => refuse()
 }

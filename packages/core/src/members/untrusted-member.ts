@@ -7,7 +7,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
 import type { MemberEntry } from '../tracker/index.ts'
 import type { HoldingsOptions, PeerHoldings } from '../content/replicas/index.ts'
-import type { DamagedShard, ShardReading } from '../content/shards/index.ts'
+import type { DamagedShard } from '../content/shards/index.ts'
 import type { ReplicaReading } from '../content/verify/index.ts'
 import { MAX_BACKOFFS, MEMBER_TIMEOUT, UNTRUSTED_BACKOFF } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
@@ -142,10 +142,6 @@ export class UntrustedMember implements Member {
 
   verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
     return this.#task((each) => this.#member.verify(cid, each), options)
-  }
-
-  checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {
-    return this.#task((each) => this.#member.checkShard(shard, each), options)
   }
 
   repairShard(shard: CID, options?: AbortOptions): Promise<number> {

@@ -239,7 +239,6 @@ function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, 
 function erasureView({ erasure }: UseCases, { stream }: Gate): Cluster['erasure'] {
   return {
     ...reads(erasure, 'codedPins', 'status', 'refresh', 'counts', 'shardsPerPeer'),
-    check: (cid, options) => stream({ kind: 'check-shards', cid }, options, () => erasure.check(cid, options)),
     repair: (cid, options) => stream({ kind: 'repair-shards', cid }, options, () => erasure.repair(cid, options))
   }
 }

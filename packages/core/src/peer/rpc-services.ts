@@ -115,7 +115,6 @@ export function extensionServices({
       }
     }),
     serve(EXTENSIONS.Shards, {
-      Check: (shard, { signal }) => local.checkShard(shard, { signal }),
       Damaged: async () => [...(await local.damagedShards())],
       Repair: (shard, { signal }) => local.repairShard(shard, { signal })
     })

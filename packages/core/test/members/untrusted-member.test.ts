@@ -53,7 +53,6 @@ const REQUESTS: Record<
   swarmPeers: [(member) => member.swarmPeers()],
   getBlock: [(member) => member.getBlock(CID)],
   verify: [(member) => member.verify(CID)],
-  checkShard: [(member) => member.checkShard(CID)],
   repairShard: [(member) => member.repairShard(CID)],
   damagedShards: [(member) => member.damagedShards()],
   putBlocks: [(member) => member.putBlocks([{ cid: CID, data: new Uint8Array(1 << 20) }]), true]

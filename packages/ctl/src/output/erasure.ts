@@ -1,4 +1,4 @@
-import { cidToText, CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import { cidToText, CodedPinInfo, CodedStatusInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
 import type { Cell, Columns, Printer } from './printer.ts'
 import { countOf, sizeOf } from './text/humanize.ts'
@@ -24,7 +24,6 @@ const SHARD_COLUMNS: Columns = {
   CID: 'wide',
   NOTES: 'note'
 }
-const CHECK_COLUMNS: Columns = { CID: 'id', SHARD: 'fixed', PEER: 'text', PROBLEM: 'note' }
 const REPAIR_COLUMNS: Columns = {
   CID: 'id',
   SHARD: 'fixed',
@@ -82,18 +81,6 @@ export const codedStatusPrinter: Printer<CodedStatusInfo> = {
   }
 }
 
-/** Prints a row for each problem of a shard on a peer. JSON includes intact shards. */
-export const shardCheckPrinter: Printer<ShardCheckInfo> = {
-  json: ShardCheckInfo.toJSON,
-  view: (check) => {
-    const { cid, group, index, error, damaged } = check
-    const problems =
-      error === '' ? damaged.map((block) => `${block.state} block ${cidToText(block.cid)}`) : [`not checked: ${error}`]
-    const rows = problems.map((problem) => [cidToText(cid), `${group}.${index}`, nameOf(check), problem])
-    return [{ columns: CHECK_COLUMNS, rows }]
-  }
-}
-
 /** Prints the repair of a shard as a row. */
 export const shardRepairPrinter: Printer<ShardRepairInfo> = {
   json: ShardRepairInfo.toJSON,
@@ -108,14 +95,6 @@ export const shardRepairPrinter: Printer<ShardRepairInfo> = {
 /** `2 shards to rebuild: 1.0 GB to read, 256 MB to write`. */
 export function repairTotals({ count, read, written }: { count: number; read: number; written: number }): string {
   return `${countOf(count, 'shard')} to rebuild: ${sizeOf(read)} to read, ${sizeOf(written)} to write`
-}
-
-/** `300 shards read, 75 GB: 2 damaged blocks`. */
-export function checkTotals(checks: { count: number; size: number; damaged: number; unread: number }): string {
-  const { count, size, damaged, unread } = checks
-  const found = damaged === 0 ? 'no damage' : countOf(damaged, 'damaged block')
-  const rest = unread === 0 ? '' : `, ${countOf(unread, 'shard')} could not be checked`
-  return `${countOf(count, 'shard')} read, ${sizeOf(size)}: ${found}${rest}`
 }
 
 function noteOf({ data, state, margin, toleratedPeers, promisedPeers }: CodedPinInfo): string {

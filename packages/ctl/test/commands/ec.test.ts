@@ -4,7 +4,6 @@ import type { CannedResponse } from '../canned-peer.ts'
 import { rowsOf, run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
-const BLOCK = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const SHARD = 'bafyreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const PEER = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
 
@@ -82,23 +81,6 @@ Some shards are missing or damaged. Restart node2, or run "ipfs-cluster-ctl ec r
 `)
 })
 
-it('ec check lists damaged blocks with their peer', async () => {
-  const check = { ...place, blocks: 10, size: 2_000_000, damaged: [] }
-  const checks = [
-    check,
-    { ...check, damaged: [{ cid: BLOCK, state: 'corrupt' }] },
-    { ...check, blocks: 0, size: 0, error: 'timeout' }
-  ]
-  const { status, stdout, stderr } = await ask({ 'POST /erasure/check': { stream: checks } }, 'check', '--all')
-  expect(status).toBe(2)
-  expect(rowsOf(stdout)).toEqual([
-    'CID | SHARD | PEER | PROBLEM',
-    `${CID} | 0.2 | node3 | corrupt block ${BLOCK}`,
-    `${CID} | 0.2 | node3 | not checked: timeout`
-  ])
-  expect(stderr).toBe('2 shards read, 4.0 MB: 1 damaged block, 1 shard could not be checked\n')
-})
-
 it('ec repair shows where shards are rebuilt, and the transferred data', async () => {
   const repair = { ...place, reason: 'lost', read: 6_000_000, written: 1_500_000, state: 'planned' }
   const path = `POST /erasure/${CID}/repair?dry-run=true`
@@ -113,13 +95,13 @@ it('ec repair shows where shards are rebuilt, and the transferred data', async (
   ])
 })
 
-it('ecrecovery repairs all items', async () => {
+it('ec repair --all repairs all items', async () => {
   await using peer = await cannedPeer(extended({ 'POST /erasure/repair?dry-run=true': { stream: [] } }))
-  const { status, stdout } = await run(['--host', peer.host, 'ecrecovery', '--dry-run'])
+  const { status, stdout } = await run(['--host', peer.host, 'ec', 'repair', '--all', '--dry-run'])
   expect({ status, stdout }).toEqual({ status: 0, stdout: 'Plan: nothing to repair\n' })
 })
 
-it.each([['check'], ['repair'], ['check', '--all', CID]])('ec %s needs an item or --all', async (...words) => {
+it.each([['repair'], ['repair', '--all', CID]])('ec %s needs an item or --all', async (...words) => {
   const { status, stderr } = await ask({}, ...words)
   expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : specify either a CID or --all\n' })
 })

@@ -91,7 +91,10 @@ describe('peers drain', () => {
 
   it('is stopped by --stop', async () => {
     await using peer = await cannedPeer(() => (_, response) => response.writeHead(204).end())
-    expect(await run(['--host', peer.host, 'peers', 'drain', '--cancel', PEER])).toMatchObject({ status: 0, stdout: '' })
+    expect(await run(['--host', peer.host, 'peers', 'drain', '--cancel', PEER])).toMatchObject({
+      status: 0,
+      stdout: ''
+    })
     expect(peer.requests).toEqual([`DELETE /peers/${PEER}/scheduling`])
   })
 

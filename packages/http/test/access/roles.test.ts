@@ -35,8 +35,7 @@ const READ_ALL =
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
   sync policies untracked`)
 const LOGS = names('logs logLevels healthWorkers')
-const OPERATE =
-  names(`repoGC logLevelsSet convert checkCodedItems checkCodedItem repairCodedItems repairCodedItem ecrecovery
+const OPERATE = names(`repoGC logLevelsSet convert repairCodedItems repairCodedItem
   deny denylistRemove peerChange peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
 const READ_ADMIN = names('config users webhooks backup')

@@ -95,10 +95,10 @@ describe("a client's mistake", () => {
 
   it('has its status if it ends a stream before the first line', async () => {
     await using served = await serve()
-    served.cluster.erasure.check = async function* () {
+    served.cluster.erasure.repair = async function* () {
       yield await Promise.reject(new ClusterError('ERR_NOT_CODED', 'no'))
     }
-    const { status, headers } = await served.send({ method: 'POST', path: `/erasure/${CID}/check` })
+    const { status, headers } = await served.send({ method: 'POST', path: `/erasure/${CID}/repair` })
     expect(status).toBe(404)
     expect(headers).toContainEqual(['Content-Type', 'application/json'])
   })

@@ -60,26 +60,14 @@ describe('erasure-coded items', () => {
     })
   })
 
-  it('are checked and repaired, one or all', async () => {
+  it('are repaired, one or all', async () => {
     await using served = await serve()
     const { erasure } = served.cluster
-    const damaged = [{ cid: SHARD, state: 'corrupt' }]
-    erasure.checks.push({ ...PLACE, blocks: 3, size: 10, damaged, error: '' })
     erasure.repairs.push({ ...PLACE, reason: 'damaged', read: 20, written: 5, state: 'planned', error: '' })
-    const found = { ...TEXTS, blocks: 3, size: 10, damaged: [{ cid: SHARD.toString(), state: 'corrupt' }] }
     const done = { ...TEXTS, reason: 'damaged', read: 20, written: 5, state: 'planned' }
     const one = `/erasure/${ITEM.toString()}`
-    expect(await lines(served, 'POST', `${one}/check`)).toEqual([found])
-    expect(await lines(served, 'POST', '/erasure/check')).toEqual([found])
     expect(await lines(served, 'POST', `${one}/repair?dry-run=true`)).toEqual([done])
     expect(await lines(served, 'POST', '/erasure/repair')).toEqual([done])
-    expect(await lines(served, 'POST', '/ecrecovery')).toEqual([done])
-    expect(served.cluster.calls).toEqual([
-      `erasure.check ${ITEM.toString()}`,
-      'erasure.check all',
-      `erasure.repair ${ITEM.toString()} true`,
-      'erasure.repair all false',
-      'erasure.repair all false'
-    ])
+    expect(served.cluster.calls).toEqual([`erasure.repair ${ITEM.toString()} true`, 'erasure.repair all false'])
   })
 })

@@ -57,7 +57,7 @@ export type Change =
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }
   | {
-      readonly kind: 'recover' | 'measure' | 'verify' | 'check-shards' | 'repair-shards' | 'empty-trash'
+      readonly kind: 'recover' | 'measure' | 'verify' | 'repair-shards' | 'empty-trash'
       readonly cid: CID | undefined
     }
   | {

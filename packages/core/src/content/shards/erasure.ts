@@ -1,5 +1,5 @@
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
-import type { CodedPinInfo, CodedStatusInfo, PeerId, Pin, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import type { CodedPinInfo, CodedStatusInfo, PeerId, Pin, ShardRepairInfo } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -9,7 +9,6 @@ import { notPinned } from '../../state/index.ts'
 import type { CodedPin } from './coded-pins.ts'
 import { CodedPins } from './coded-pins.ts'
 import type { ClusterErasure, ErasureComponents } from './interface.ts'
-import { checkCodedPins } from './coded-check.ts'
 import { collectDamage, unpinnedShards, repairCodedPin } from './coded-repair.ts'
 import type { CodedCounts } from './coded-risks.ts'
 import { codedStatus } from './coded-status.ts'
@@ -66,10 +65,6 @@ export class Erasure implements ClusterErasure, Startable {
     const codedPin = await this.#codedPinOf(root, options)
     const [damage, holders] = await Promise.all([collectDamage(this.#components, options), this.refresh(options)])
     return codedStatus(this.#components, codedPin, { damage, holders }, options)
-  }
-
-  check(root: CID | undefined, options: AbortOptions = {}): AsyncIterable<ShardCheckInfo> {
-    return checkCodedPins(this.#components, this.#selected(root, options), options)
   }
 
   async *repair(

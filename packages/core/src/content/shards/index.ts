@@ -25,7 +25,6 @@ export type {
   ErasureComponents,
   ReallocateOptions,
   ShardHolder,
-  ShardReading,
   ShardsComponents
 } from './interface.ts'
 export type { CodedContentComponents } from './coded-blocks.ts'

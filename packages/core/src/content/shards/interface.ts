@@ -4,7 +4,6 @@ import type {
   DamagedBlockInfo,
   PeerId,
   PinInfo,
-  ShardCheckInfo,
   ShardRepairInfo
 } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
@@ -57,13 +56,6 @@ export interface ClusterErasure {
    */
   status(root: CID, options?: AbortOptions): Promise<CodedStatusInfo>
   /**
-   * Makes the peers of each shard verify all of its blocks. Yields a result for each copy of a shard.
-   *
-   * @param root - undefined for all pins
-   * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
-   */
-  check(root: CID | undefined, options?: AbortOptions): AsyncIterable<ShardCheckInfo>
-  /**
    * Starts the automatic repair now: lost shards are allocated to other peers, which rebuild them, and damaged blocks
    * are rebuilt in place. Yields a result for each affected copy of a shard. Repairs continue after the call.
    *
@@ -90,8 +82,6 @@ export interface ClusterErasure {
  */
 export interface ShardHolder {
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
-  /** Verifies all blocks of a shard of the peer. */
-  checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading>
   /** Rebuilds the damaged blocks of a shard of the peer. @returns their number */
   repairShard(shard: CID, options?: AbortOptions): Promise<number>
   /** Shards in which the latest check has found damage that is not repaired. */

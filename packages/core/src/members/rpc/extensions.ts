@@ -5,7 +5,7 @@ import { changeResultMsgpack, forwardedChangeMsgpack } from '../../consensus/raf
 import { holdingsMsgpack } from '../../content/replicas/index.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
-import { damagedShardMsgpack, replicaReadingMsgpack, shardReadingMsgpack } from './shard-messages.ts'
+import { damagedShardMsgpack, replicaReadingMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
 import { joinReplyMsgpack } from './join-messages.ts'
 import type { DagSizes, Transfer, TransferState, Versions } from '../../ipfs/index.ts'
@@ -88,7 +88,6 @@ export const EXTENSIONS = {
     Verify: unary(msgpack.cid, replicaReadingMsgpack, 'trusted')
   }),
   Shards: defineService('Shards', {
-    Check: unary(msgpack.cid, shardReadingMsgpack, 'trusted'),
     Damaged: unary(msgpack.empty, msgpack.list(damagedShardMsgpack), 'trusted'),
     Repair: unary(msgpack.cid, msgpack.int, 'trusted')
   })

@@ -8,7 +8,7 @@ import type { msgpack } from '../../state/codec/index.ts'
 import type { MemberEntry } from '../../tracker/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { HoldingsOptions, PeerHoldings } from '../../content/replicas/index.ts'
-import type { DamagedShard, ShardReading } from '../../content/shards/index.ts'
+import type { DamagedShard } from '../../content/shards/index.ts'
 import type { ReplicaReading } from '../../content/verify/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
@@ -138,10 +138,6 @@ export class RemoteMember implements Member {
 
   async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
     return this.#callWithoutTimeout(EXTENSIONS.PinTracker.Verify, cid, options)
-  }
-
-  async checkShard(shard: CID, options: AbortOptions = {}): Promise<ShardReading> {
-    return this.#callExtension(EXTENSIONS.Shards.Check, shard, options)
   }
 
   async repairShard(shard: CID, options: AbortOptions = {}): Promise<number> {

@@ -1,6 +1,6 @@
 import type { DamagedBlockInfo } from '@ipfs-cluster/api'
 import { msgpack } from '../../state/codec/index.ts'
-import type { DamagedShard, ShardReading } from '../../content/shards/index.ts'
+import type { DamagedShard } from '../../content/shards/index.ts'
 import type { ReplicaReading } from '../../content/verify/index.ts'
 
 const { cid, field, int, list, struct, text } = msgpack
@@ -8,12 +8,6 @@ const { cid, field, int, list, struct, text } = msgpack
 const damagedBlock: msgpack.MsgpackCodec<DamagedBlockInfo> = struct<DamagedBlockInfo>({
   cid: field('c', cid),
   state: field('s', text)
-})
-
-export const shardReadingMsgpack: msgpack.MsgpackCodec<ShardReading> = struct<ShardReading>({
-  blocks: field('b', int),
-  size: field('s', int),
-  damaged: field('d', list(damagedBlock))
 })
 
 export const replicaReadingMsgpack: msgpack.MsgpackCodec<ReplicaReading> = struct<ReplicaReading>({

@@ -23,7 +23,7 @@ import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
 import type { PeerHoldings } from '../../content/replicas/index.ts'
-import type { DamagedShard, LocalShards, ShardReading } from '../../content/shards/index.ts'
+import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
@@ -346,10 +346,6 @@ export class LocalMember implements Member, LocalPeer {
 
   verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
     return this.#components.replicas.verify(cid, options)
-  }
-
-  checkShard(shard: CID, options?: AbortOptions): Promise<ShardReading> {
-    return this.#components.shards.check(shard, options)
   }
 
   repairShard(shard: CID, options?: AbortOptions): Promise<number> {

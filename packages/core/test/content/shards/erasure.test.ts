@@ -51,7 +51,6 @@ beforeEach(() => {
           const key = `${peer} ${cid.toString()}`
           return { status: cluster.pinned.has(key) ? 'pinned' : (statuses.get(key) ?? 'pinning'), error: '' } as PinInfo
         },
-        checkShard: (shard) => localOf(peer).check(shard),
         repairShard: (shard) => localOf(peer).repair(shard),
         damagedShards: async () => localOf(peer).damaged
       }),
@@ -91,7 +90,7 @@ describe('coded items', () => {
   it('are listed as unknown if their list of shards cannot be read', async () => {
     cluster.state.put(testPin(ROOT, { type: 'meta-pin', reference: testCid(3) }))
     expect(await Array.fromAsync(erasure.codedPins())).toMatchObject([{ cid: ROOT, state: 'unknown' }])
-    await expect(Array.fromAsync(erasure.check(undefined))).rejects.toMatchObject({ code: 'ERR_CONTENT_UNAVAILABLE' })
+    await expect(Array.fromAsync(erasure.repair(undefined))).rejects.toMatchObject({ code: 'ERR_CONTENT_UNAVAILABLE' })
   })
 })
 
@@ -135,12 +134,8 @@ describe('a check and a repair', () => {
   it('report damaged blocks with their peer, and rebuild them', async () => {
     const [key] = [...cluster.item.groups[0]![2]!.keys()]
     cluster.blocksOf('c').delete(key!)
-    const checks = await Array.fromAsync(erasure.check(ROOT))
-    // Six shards, and three replicas of the index shard.
-    expect(checks).toHaveLength(9)
-    expect(checks.filter(({ damaged }) => damaged.length > 0)).toMatchObject([
-      { cid: ROOT, index: 2, peer: 'c', peername: 'peer-c', damaged: [{ state: 'missing' }], error: '' }
-    ])
+    const { shard } = (await erasure.status(ROOT)).shards[2]!
+    expect(await localOf('c').check(shard)).toMatchObject({ damaged: [{ state: 'missing' }] })
     const planned = await Array.fromAsync(erasure.repair(undefined, { isDryRun: true }))
     expect(planned).toMatchObject([
       { index: 2, reason: 'damaged', peer: 'c', written: 5002, read: 20_008, state: 'planned' }

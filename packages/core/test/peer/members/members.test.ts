@@ -43,10 +43,6 @@ class FakeMember implements Member {
     throw new Error('not found')
   }
 
-  async checkShard(): Promise<never> {
-    throw new Error('not found')
-  }
-
   async repairShard(): Promise<never> {
     throw new Error('not found')
   }

@@ -1,8 +1,8 @@
-import { ACTIONS, CodedPinInfo, CodedStatusInfo, ShardCheckInfo, ShardRepairInfo } from '@ipfs-cluster/api'
+import { ACTIONS, CodedPinInfo, CodedStatusInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
-import type { ResponseDoc, Route, RouteDoc } from '../../routing/route.ts'
+import type { ResponseDoc, Route } from '../../routing/route.ts'
 import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
@@ -10,10 +10,6 @@ import { mapStream } from '../streams.ts'
 const NOT_CODED = 'The CID is not pinned, or not erasure-coded'
 
 const NONE: ResponseDoc = { status: 204, doc: 'No erasure-coded pins match' }
-const CHECKS: readonly ResponseDoc[] = [
-  { status: 200, doc: 'A stream with one result for each shard and peer', type: ShardCheckInfo, form: 'lines' },
-  NONE
-]
 const REPAIRS: readonly ResponseDoc[] = [
   {
     status: 200,
@@ -27,7 +23,7 @@ const REPAIRS: readonly ResponseDoc[] = [
 const atRiskFlag = flag('at-risk', 'Omit healthy pins')
 const dryRunFlag = flag('dry-run', 'List the repairs without starting them')
 
-/** Routes that list, check and repair erasure-coded items. */
+/** Routes that list and repair erasure-coded items. */
 export const erasureRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
     name: 'codedItems',
@@ -62,36 +58,18 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
       document(CodedStatusInfo.toText(await erasure.status(cid, { signal })))
   }),
   clusterRoute({
-    name: 'checkCodedItems',
-    method: 'POST',
-    path: '/erasure/check',
-    access: ACTIONS['check-shards'],
-    isExtension: true,
-    summary: 'Verifies the shards of all erasure-coded pins. Each peer reads the shards that it stores',
-    responses: CHECKS,
-    errors: { 500: FAILED },
-    handle: ({ erasure }, _values, { signal }) =>
-      lines(mapStream(erasure.check(undefined, { signal }), ShardCheckInfo.toLine))
-  }),
-  clusterRoute({
-    name: 'checkCodedItem',
-    method: 'POST',
-    path: '/erasure/{cid}/check',
-    access: ACTIONS['check-shards'],
-    isExtension: true,
-    summary: 'Verifies the shards of one erasure-coded pin. Each peer reads the shards that it stores',
-    params: { cid: cidParameter },
-    responses: CHECKS,
-    errors: { 400: BAD_ARGUMENT, 404: NOT_CODED, 500: FAILED },
-    handle: ({ erasure }, { cid }, { signal }) =>
-      lines(mapStream(erasure.check(cid, { signal }), ShardCheckInfo.toLine))
-  }),
-  repairAll({
     name: 'repairCodedItems',
+    method: 'POST',
     path: '/erasure/repair',
-    summary: 'Rebuilds the lost and damaged shards of all erasure-coded pins, even if automatic repair is disabled'
+    access: ACTIONS['repair-shards'],
+    isExtension: true,
+    summary: 'Rebuilds the lost and damaged shards of all erasure-coded pins, even if automatic repair is disabled',
+    query: { isDryRun: dryRunFlag },
+    responses: REPAIRS,
+    errors: { 500: FAILED },
+    handle: ({ erasure }, { isDryRun }, { signal }) =>
+      lines(mapStream(erasure.repair(undefined, { signal, isDryRun }), ShardRepairInfo.toLine))
   }),
-  repairAll({ name: 'ecrecovery', path: '/ecrecovery', summary: 'Alias of `/erasure/repair`' }),
   clusterRoute({
     name: 'repairCodedItem',
     method: 'POST',
@@ -107,20 +85,6 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
       lines(mapStream(erasure.repair(cid, { signal, isDryRun }), ShardRepairInfo.toLine))
   })
 ]
-
-function repairAll(doc: Pick<RouteDoc, 'name' | 'path' | 'summary'>): Route<Cluster> {
-  return clusterRoute({
-    ...doc,
-    access: ACTIONS['repair-shards'],
-    method: 'POST',
-    isExtension: true,
-    query: { isDryRun: dryRunFlag },
-    responses: REPAIRS,
-    errors: { 500: FAILED },
-    handle: ({ erasure }, { isDryRun }, { signal }) =>
-      lines(mapStream(erasure.repair(undefined, { signal, isDryRun }), ShardRepairInfo.toLine))
-  })
-}
 
 async function* withoutHealthy(items: AsyncIterable<CodedPinInfo>): AsyncGenerator<CodedPinInfo, void, undefined> {
   for await (const item of items) if (item.state !== 'healthy') yield item
