@@ -75,31 +75,31 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
     await bob.run(`mkdir docs; ${add('docs')}`)
     await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('Code: 403')
-    await bob.run(`$CTL alias share docs --with carol; ${add('docs')}`)
+    await bob.run(`$CTL alias share docs carol; ${add('docs')}`)
     expect(await carol.run('$CTL alias ls; $CTL get -o - @bob:docs/file | cmp - docs/file')).toMatch(
       /bob:docs .*readers: carol/
     )
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('only for reading')
 
-    await bob.run('$CTL alias share docs --with carol --write')
+    await bob.run('$CTL alias share docs carol --write')
     const { cid: before } = await bob.client.aliases.get('docs')
     const cid = await carol.run(add('bob:docs'))
     await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
-    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs --with ann'])
+    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow('Code: 403')
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
     // The default of the owner applies to an administrator too.
     await shell(peer, add('bob:imported'), { CLUSTER_KEY_FILE: '' })
     expect(
-      await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - -a @imported | tar t')
+      await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - --tar @imported | tar t')
     ).toContain('manifest.age')
 
-    await bob.run('$CTL alias share docs --with carol --cancel')
+    await bob.run('$CTL alias share docs carol --cancel')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')
-    await bob.run(`$CTL alias share docs --with carol; $CTL alias rm docs; ${add('docs')}`)
+    await bob.run(`$CTL alias share docs carol; $CTL alias rm docs; ${add('docs')}`)
     expect(await carol.client.aliases.list()).toEqual([])
   })
 })

@@ -35,10 +35,18 @@ describe('ipfs-cluster-ctl with invalid input', () => {
     [['recover', 'xyz'], 1, { stderr: /^error parsing cid: invalid cid: / }],
     [['add', '/no/such/file'], 1, { stderr: /^error : lstat \/no\/such\/file: no such file or directory\n$/ }],
     [['add', OUR_BINS], 1, { stderr: /^error : .* is a directory, but Recursive option is not set\nhint: .* -r\.\n$/ }],
-    [['frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\n$/ }],
-    [['pin', 'frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\n$/ }],
-    [['id', '--nope'], 1, { stdout: /^Incorrect Usage: flag provided but not defined: -nope\n/ }],
-    [['--nope', 'id'], 1, { stdout: /^Incorrect Usage. flag provided but not defined: -nope\n/ }]
+    [['frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\nhint: .*\n$/ }],
+    [['pin', 'frobnicate'], 3, { stderr: /^No help topic for 'frobnicate'\nhint: .*\n$/ }],
+    [
+      ['id', '--nope'],
+      1,
+      { stdout: /^Incorrect Usage: flag provided but not defined: -nope\n/, stderr: /-nope\nhint: / }
+    ],
+    [
+      ['--nope', 'id'],
+      1,
+      { stdout: /^Incorrect Usage. flag provided but not defined: -nope\n/, stderr: /-nope\nhint: / }
+    ]
   ]
   let port: number
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -42,10 +42,11 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     directory[Symbol.dispose]()
   })
 
-  it('pins the CIDs of a file', async () => {
-    const path = join(directory.path, 'cids')
-    writeFileSync(path, `${CIDS.join('\n')}\nnonsense\n`)
-    const { code, stdout, stderr } = await ctl('pin', 'add', '--file', path, '--name', 'listed', '-r', '2')
+  it('pins the CIDs on standard input', async () => {
+    const lines = `${CIDS.join('\n')}\nnonsense\n`
+    const { code, stdout, stderr } = await cluster
+      .at(0)
+      .ctlWithInput(lines, ['pin', 'add', '-', '--name', 'listed', '-r', '2'])
     expect(code).toBe(1)
     expect(stderr).toMatch(/^error : line 301: nonsense: .*\n$/)
     expect(stdout.split('\n').slice(0, -1)).toEqual(
@@ -147,9 +148,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
 
   it('decommissions a peer and reports it as down', async () => {
     const leaving = cluster.at(2)
-    const path = join(directory.path, 'again')
-    writeFileSync(path, CIDS.slice(0, 20).join('\n'))
-    expect((await ctl('pin', 'add', '--file', path, '-r', '2')).code).toBe(0)
+    expect((await ctl('pin', 'add', ...CIDS.slice(0, 20), '-r', '2')).code).toBe(0)
     expect(await ctl('peers', 'drain', '--wait', 'peer2')).toMatchObject({ code: 0 })
     const staying = cluster.peers.slice(0, 2)
     const view = { peers: staying, asked: first() }

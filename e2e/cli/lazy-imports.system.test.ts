@@ -209,7 +209,7 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
 
   await start(stack, CTL, ['login'], options).waitFor(/confirm the code/)
   writeFileSync(join(peer.directory, 'file'), 'content')
-  expect((await runProgram(CTL, ['login', '--jwt-file', 'file'], options)).stdout).toMatch(/JWT/)
+  expect((await runProgram(CTL, ['login', '--jwt-file', 'file'], options)).stderr).toMatch(/JWT/)
 
   await ctl('key add')
   await ctl('user add alice')
@@ -226,7 +226,7 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   expect(await ctl('ls @alice:tree')).toMatch(/^MODE.*\n.* kept\n$/)
   await ctl('add -r --encrypt --alias alice:secret --wait tree')
   await ctl('user add bob')
-  for (const command of ['share', 'unshare']) await ctl(`alias ${command} alice:secret --with bob`)
+  for (const flag of ['--write', '--cancel']) await ctl(`alias share alice:secret bob ${flag}`)
   expect(await ctl('ls @alice:secret')).toContain('ignored')
   await ctl('get --output secret @alice:secret')
 
@@ -234,10 +234,10 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   expect(await ctl(`pin add --wait ${cid}`)).toContain('PINNED')
   expect(await ctl(`status --why ${cid}`)).toContain(cid)
   await ctl(`pin import --from kubo=http://127.0.0.1:${peer.env['CLUSTER_IPFSNODE_APIMULTIADDRESS']?.split('/')[4]}`)
-  writeFileSync(join(peer.directory, 'cids'), `${cid}\n`)
   // The watch shows only changes after it has connected.
   await until(async () => {
-    for (const command of ['add', 'set --name renamed', 'rm']) await ctl(`pin ${command} --file cids`)
+    for (const command of ['add', 'set --name renamed', 'rm'])
+      await output(runProgram(CTL, `pin ${command} -`.split(' '), { ...withEnv(), stdin: cid }))
     return watch.stdout.includes(cid)
   })
 }

@@ -94,10 +94,10 @@ needs('kubo').describe('an exported denylist', () => {
     }
     const [plain, hashed, open] = await Promise.all([add('plain'), add('hashed'), add('open')])
     await ctl(peer, 'denylist', 'add', plain)
-    await ctl(peer, 'denylist', 'export', '--file', join(lists, 'plain.deny'))
+    await ctl(peer, 'denylist', 'export', join(lists, 'plain.deny'))
     await ctl(peer, 'denylist', 'rm', plain)
     await ctl(peer, 'denylist', 'add', hashed)
-    await ctl(peer, 'denylist', 'export', '--hashed', '--file', join(lists, 'hashed.deny'))
+    await ctl(peer, 'denylist', 'export', '--hashed', join(lists, 'hashed.deny'))
     await kubo.stop()
     await kubo.start()
     const cids = [plain, hashed, CID.parse(hashed).toV1().toString(), open]

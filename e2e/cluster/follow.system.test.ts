@@ -113,7 +113,7 @@ describe('a collaborative cluster', () => {
 
   it('reports the status of each follower', async () => {
     expect((await alone.command('info')).stdout).toContain('Cluster Peer online: true\nIPFS peer online: true\n')
-    const info = JSON.parse((await beside.command('info', '--json')).stdout) as Record<string, unknown>
+    const info = JSON.parse((await beside.command('info', '--enc=json')).stdout) as Record<string, unknown>
     expect(info).toMatchObject({ id: beside.id, trusted_peers: [trusted.id], peer_online: true, config_source: url })
     await until(async () => (await trusted.ctl('status', cids[0] ?? '')).stdout.match(/: PINNED/g)?.length === 4)
   })
@@ -157,7 +157,7 @@ describe('a collaborative cluster', () => {
   })
 
   it('lets a follower leave and unpin the content', async () => {
-    const running = await beside.command('leave', '--yes')
+    const running = await beside.command('leave', '--force')
     expect(running).toMatchObject({ code: 1, stderr: expect.stringContaining('the peer must be stopped') })
     await beside.stop()
     expect(await beside.command('leave', '--unpin')).toMatchObject({
@@ -165,13 +165,13 @@ describe('a collaborative cluster', () => {
       stderr: expect.stringContaining('confirmation required')
     })
     expect(await pinnedBy(node)).toBe(cids.length)
-    expect((await beside.command('leave', '--unpin', '--yes')).stdout).toContain(
+    expect((await beside.command('leave', '--unpin', '--force')).stdout).toContain(
       `Removed ${cids.length} pins from the IPFS node.`
     )
     expect(await pinnedBy(node)).toBe(0)
     expect(existsSync(beside.home)).toBe(false)
     await alone.stop()
-    expect(await alone.command('leave', '-y')).toMatchObject({ code: 0, stderr: '' })
+    expect(await alone.command('leave', '--force')).toMatchObject({ code: 0, stderr: '' })
     expect(existsSync(alone.home)).toBe(false)
   })
 

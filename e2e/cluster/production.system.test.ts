@@ -84,7 +84,7 @@ for (const consensus of ['crdt', 'raft'])
       await using stack = new AsyncDisposableStack()
       stack.defer(() => follower.dispose())
       if (consensus === 'crdt') await follower.run('--init', await invite(first, '--follower'))
-      else expect((await tryCtl(first, 'peers', 'invite', '--follower')).stdout).toContain('cannot invite a follower')
+      else expect((await tryCtl(first, 'peers', 'invite', '--follower')).stderr).toContain('cannot invite a follower')
 
       await dead.killWithNode()
       // Raft needs the vote of the third peer for the removal.
@@ -111,7 +111,7 @@ for (const consensus of ['crdt', 'raft'])
       }
       if (consensus === 'crdt') {
         await until(async () => (await follower.pinned()).includes(everywhere))
-        expect((await tryCtl(first, 'peers', 'set', '--trust', follower.id)).stdout).toContain('is a follower')
+        expect((await tryCtl(first, 'peers', 'set', '--trust', follower.id)).stderr).toContain('is a follower')
         await follower.stop()
       }
       await untilHealthy(absent)
@@ -162,7 +162,7 @@ describe('a revocation', () => {
       await Promise.all([consensus === 'raft' ? founder.daemon.exited : founder.stop(), other.stop()])
       rmSync(join(other.directory, 'peer/facts.json'))
       await other.start()
-      expect((await tryCtl(other, 'peers', 'set', '--trust', founder.id)).stdout).toContain('was revoked')
+      expect((await tryCtl(other, 'peers', 'set', '--trust', founder.id)).stderr).toContain('was revoked')
       await founder.start('rest')
       await ctl(other, 'peers', 'cordon', '--cancel', 'peer1')
       await until(async () => (await tryCtl(other, 'verify', cid)).code === 0)

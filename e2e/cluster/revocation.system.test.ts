@@ -31,7 +31,7 @@ it('CRDT: revokes a peer without a restart although all are trusted', async () =
   await own.stop()
   await cluster.join(own)
   await expectRefused('after the restart')
-  expect((await own.ctl('peers', 'set', '--trust', other.id)).stdout).toContain('permanent')
+  expect((await own.ctl('peers', 'set', '--trust', other.id)).stderr).toContain('permanent')
 })
 
 it('CRDT: applies trust to a running peer, and keeps its pins with a new secret and identity', async () => {

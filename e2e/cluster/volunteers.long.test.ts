@@ -86,7 +86,7 @@ describe('a volunteer with 100 MB in a cluster of 1 GB', () => {
 
   it('writes no delta by joining or leaving', async () => {
     await volunteer.stop()
-    expect((await volunteer.command('leave', '--yes')).code).toBe(0)
+    expect((await volunteer.command('leave', '--force')).code).toBe(0)
     await until(async () => (await overview()).volunteers === undefined)
     expect(height).toBeGreaterThan(0)
     expect(await heightOfPinset()).toBe(height)

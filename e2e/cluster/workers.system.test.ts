@@ -29,7 +29,9 @@ afterAll(async () => {
 })
 
 async function workers(): Promise<Worker[]> {
-  return JSON.parse((await peer.ctl('--enc', 'json', 'health', 'workers')).stdout) as Worker[]
+  return (await peer.ctl('--enc', 'json', 'health', 'workers')).stdout
+    .split(/^(?=\{)/m)
+    .map((text) => JSON.parse(text) as Worker)
 }
 
 async function worker(name: string): Promise<Worker | undefined> {

@@ -78,7 +78,7 @@ const DRILL_CONTENT = `
   sha256sum coded private notes page > SHA256SUMS
   ctl policy add everywhere --rmin 3
   ctl key add --key-file key.txt
-  ctl add -Q --name coded --erasure --data-shards 2 --parity-shards 1 coded > coded.cid
+  ctl add -Q --name coded --data-shards 2 --parity-shards 1 coded > coded.cid
   ctl add -Q --name private --policy everywhere --encrypt --key-file key.txt private > private.cid
   ctl --token $(cat alice.token) add -Q --name notes notes > notes.cid
   ctl --token $(cat alice.token) add --alias www --name first --wait old

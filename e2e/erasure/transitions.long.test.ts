@@ -51,10 +51,9 @@ async function expectConversion({ cid, verify }: Awaited<ReturnType<typeof add>>
 }
 
 it('keeps old content readable while it changes from replicas to an erasure code', async () => {
-  const hot = `policy set hot --rmin 1 --require region=us ${UNLIMITED}`
-  await ctl(cluster.at(0), `${hot} --after 90d=cold`)
+  await ctl(cluster.at(0), `policy add hot --rmin 1 --require region=us ${UNLIMITED} --after 90d=cold`)
   const added = await add('add --policy hot --wait')
-  await Promise.all([expectConversion(added), ctl(cluster.at(0), `${hot} --after 1s=cold`)])
+  await Promise.all([expectConversion(added), ctl(cluster.at(0), 'policy set hot --after 1s=cold')])
 })
 
 it('erasure-codes an upload with a redundancy policy', async () => {

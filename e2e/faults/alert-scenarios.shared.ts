@@ -112,9 +112,9 @@ async function damagedBase(testbed: AlertTestbed): Promise<Fault> {
 async function violatedPolicy(testbed: AlertTestbed): Promise<Fault> {
   const { peer } = await testbed.addPeer()
   const requireGroup = async (group: string): Promise<void> => {
-    await peer.ctl('policy', 'add', 'local', '--rmin=1', `--require=group=${group}`)
+    await peer.ctl('policy', 'set', 'local', `--require=group=${group}`)
   }
-  await requireGroup('default')
+  await peer.ctl('policy', 'add', 'local', '--rmin=1', '--require=group=default')
   await peer.ctl('pin', 'add', '--policy=local', rawCid('placed').toString())
   return { inject: () => requireGroup('other'), clear: () => requireGroup('default') }
 }

@@ -202,8 +202,12 @@ export class Peer {
 
   /** Runs the `ipfs-cluster-ctl` of another release on this peer. */
   async ctlOf(bins: string, ...args: string[]): Promise<Outcome> {
+    return await this.ctlWithInput('', args, bins)
+  }
+
+  async ctlWithInput(stdin: string, args: readonly string[], bins = this.bins): Promise<Outcome> {
     const host = ['--host', `/ip4/127.0.0.1/tcp/${this.restPort}`]
-    return await runProgram(join(bins, 'ipfs-cluster-ctl'), [...host, ...args], this.#runOptions())
+    return await runProgram(join(bins, 'ipfs-cluster-ctl'), [...host, ...args], { ...this.#runOptions(), stdin })
   }
 
   async service(args: readonly string[], stdin?: string): Promise<Outcome> {

@@ -124,7 +124,7 @@ needs('go-release', 'kubo').describe('a volunteer that follows a Go peer', () =>
     await until(async () => (await trusted.ctl('health', 'metrics', 'volunteer')).stdout.includes(volunteer.id))
 
     expect(await volunteer.stop()).toBe(0)
-    expect((await volunteer.command('leave', '--yes', '--unpin')).code).toBe(0)
+    expect((await volunteer.command('leave', '--force', '--unpin')).code).toBe(0)
     expect((await ipfsPins(kubo.rpc)).sort()).toEqual(own.sort())
   })
 })

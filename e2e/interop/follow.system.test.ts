@@ -60,7 +60,7 @@ needs('kubo').describe('a follower that uses Kubo', () => {
   it("unpins only the cluster's content from Kubo when it leaves", async () => {
     await follower.stop()
     const own = await add('something of its user', '')
-    expect(await follower.command('leave', '--unpin', '--yes')).toMatchObject({ code: 0, stderr: '' })
+    expect(await follower.command('leave', '--unpin', '--force')).toMatchObject({ code: 0, stderr: '' })
     expect(await pinsOfKubo()).toEqual([...before, own].sort())
   })
 

@@ -166,6 +166,8 @@ needs('kubo', 'namespaces').describe('imports', () => {
     const path = join(directory, input)
     const flags = query
       .replace('trickle=true', 'layout=trickle')
+      .replace(/(?<![\w-])mode=/, 'file-mode=')
+      .replace('100&hamt-size-estimation=disabled', '0')
       .split('&')
       .map((flag) => `--${flag}`)
     const [cid, added] = await Promise.all([kuboCid(query, path), peer.ctl('add', '-Q', '-r', ...flags, path)])

@@ -33,6 +33,10 @@ export const globals = {
     env: 'CLUSTER_TOKEN',
     summary: 'access token. Overrides --basic-auth. Implies --https for remote hosts unless --force-http is set'
   }),
+  'key-file': string({
+    env: 'CLUSTER_KEY_FILE',
+    summary: 'file with your private keys for encryption, instead of the default file of "key add"'
+  }),
   'force-http': bool({ char: 'f', summary: 'allow sending credentials over unencrypted HTTP' })
 } satisfies FlagMap
 

@@ -52,9 +52,8 @@ async function withFile<T>(context: CommandContext<Globals>, use: (path: string)
 export function optionName(word: string): keyof Globals {
   const found = Object.entries(globals).find(([key, { char, aliases = [] }]) => [key, char, ...aliases].includes(word))
   if (found !== undefined) return found[0] as keyof Globals
-  throw new ExitError(
-    `error : unknown option ${JSON.stringify(word)}. Valid options: ${Object.keys(globals).join(', ')}`
-  )
+  const message = `error : unknown option ${JSON.stringify(word)}. Valid options: ${Object.keys(globals).join(', ')}`
+  throw new ExitError(message, 1, { hints: ['To change a setting of a peer, edit its service.json.'] })
 }
 
 /**

@@ -24,7 +24,7 @@ describe('unreachable peers', () => {
     expect(await run(['--host', CLOSED, '--enc', 'table', 'id'])).toEqual({
       status: 1,
       stdout: '',
-      stderr: expect.stringMatching(/^error: nothing is listening on \S+\nhint: .*\n$/)
+      stderr: expect.stringMatching(/^error : nothing is listening on \S+\nhint: .*\n$/)
     })
   })
 

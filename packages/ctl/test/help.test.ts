@@ -10,11 +10,12 @@ describe('help and usage errors', () => {
     async (_, argv, expected) => {
       const { status, stdout, stderr } = await run(argv)
       expect(status).toBe(expected.exit_code)
-      expect(stderr).toBe(expected.stderr)
+      // A reason and hints follow the output of the Go release.
+      expect(stderr.replace(/^(error |hint): .*\n/gm, '')).toBe(expected.stderr)
       // Only the first line of a usage error is the same as in the Go release.
       const [error = ''] = expected.stdout.split('\n')
       if (error.startsWith('Incorrect Usage')) expect(stdout.startsWith(`${error}\n\nNAME:\n`)).toBe(true)
-      for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(120)
+      for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80)
     }
   )
 
@@ -38,7 +39,7 @@ describe('help and usage errors', () => {
     for (const path of paths) {
       const { status, stdout } = await run([...path.split(' ').slice(1), '--help'])
       expect({ path, status }).toEqual({ path, status: 0 })
-      for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(120)
+      for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80)
     }
   })
 

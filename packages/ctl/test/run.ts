@@ -9,3 +9,8 @@ export const run = inProcess((argv, io) => runProgram(program, argv, io))
 export function rowsOf(table: string): string[] {
   return table.trimEnd().replaceAll(/ {2,}/g, ' | ').split('\n')
 }
+
+/** Parses a stream of indented JSON objects. */
+export function objectsOf(text: string): unknown[] {
+  return text === '' ? [] : text.split(/^(?=\{)/m).map((each) => JSON.parse(each) as unknown)
+}

@@ -19,7 +19,7 @@ export async function clearSocket({ socket }: FollowerDirectory, env: Environmen
   const length = Buffer.byteLength(socket)
   if (length > MAX_PATH) {
     throw new ExitError(
-      `the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_PATH}): choose a shorter ` +
+      `error : the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_PATH}): choose a shorter ` +
         'directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\ncreating REST API component'
     )
   }

@@ -25,7 +25,7 @@ export function followersDirectory(given: string, env: Environment): string {
  */
 export function followerDirectory(followers: string, cluster: string): FollowerDirectory {
   if (cluster === '' || cluster === '.' || cluster === '..' || cluster.includes('/')) {
-    throw new ExitError(`"${cluster}" is not a valid cluster name: it must be a valid directory name`)
+    throw new ExitError(`error : "${cluster}" is not a valid cluster name: it must be a valid directory name`)
   }
   const directory = peerDirectory(join(followers, cluster))
   return { ...directory, template: join(directory.path, 'template.json'), socket: join(directory.path, 'api-socket') }

@@ -55,6 +55,6 @@ export function followProgram(cluster: string = ANY_CLUSTER): Program<Globals> {
         ]
       }
     ],
-    exits: { usage: 0, noCommand: 0, unknownCommand: 'message' }
+    exits: { noCommand: 0, unknownCommand: 'message' }
   }
 }

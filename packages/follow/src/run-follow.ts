@@ -1,10 +1,10 @@
-import { isGroup, parseGo, runProgram, splitGlobals } from '@ipfs-cluster/cli-kit'
+import { parseGo, runProgram, splitGlobals } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io } from '@ipfs-cluster/cli-kit'
 import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { followProgram } from './program.ts'
 
-/** Command for a missing or unknown one. */
+/** Command for a cluster name without one. */
 const DEFAULT_COMMAND = 'info'
 
 /**
@@ -21,7 +21,7 @@ export async function runFollow(argv: readonly string[], io: Io): Promise<number
   const program = followProgram(cluster)
   const options = argv.slice(0, argv.length - words.length).filter((word) => word !== '--')
   const [, name] = (await splitGlobals(program, argv)).words
-  const command = isCommand(program, name) ? [] : [DEFAULT_COMMAND]
+  const command = name === undefined ? [DEFAULT_COMMAND] : []
   return runProgram(program, [...options, `--cluster=${cluster}`, '--', cluster, ...command, ...rest], io)
 }
 
@@ -37,15 +37,6 @@ async function wordsOf(argv: readonly string[], { env }: Io): Promise<string[]> 
   } catch {
     return []
   }
-}
-
-function isCommand({ commands }: ReturnType<typeof followProgram>, word: string | undefined): boolean {
-  if (word === undefined) return false
-  return word.startsWith('-') || isHelp(word) || commands.some((node) => isGroup(node) && has(node.commands, word))
-}
-
-function has(nodes: readonly { readonly name: string }[], word: string): boolean {
-  return nodes.some(({ name }) => name === word)
 }
 
 function isHelp(word: string): boolean {

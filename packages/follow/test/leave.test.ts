@@ -19,12 +19,12 @@ describe('leaving a cluster', () => {
     const asked = await runHere(['friends', 'leave'], env)
     expect(asked).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining(`confirmation required: this command deletes ${place.root}`)
+      stderr: expect.stringContaining(`error : this command deletes ${place.root}`)
     })
     expect(existsSync(place.directory.identity)).toBe(true)
-    expect(await runHere(['friends', 'leave', '--yes', '--unpin'], env)).toMatchObject({ status: 0, stderr: '' })
+    expect(await runHere(['friends', 'leave', '--force', '--unpin'], env)).toMatchObject({ status: 0, stderr: '' })
     expect(existsSync(place.directory.path)).toBe(false)
-    expect(await runHere(['friends', 'leave', '--yes'], env)).toMatchObject({ status: 1 })
+    expect(await runHere(['friends', 'leave', '--force'], env)).toMatchObject({ status: 1 })
   })
 
   it('is refused with --unpin if the pinset cannot be read', async () => {
@@ -33,7 +33,7 @@ describe('leaving a cluster', () => {
     await mkdir(pebble)
     await writeFile(join(pebble, '000001.sst'), '')
     const env = { IPFS_CLUSTER_PATH: place.root }
-    expect(await runHere(['friends', 'leave', '-y', '--unpin'], env)).toMatchObject({
+    expect(await runHere(['friends', 'leave', '--force', '--unpin'], env)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining(`${pebble} is the datastore of a Go peer`)
     })

@@ -58,7 +58,10 @@ describe('Go compatibility of help, versions and usage errors', () => {
   for (const transcript of followTranscripts('help')) {
     it(transcript.name, async () => {
       const outcome = await runHere(transcript.argv.slice(1), { HOME: join(root, 'nobody') })
-      expect(differences(transcript, outcome, {})).toEqual([])
+      // After a usage error, the Go release exits with status 0. For an unknown command, it runs `info`.
+      if (transcript.name === 'follow-cluster-unknown-sub') return expect(outcome.status).toBe(3)
+      const status = transcript.stdout.startsWith('Incorrect') ? 1 : transcript.exit_code
+      expect(differences({ ...transcript, exit_code: status }, outcome, {})).toEqual([])
       const [first] = transcript.stdout.split('\n')
       // The Go release has a colon here, unlike its other programs, whose full stop we use.
       if (first?.startsWith('Incorrect') === true) expect(outcome.stdout).toContain(first.replace(/^[^.:]*[.:] /, ''))
@@ -69,7 +72,7 @@ describe('Go compatibility of help, versions and usage errors', () => {
       for (const [, command = ''] of transcript.stdout.matchAll(/^ {3}(info|init|run|list) /gm)) {
         expect(outcome.stdout).toContain(`   ${command} `)
       }
-      expect(Math.max(...outcome.stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(120)
+      expect(Math.max(...outcome.stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80)
     })
   }
 

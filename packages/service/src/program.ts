@@ -27,7 +27,7 @@ To join a cluster of Go peers, set CLUSTER_SECRET to the cluster's secret
 before you run "init". Then start the peer with the address of an existing
 peer:
 
-  ipfs-cluster-service daemon --bootstrap /ip4/192.168.1.2/tcp/9096/p2p/12D3KooW...
+  ipfs-cluster-service daemon --bootstrap /ip4/10.0.0.2/tcp/9096/p2p/PEER_ID
 
 To set the log level (debug, info, warn or error), globally or per component:
 
@@ -117,7 +117,7 @@ export const program: Program<Globals> = {
     { name: 'doctor', isAddition: true, load: async () => (await import('./commands/doctor.ts')).Doctor },
     { name: 'version', load: async () => (await import('./commands/version.ts')).Version }
   ],
-  exits: { usage: 0, noCommand: 1, unknownCommand: 1 },
+  exits: { noCommand: 1, unknownCommand: 1 },
   // A malformed list of levels ends the program with status 0, as in the Go release, which prints no message.
   before: async ({ globals: { debug, loglevel }, stdout, stderr }) => {
     const { duplicates, malformed } = readLogLevels({ debug, loglevel })

@@ -55,7 +55,7 @@ interface Finding {
 
 async function examine(change: Record<string, string> = {}): Promise<{ run: Outcome; findings: Finding[] }> {
   const run = await runHere(['-c', directory, 'doctor', '--enc', 'json'], { ...env, ...change })
-  return { run, findings: JSON.parse(run.stdout) as Finding[] }
+  return { run, findings: run.stdout.split(/(?<=\n)/).map((line) => JSON.parse(line) as Finding) }
 }
 
 interface AnsweringPeer extends AsyncDisposable {

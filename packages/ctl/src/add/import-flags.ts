@@ -37,10 +37,6 @@ export const importFlags = {
     default: DEFAULTS.hamtThreshold,
     summary: 'size in bytes above which a directory is split into several blocks (0 to never split)'
   }),
-  'hamt-size-estimation': string({
-    default: DEFAULTS.hamtSizeEstimation,
-    summary: 'how to estimate directory size: links (names and CIDs), block or disabled'
-  }),
   inline: bool({ summary: 'embed the data of small blocks directly in their CIDs' }),
   'inline-limit': int({
     default: DEFAULTS.inlineLimit,
@@ -69,7 +65,7 @@ export function readImportFlags(flags: Values, given: ReadonlySet<string>): Part
     maxDirectoryLinks: values['max-directory-links'],
     maxHamtFanout: values['max-hamt-fanout'],
     hamtThreshold: values['hamt-threshold'],
-    hamtSizeEstimation: values['hamt-size-estimation'] as ImportOptions['hamtSizeEstimation'],
+    hamtSizeEstimation: values.hamtSizeEstimation,
     inline: values.inline,
     inlineLimit: values['inline-limit'],
     emptyDirs: values['empty-dirs'],
@@ -87,7 +83,7 @@ export function readImportFlags(flags: Values, given: ReadonlySet<string>): Part
   return { ...options, chunker, hash, noCopy, cidVersion, rawLeaves: values['raw-leaves'] || noCopy || isImplied }
 }
 
-function withProfile(values: Values, given: ReadonlySet<string>): Values {
+function withProfile(values: Values, given: ReadonlySet<string>): Values & Pick<ImportOptions, 'hamtSizeEstimation'> {
   const name = IMPORT_PROFILE_NAMES.find((each) => each === values.profile)
   if (name === undefined) {
     throw new ExitError(`error : unknown --profile "${values.profile}": use ${IMPORT_PROFILE_NAMES.join(' or ')}`)
@@ -96,8 +92,11 @@ function withProfile(values: Values, given: ReadonlySet<string>): Values {
   const preset = {
     'cid-version': cidVersion,
     chunker,
-    'max-file-links': maxFileLinks,
-    'hamt-size-estimation': hamtSizeEstimation
+    'max-file-links': maxFileLinks
   }
-  return { ...values, ...Object.fromEntries(Object.entries(preset).filter(([flag]) => !given.has(flag))) }
+  return {
+    ...values,
+    hamtSizeEstimation,
+    ...Object.fromEntries(Object.entries(preset).filter(([flag]) => !given.has(flag)))
+  }
 }

@@ -80,11 +80,6 @@ export const pinResultFlags = {
   'wait-timeout': waitTimeoutFlag
 }
 
-export const keyFileFlag = string({
-  env: 'CLUSTER_KEY_FILE',
-  summary: 'file with your private keys, instead of the default file of "key add"'
-})
-
 /** @throws ExitError if a flag is on the command line together with one of the others, which would be ignored */
 export function refuseTogether(given: ReadonlySet<string>, flag: string, others: readonly string[]): void {
   const other = given.has(flag) ? others.find((name) => given.has(name)) : undefined

@@ -2,9 +2,10 @@ import { POLICY_KEY, POLICY_NAME } from '@ipfs-cluster/api'
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { requireExtended } from '../connection/extended.ts'
+import { replicationFlags } from './flags.ts'
 
 /** Flags whose values a policy determines. */
-const PLACEMENT_FLAGS = ['replication', 'replication-min', 'replication-max', 'allocations', 'redundancy', 'erasure']
+const PLACEMENT_FLAGS = [...Object.keys(replicationFlags), 'allocations', 'redundancy', 'data-shards', 'parity-shards']
 
 export const policyArg = arg({ required: true, description: 'name of the policy' })
 

@@ -13,7 +13,7 @@ const PAGE_SIZE = 1000
 
 const MATCHES = ['exact', 'iexact', 'partial', 'ipartial'] as const
 
-type SelectionValues = FlagValues<typeof selectionFlags>
+type SelectionValues = Partial<FlagValues<typeof selectionFlags>>
 
 /** A list of items. */
 export interface Listing<T> {
@@ -33,13 +33,13 @@ export async function* selectItems<T>(
   values: SelectionValues,
   { all, page }: Listing<T>
 ): AsyncGenerator<T, void, void> {
-  const { name, peer, owner, limit, newest } = values
-  const match = MATCHES.find((word) => word === values.match)
+  const { name = '', peer = '', owner = '', limit = 0, newest = false } = values
+  const match = MATCHES.find((word) => word === (values.match ?? 'exact'))
   if (match === undefined) throw new ExitError(`error : --match must be one of ${MATCHES.join(', ')}`)
   if (limit < 0) throw new ExitError('error : --limit must not be negative')
-  const metadata = readMetadata(values.metadata)
-  const replicas = readReplicas(values.replicas)
-  if (!isSelecting(values)) {
+  const metadata = readMetadata(values.metadata ?? [])
+  const replicas = readReplicas(values.replicas ?? '')
+  if (![name, values.replicas, peer, owner, values.metadata?.length, newest, limit].some(Boolean)) {
     yield* all()
     return
   }
@@ -66,10 +66,6 @@ export async function* selectItems<T>(
   } while (cursor !== undefined && left > 0)
 }
 
-function isSelecting({ name, metadata, replicas, peer, owner, limit, newest }: SelectionValues): boolean {
-  return [name, replicas, peer, owner].some((text) => text !== '') || metadata.length > 0 || newest || limit !== 0
-}
-
 function readReplicas(text: string): ReplicationState[] {
   const words = text === '' ? [] : text.split(',')
   const states = REPLICATION_STATES.filter((state) => words.includes(state))
@@ -77,31 +73,31 @@ function readReplicas(text: string): ReplicationState[] {
   throw new ExitError(`error : --replicas must be one or more of ${REPLICATION_STATES.join(', ')}`)
 }
 
-/** Statuses of the pinset, for {@link selectItems}. */
-export function statusListing(
+/** Statuses of the pins with a name, or of all pins if it is empty. */
+export function selectStatuses(
   client: ClusterClient,
   filter: StatusFilter,
-  options: LocalOptions
-): Listing<GlobalPinInfo> {
-  return {
-    all: () => client.statusAll(filter, options),
-    page: (page) => client.statusPage(filter, { ...options, ...page })
-  }
+  { name, ...options }: LocalOptions & { name: string }
+): AsyncIterable<GlobalPinInfo> {
+  return selectItems(
+    client,
+    { name },
+    {
+      all: () => client.statusAll(filter, options),
+      page: (page) => client.statusPage(filter, { ...options, ...page })
+    }
+  )
 }
 
 /** Counts the selected items on the contacted peer by status. */
-export async function countStatuses(
-  client: ClusterClient,
-  filter: StatusFilter,
-  values: SelectionValues
-): Promise<PinCountsInfo> {
-  if (!isSelecting(values) && (await isExtended(client))) {
+export async function countStatuses(client: ClusterClient, filter: StatusFilter, name: string): Promise<PinCountsInfo> {
+  if (name === '' && (await isExtended(client))) {
     const counts = await client.pinCounts()
     const wanted = Object.entries(counts.statuses).filter(([status]) => matchesFilter(status as TrackerStatus, filter))
     return { ...counts, statuses: Object.fromEntries(wanted) }
   }
   const counts: PinCountsInfo = { peer: '', statuses: {}, comparedAt: Time.now() }
-  for await (const { peerMap } of selectItems(client, values, statusListing(client, filter, { local: true }))) {
+  for await (const { peerMap } of selectStatuses(client, filter, { local: true, name })) {
     for (const [peer, { status }] of Object.entries(peerMap)) {
       counts.peer = peer
       counts.statuses[status] = (counts.statuses[status] ?? 0) + 1

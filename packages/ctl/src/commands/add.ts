@@ -9,7 +9,7 @@ import {
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, PeerId, WhoAmI } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { plainSource } from '../add/entries.ts'
@@ -29,7 +29,6 @@ import { requireExtended } from '../connection/extended.ts'
 import {
   allocationsFlag,
   expireInFlag,
-  keyFileFlag,
   metadataFlag,
   nameFlag,
   replicationFlags,
@@ -51,59 +50,66 @@ const waiting = waitFlags('the content has its minimum number of replicas')
 
 const flags = {
   recursive: bool({ char: 'r', summary: 'add directories recursively' }),
-  archive: bool({
-    summary: 'add a snapshot with dot files, modes and times, and skip special files. Implies --recursive'
-  }),
-  quiet: bool({ char: 'q', summary: 'print only CIDs, one per line' }),
-  quieter: bool({ char: 'Q', summary: 'print only the root CID' }),
-  'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
-  local: bool({ summary: 'upload only to the contacted peer, and let the other peers fetch the content' }),
   name: nameFlag,
-  alias: string({ summary: 'make the content a new version of this alias' }),
-  keep: keepFlag,
-  if: ifFlag,
   ...replicationFlags,
   replication: withoutLetter(replicationFlags.replication),
   policy: policyFlag,
-  redundancy: string({
-    default: 'none',
-    summary: `use erasure coding instead of replication: ${REDUNDANCIES.join(', ')}`
-  }),
-  erasure: bool({ summary: 'use erasure coding with --data-shards and --parity-shards. Prefer --redundancy' }),
-  'data-shards': int({
-    default: REDUNDANCY_CODES.standard.data,
-    summary: 'number of data shards per shard group. Requires --erasure'
-  }),
-  'parity-shards': int({
-    default: REDUNDANCY_CODES.standard.parity,
-    summary: 'number of parity shards per shard group. Requires --erasure'
-  }),
-  'shard-size': int({
-    default: DEFAULT_SHARD_SIZE,
-    summary: 'maximum shard size in bytes'
-  }),
-  'size-hint': string({
-    summary: 'disk space to check for, such as 5GB, or 0 to skip. Defaults to the size of the files'
-  }),
-  encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can make that your default' }),
-  to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
-  'key-file': keyFileFlag,
   'expire-in': expireInFlag,
   metadata: metadataFlag,
-  allocations: allocationsFlag,
-  'no-pin': bool({ summary: 'store the content without pinning it' }),
   ...waiting,
   wait: withoutLetter(waiting.wait),
-  'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
-  format: string({
-    default: 'unixfs',
-    summary: 'input format: unixfs for files and directories, or car for a CAR file'
+  quiet: bool({ char: 'q', summary: 'print only CIDs, one per line' }),
+  quieter: bool({ char: 'Q', summary: 'print only the root CID' }),
+  'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
+  ...helpGroup('input', {
+    archive: bool({
+      summary: 'add a snapshot with dot files, modes and times, and skip special files. Implies --recursive'
+    }),
+    hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
+    ignore: strings({ summary: 'rule for paths to leave out, in the format of .gitignore (repeatable)' }),
+    'ignore-rules-path': string({ summary: 'file with further rules for --ignore' }),
+    'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
+    format: string({
+      default: 'unixfs',
+      summary: 'unixfs for files and directories, or car for a CAR file with one root, which ignores the DAG options'
+    })
   }),
-  layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
-  hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
-  ignore: strings({ summary: 'rule for paths to leave out, in the format of .gitignore (repeatable)' }),
-  'ignore-rules-path': string({ summary: 'file with further rules for --ignore' }),
-  ...importFlags
+  ...helpGroup('alias and encryption', {
+    alias: string({ summary: 'make the content a new version of this alias' }),
+    keep: keepFlag,
+    if: ifFlag,
+    encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can make that your default' }),
+    to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' })
+  }),
+  ...helpGroup('storage', {
+    local: bool({
+      summary:
+        'upload only to the contacted peer, and let the other peers fetch the content. This is faster, but takes ' +
+        'disk space on that peer until the next garbage collection'
+    }),
+    allocations: allocationsFlag,
+    'no-pin': bool({ summary: 'store the content without pinning it' }),
+    'size-hint': string({
+      summary: 'disk space to check for, such as 5GB, or 0 to skip. Defaults to the size of the files'
+    }),
+    redundancy: string({
+      default: 'none',
+      summary: `use erasure coding instead of replication: ${REDUNDANCIES.join(', ')}`
+    }),
+    'data-shards': int({
+      default: REDUNDANCY_CODES.standard.data,
+      summary: 'use erasure coding with this number of data shards per group. Prefer --redundancy'
+    }),
+    'parity-shards': int({
+      default: REDUNDANCY_CODES.standard.parity,
+      summary: 'use erasure coding with this number of parity shards per group'
+    }),
+    'shard-size': int({ default: DEFAULT_SHARD_SIZE, summary: 'maximum shard size in bytes' })
+  }),
+  ...helpGroup('DAG', {
+    layout: string({ summary: 'layout of the DAG: balanced (default) or trickle' }),
+    ...importFlags
+  })
 }
 
 type Flags = FlagValues<typeof flags>
@@ -114,10 +120,6 @@ export class AddCommand extends CtlCommand {
 Imports files, directories or HTTP(S) URLs into IPFS and pins the root CID.
 If you pass several paths, they are wrapped in one directory.
 
-To import a CAR file (an archive of IPFS blocks), use "--format car". The file
-must have a single root CID. Options such as --chunker have no effect on a CAR
-file.
-
 The command skips the blocks that the cluster has already. To resume an
 interrupted upload, run it again. Small, erasure-coded and URL uploads send
 everything, as do uploads to a Go peer.
@@ -126,26 +128,12 @@ With --archive or --encrypt, special files and files that change or vanish
 cause a warning. If a file is unreadable, the command pins nothing and exits
 with status 4.
 
-By default, the command sends the content to every peer that will store the
-pin. With --local, it sends the content only to the contacted peer, and the
-other peers fetch it in the background. Using --local is faster, but takes
-disk space on the contacted peer. If the pin is not allocated to that peer,
-the next garbage collection frees the space.
-
-Set the number of replicas with --replication-min and --replication-max. Use
--1 to store a replica on every peer, or 0 for the cluster default.
-
 To use erasure coding instead of replication, set --redundancy. The content
 then survives the loss of any two peers (standard), three peers (strong) or
 four peers (max). With enough peers, 1 GB of content uses about 1.5 GB of disk
 space. Content that is too small for erasure coding is replicated instead,
-with the same fault tolerance.
-
-Erasure coding splits content into data shards and parity shards. To set the
-number of each, use --erasure with --data-shards and --parity-shards. If the
-cluster has fewer peers than shards, some peers store several shards, which
-lowers the fault tolerance. The command prints how many peer failures the
-content can survive.
+with the same fault tolerance. With fewer peers than shards, the fault
+tolerance is lower, and the command prints it.
 
 With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until the alias has switched. See "alias set".
@@ -171,6 +159,8 @@ metadata of the pin are not encrypted.
         given,
         !given.has('encrypt') && (await encryptsByDefault(client, typed.alias, caller))
       )
+      if (!flags.encrypt && this.context.given.has('key-file'))
+        throw new ExitError('error : --key-file needs --encrypt')
       const paths = flags.archive || flags.encrypt ? await Promise.all(argv.map(followedPath)) : argv
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
@@ -237,7 +227,7 @@ metadata of the pin are not encrypted.
       metadata: readMetadata(values.metadata),
       name: values.name,
       shardSize: values['shard-size'],
-      redundancy: readRedundancy(values),
+      redundancy: readRedundancy(values, given),
       noPin: values['no-pin'],
       recursive: values.recursive,
       local: values.local,
@@ -263,7 +253,12 @@ metadata of the pin are not encrypted.
     caller: WhoAmI | undefined
   ): Promise<UploadSource> {
     const { encryptedSource } = await import('../encryption/index.ts')
-    const recipients = { to: flags.to, keyFile: flags['key-file'], alias: walk.alias?.name, self: caller?.name }
+    const recipients = {
+      to: flags.to,
+      keyFile: this.context.globals['key-file'],
+      alias: walk.alias?.name,
+      self: caller?.name
+    }
     return encryptedSource(client, this.context, paths, { ...walk, ...recipients })
   }
 
@@ -281,8 +276,8 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
   const { archive, nocopy, format } = typed
   const encrypt = typed.encrypt || isDefault
   // Ignoring these flags would publish content that the user meant to encrypt.
-  if (!encrypt && (given.has('to') || given.has('key-file'))) {
-    throw new ExitError('error : --to and --key-file need --encrypt')
+  if (!encrypt && given.has('to')) {
+    throw new ExitError('error : --to needs --encrypt')
   }
   if ((encrypt || archive) && (nocopy || format === 'car')) {
     const hints = isDefault ? ['Your uploads are encrypted by default. Add --encrypt=false.'] : []
@@ -337,17 +332,10 @@ function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'a
   return {}
 }
 
-function readRedundancy({
-  redundancy: text,
-  erasure,
-  'data-shards': data,
-  'parity-shards': parity
-}: Flags): AddParams['redundancy'] {
-  const level = parseRedundancy(text)
-  if (erasure) return chooseRedundancy(level, { data, parity })
-  const { standard } = REDUNDANCY_CODES
-  if (data === standard.data && parity === standard.parity) return level
-  throw new ExitError('error : --data-shards and --parity-shards need --erasure')
+function readRedundancy(values: Flags, given: ReadonlySet<string>): AddParams['redundancy'] {
+  const level = parseRedundancy(values.redundancy)
+  if (!given.has('data-shards') && !given.has('parity-shards')) return level
+  return chooseRedundancy(level, { data: values['data-shards'], parity: values['parity-shards'] })
 }
 
 /** Waits for the number of replicas in the pin, which has the defaults of the cluster. */

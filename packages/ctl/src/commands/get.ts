@@ -10,7 +10,6 @@ import type { Archive } from '../get/archive.ts'
 import { locate, pathArg } from '../get/locate.ts'
 import { MIN_RESUMABLE } from '../get/resume.ts'
 import { mtimeOf, prepareTarget, resumeFile, saveFile, saveLink, unpackDirectory } from '../get/unpack.ts'
-import { keyFileFlag } from '../arguments/flags.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { TransferLine } from '../transfer-line.ts'
 import type { WriteOptions } from '../write-file.ts'
@@ -23,8 +22,7 @@ const PRIVATE_FILE = 0o600
 const flags = {
   output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
   tar: bool({ summary: 'write a TAR archive. Implies --no-decrypt' }),
-  'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' }),
-  'key-file': keyFileFlag
+  'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' })
 }
 
 type Flags = FlagValues<typeof flags>
@@ -96,7 +94,7 @@ download.
         const { EncryptedPath } = await import('../encryption/index.ts')
         const opened = await EncryptedPath.open(client, this.context, {
           ...location,
-          keyFile: flags['key-file'],
+          keyFile: this.context.globals['key-file'],
           signal
         })
         return await this.#unpack(name, opened.archive(track), { ...flags, 'no-decrypt': true })
@@ -139,7 +137,9 @@ download.
       if (!isEncrypted(content) || flags['no-decrypt'])
         return this.#write(output, name, content, { mode, mtime: mtimeOf(header) })
       const { decrypt, requireKeyFile } = await import('../encryption/index.ts')
-      const plaintext = await peek(decrypt(content, await requireKeyFile(this.context, flags['key-file'], name)))
+      const plaintext = await peek(
+        decrypt(content, await requireKeyFile(this.context, this.context.globals['key-file'], name))
+      )
       return this.#write(output, name, plaintext, { mode: PRIVATE_FILE })
     }
     if (type !== 'directory' && type !== 'symlink')

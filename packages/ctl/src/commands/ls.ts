@@ -1,6 +1,5 @@
 import { cidToText, FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { keyFileFlag } from '../arguments/flags.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
 import { locate, pathArg } from '../get/locate.ts'
@@ -29,18 +28,20 @@ a single file. It decrypts the names in an encrypted directory with your key.
 To include CIDs, use "--enc wide". To list pins, use "pin ls".
 `
   static override usage = '<CID>[/path]'
-  static override flags = { 'key-file': keyFileFlag }
   static override args = { path: pathArg }
 
   async run(): Promise<number> {
-    const { args, flags } = this.input(LsCommand)
+    const { args } = this.input(LsCommand)
     if (args.path === undefined) throw new ExitError('error : specify a CID or path')
     const path = readContentPath(args.path)
     return this.ask(async (client, output) => {
       const location = await locate(client, path, { decrypts: true })
       if (location.isEncrypted) {
         const { EncryptedPath } = await import('../encryption/index.ts')
-        const opened = await EncryptedPath.open(client, this.context, { ...location, keyFile: flags['key-file'] })
+        const opened = await EncryptedPath.open(client, this.context, {
+          ...location,
+          keyFile: this.context.globals['key-file']
+        })
         for (const entry of opened.list()) output.print(filePrinter, entry)
       } else if (location.info.type === 'directory')
         await output.printEach(filePrinter, client.contentDetails(location.path))

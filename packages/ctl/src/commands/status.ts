@@ -7,12 +7,13 @@ import type { Printer } from '../output/printer.ts'
 import { countsPrinter, missingPeers, statusPrinter } from '../output/status.ts'
 import { namesFor } from '../peer-names.ts'
 import { readCid } from '../arguments/parse.ts'
-import { countStatuses, refuseSelection, selectItems, statusListing } from '../arguments/selection.ts'
+import { countStatuses, refuseSelection, selectStatuses } from '../arguments/selection.ts'
 
 const flags = {
   local: localFlag,
   filter: string({ summary: 'statuses to list, separated by commas', choices: STATUS_FILTER_WORDS }),
-  ...selectionFlags,
+  name: selectionFlags.name,
+  count: selectionFlags.count,
   watch: bool({ summary: 'show the operations in progress, then print each status change' }),
   why: bool({ summary: 'explain the status and allocation of one CID' })
 }
@@ -26,8 +27,7 @@ CIDs to check specific pins, or omit them to check all pins. With
 
 To count the pins on the contacted peer by status, use --count.
 
-If you pass CIDs, you cannot also use search options such as --name and
---limit.
+To search by other criteria, pass the CIDs from "pin ls".
 
 Use --filter to list only the pins and peers that have one of these statuses:
 
@@ -69,13 +69,10 @@ ${[...STATUS_FILTER_WORDS]
           first === undefined ? watchAll(client, filter, { local, onMissed }) : watchItems(client, cids, { local })
         await output.printLive(await printer(first === undefined), infos)
       } else if (flags.count) {
-        output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags))
+        output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags.name))
       } else if (first === undefined) {
         const filter = this.#readFilter(flags.filter)
-        await output.printEach(
-          await printer(filter !== 0),
-          selectItems(client, flags, statusListing(client, filter, { local }))
-        )
+        await output.printEach(await printer(filter !== 0), selectStatuses(client, filter, { local, name: flags.name }))
       } else if (why) {
         const { explainPrinter } = await import('../output/explain.ts')
         output.print(explainPrinter, await client.explain(first))

@@ -1,5 +1,5 @@
 import { escapeControls, Id, KnownPeerInfo, plainReason, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { JsonObject, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { idDetails } from './id.ts'
 import type { Columns, Printer, RichCell } from './printer.ts'
 import { humanSize, humanTime } from './text/humanize.ts'
@@ -30,14 +30,7 @@ const COLUMNS: Columns = {
 
 /** Prints a peer as a row. */
 export const memberPrinter: Printer<Member> = {
-  json: (member) => ({
-    id: member.peer,
-    peername: member.name,
-    state: stateOf(member).text,
-    free_space: member.free ?? null,
-    membership: member.known === undefined ? null : KnownPeerInfo.toJSON(member.known),
-    identity: member.id === undefined ? null : Id.toJSON(member.id)
-  }),
+  json: memberJson,
   view: (member) => {
     const { peer, name, id, known } = member
     const ipfsError = id?.ipfs.error && `IPFS: ${plainReason(id.ipfs.error)}`
@@ -56,15 +49,22 @@ export const memberPrinter: Printer<Member> = {
   }
 }
 
-/** Prints all details of a peer. */
-export const memberDetailsPrinter: Printer<Member> = {
-  ...memberPrinter,
+/** Prints all details of a peer. Trust and tags are unknown if the contacted peer runs the Go release. */
+export const memberDetailsPrinter: Printer<Member & Partial<Pick<PeerOverview, 'trust' | 'tags'>>> = {
+  json: (member) => ({ ...memberJson(member), trust: member.trust ?? null, tags: member.tags ?? null }),
   view: (member) => [
     {
       details: [
         [['Name:'], member.name],
         [['ID:'], member.peer],
         [['State:'], [stateOf(member).text, lastSeenOf(member.known)].filter(Boolean).join(', ')],
+        [['Trust:'], member.trust ?? 'unknown'],
+        [
+          ['Tags:'],
+          Object.entries(member.tags ?? {})
+            .map((tag) => tag.join('='))
+            .join(' ')
+        ],
         [['Scheduling:'], schedulingOf(member.known)],
         [['Allocated pins:'], String(member.known?.pins ?? '')],
         [['Free space:'], freeOf(member)],
@@ -83,6 +83,17 @@ export const downPeerPrinter: Printer<KnownPeerInfo> = {
     return `${id} | ${escapeControls(peername)} | ${state}\n`
   },
   json: KnownPeerInfo.toJSON
+}
+
+function memberJson(member: Member): JsonObject {
+  return {
+    id: member.peer,
+    peername: member.name,
+    state: stateOf(member).text,
+    free_space: member.free ?? null,
+    membership: member.known === undefined ? null : KnownPeerInfo.toJSON(member.known),
+    identity: member.id === undefined ? null : Id.toJSON(member.id)
+  }
 }
 
 function stateOf({ id, known }: Member): RichCell {

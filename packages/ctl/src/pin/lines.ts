@@ -13,15 +13,9 @@ export interface Line {
   readonly text: string
 }
 
-/**
- * Items from the arguments or a file; `-` is standard input.
- *
- * @throws ExitError if there are both
- */
-export function linesOf(argv: readonly string[], file: string, io: Io): AsyncIterable<Line> | readonly Line[] {
-  if (file !== '' && argv.length > 0) throw new ExitError('error : specify the CIDs either as arguments or with --file')
-  if (file !== '') return readLines(openInput(file, io))
-  return argv.length === 1 && argv[0] === '-' ? readLines(openInput('-', io)) : argv.map((text) => ({ text }))
+/** Items from the arguments, or from standard input for `-`. */
+export function linesOf(argv: readonly string[], { stdin }: Io): AsyncIterable<Line> | readonly Line[] {
+  return argv.length === 1 && argv[0] === '-' ? readLines(stdin) : argv.map((text) => ({ text }))
 }
 
 /** Opens a file, or standard input for `-`. */

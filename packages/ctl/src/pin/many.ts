@@ -158,12 +158,11 @@ async function changeOne(client: ClusterClient, { path, ...change }: Change, lin
     if (change.op === 'rm')
       return { line, pin: await client.unpinPath(target, { force: change.force, dryRun: change.dryRun }) }
     if (change.op === 'set') throw new TypeError('only a batch can change pins')
-    const { cid: _cid, op: _op, keep = false, ...rest } = change
+    const { cid: _cid, op: _op, ...rest } = change
     // Only `pin set` removes metadata, with null values.
     const options = rest as Partial<PinOptions>
-    if (keep && path === undefined) throw new TypeError('the Go release cannot change pins')
     const replaced = await pinAt(client, target, options)
-    return { line, pin: await client.pinPath(target, options, { keep }), replaced }
+    return { line, pin: await client.pinPath(target, options), replaced }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     return { line, error: { code: error.status, message: error.message } }

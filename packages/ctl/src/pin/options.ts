@@ -1,5 +1,12 @@
-import type { PinOptions } from '@ipfs-cluster/api'
+import { parsePinMode } from '@ipfs-cluster/api'
+import type { PeerId, PinChanges, PinOptions } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
 import { readExpiry, readMetadata } from '../arguments/parse.ts'
+import { findPeers } from '../arguments/peer-argument.ts'
+import { withPolicy } from '../arguments/policy.ts'
+
+export const MODE_SUMMARY = 'pin mode: recursive (the entire DAG) or direct (only the root block)'
 
 /** Values of the flags for pin options. */
 export interface PinFlagValues {
@@ -24,7 +31,28 @@ export function givenOptions(values: PinFlagValues, given: ReadonlySet<string>):
   }
 }
 
-/** True if a command has several items: as arguments, in a file, or on standard input. */
-export function areMany(argv: readonly string[], file: string): boolean {
-  return file !== '' || argv.length > 1 || argv[0] === '-'
+/** Adds `--policy`, `--mode` and `--allocations` to the other options of a pin. */
+export async function withPlacement<T extends PinChanges>(
+  client: ClusterClient,
+  options: T,
+  flags: Readonly<Record<'policy' | 'mode' | 'allocations', string>>,
+  given: ReadonlySet<string>
+): Promise<T> {
+  return {
+    ...(await withPolicy(client, options, flags, given)),
+    ...(given.has('mode') && { mode: parsePinMode(flags.mode) }),
+    ...(given.has('allocations') && { userAllocations: await readAllocations(client, flags.allocations) })
+  }
+}
+
+async function readAllocations(client: ClusterClient, text: string): Promise<PeerId[] | null> {
+  if (text === '') return null
+  const { peers, problems } = await findPeers(client, text.split(','))
+  if (problems.length === 0) return [...peers]
+  throw new ExitError('error decoding allocations: some peer IDs could not be decoded', 1, { hints: problems })
+}
+
+/** True if a command has several items: as arguments, or on standard input. */
+export function areMany(argv: readonly string[]): boolean {
+  return argv.length > 1 || argv[0] === '-'
 }

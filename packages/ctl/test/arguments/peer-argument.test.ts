@@ -76,14 +76,15 @@ describe('commands with a peer as argument', () => {
     expect(peer.requests).toEqual(['GET /peers/known', 'GET /peers', `DELETE /peers/${A}`])
   })
 
-  it.each([['drain', '--cancel'], ['maintenance', '--cancel'], ['uncordon']])(
-    '%s accepts an abbreviated ID',
-    async (...words) => {
-      await using peer = await cannedPeer(answers(true))
-      expect(await run(['--host', peer.host, 'peers', ...words, '12D3KooWHV'])).toMatchObject({ status: 0 })
-      expect(peer.requests).toEqual(['GET /peers/known', `DELETE /peers/${B}/scheduling`])
-    }
-  )
+  it.each([
+    ['drain', '--cancel'],
+    ['maintenance', '--cancel'],
+    ['cordon', '--cancel']
+  ])('%s accepts an abbreviated ID', async (...words) => {
+    await using peer = await cannedPeer(answers(true))
+    expect(await run(['--host', peer.host, 'peers', ...words, '12D3KooWHV'])).toMatchObject({ status: 0 })
+    expect(peer.requests).toEqual(['GET /peers/known', `DELETE /peers/${B}/scheduling`])
+  })
 
   it('send no request for a complete ID', async () => {
     await using peer = await cannedPeer(answers(true))

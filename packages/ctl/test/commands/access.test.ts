@@ -30,7 +30,7 @@ it('adds, changes and removes a user', async () => {
   await outputOf('user set alice --max-pins 5')
   expect(rowsOf(await outputOf('user ls'))).toContain('alice | user | 0 B of 1.0 GB | 0 of 5 | 0 of 100 | 0 | -')
   await outputOf('user rm alice')
-  expect(await ctl('user ls alice')).toMatchObject({ status: 2, stderr: expect.stringContaining('user ls') })
+  expect(await ctl('user show alice')).toMatchObject({ status: 2, stderr: expect.stringContaining('user ls') })
 })
 
 it('warns of a quota for a role that has none', async () => {
@@ -50,13 +50,13 @@ it('creates a token, and revokes it without sending its secret', async () => {
   const { stderr } = await ctl(`--debug token rm ${token}`)
   expect(stderr).toContain(`/tokens/${token.split('_')[1]}\n`)
   expect(await outputOf(`token ls --user ${name}`)).toMatch(/add-only +revoked/)
-  expect(await ctl('whoami', token)).toMatchObject({ status: 2, stdout: expect.stringContaining('was revoked') })
+  expect(await ctl('whoami', token)).toMatchObject({ status: 2, stderr: expect.stringContaining('was revoked') })
 })
 
 it('revokes all tokens of a user', async () => {
   const { name, token } = await served.user()
   expect(await ctl(`token rm --all-of ${name}`)).toMatchObject({ status: 0 })
-  expect((await ctl('whoami', token)).stdout).toContain('was revoked')
+  expect((await ctl('whoami', token)).stderr).toContain('was revoked')
 })
 
 it.each(['text', 'table'])('runs the pin commands as a user without a refusal, with --enc %s', async (encoding) => {
@@ -67,14 +67,15 @@ it.each(['text', 'table'])('runs the pin commands as a user without a refusal, w
   const other = await outputOf(`add --cid-version 1 --local --quieter ${file}`, token)
   for (const line of [
     `pin add --wait --name mine ${cid}`,
-    `pin add --keep ${cid} ${other}`,
+    `pin set --name mine ${cid} ${other}`,
     `pin set --metadata a=b ${cid}`,
     `pin update --wait ${cid} ${other}`,
     'pin ls --newest --name mine',
     'status',
     'status --local',
     `recover ${cid}`,
-    `user requests --cid ${other}`,
+    `user ls --cid ${other}`,
+    `user show ${name}`,
     `pin rm --wait ${other}`
   ]) {
     expect(await outputOf(`--enc ${encoding} ${line}`, token)).toMatch(new RegExp(`${cid}|${other}`))

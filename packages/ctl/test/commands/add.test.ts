@@ -110,7 +110,7 @@ describe('add', () => {
     await using peer = await cannedPeer((request) =>
       request.startsWith('POST') ? { stream: outputs } : { document: { version: '1.1.6+ts.1' } }
     )
-    const words = ['--erasure', '--parity-shards', '3', '--shard-size', '1000000']
+    const words = ['--parity-shards', '3', '--shard-size', '1000000']
     const { status, stdout, stderr } = await run(['--host', peer.host, 'add', ...words, file])
     expect({ status, stdout }).toEqual({ status: 0, stdout: `added ${LAST.cid} \n` })
     expect(stderr.split(redundancy)).toHaveLength(2)
@@ -118,8 +118,7 @@ describe('add', () => {
   })
 
   it.each([
-    [['--data-shards', '6'], 'need --erasure'],
-    [['--redundancy', 'strong', '--erasure'], 'redundancy strong uses 6 data and 3 parity shards, not 4 and 2']
+    [['--redundancy', 'strong', '--data-shards', '4'], 'redundancy strong uses 6 data and 3 parity shards, not 4 and 2']
   ])('rejects %j', async (flags, reason) => {
     const { status, stderr } = await run(['add', ...flags, file])
     expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(reason) })

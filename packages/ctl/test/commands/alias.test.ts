@@ -47,7 +47,7 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
   await outputOf('alias rollback --wait www')
   expect(await read('www')).toBe('two')
   expect(await outputOf('alias show www')).toMatch(/\n4-\w+ +current .* second.*\n3-\w+ +previous/)
-  expect(await ctl('alias rollback --to 1 www')).toEqual(failure(2, 'no replicated version "1"'))
+  expect(await ctl('alias rollback www 1')).toEqual(failure(2, 'no replicated version "1"'))
   await outputOf('alias rm www')
   expect(await ctl('get -o - @www')).toEqual(failure(2, 'does not exist'))
 })
@@ -59,7 +59,7 @@ it('keeps the current version while a new one is unavailable, and cancels that b
   )
   expect(await read('stuck')).toBe('a')
   expect(await outputOf('alias show stuck')).toContain('too few replicas')
-  await outputOf('alias rollback --wait --to 1 stuck')
+  await outputOf('alias rollback --wait stuck 1')
   await outputOf(`alias set --if ${A} stuck ${B}`)
 })
 
@@ -71,7 +71,7 @@ it('unpins the current version only for a takedown, and then serves nothing unti
   expect((await ctl('get -o - @news')).status).toBe(2)
   await outputOf('alias rollback --wait news')
   expect(await read('news')).toBe('a')
-  expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, '410'))
+  expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, 'on a denylist'))
 })
 
 it('rejects invalid replication factors for pinned content too, because later versions inherit them', async () => {
@@ -121,8 +121,8 @@ it.each([
   [`alias set _cluster:bad ${A}`, 2, 'invalid alias name'],
   [`alias set nobody:bad ${A}`, 2, 'nobody'],
   [`alias set --keep 0 bad ${A}`, 2, 'cannot keep 0 versions'],
-  [`alias set --follow 10m bad ${A}`, 2, 'cannot follow a CID'],
-  ['alias set --follow 0s bad /ipns/a.example', 2, 'Use an interval'],
+  [`alias set --follow-every 10m bad ${A}`, 2, 'cannot follow a CID'],
+  ['alias set --follow-every 0s bad /ipns/a.example', 2, 'Use an interval'],
   ['alias set --rmin 2 --rmax 2 bad bafkqaale', 2, 'not enough peers'],
   ['add --keep 2 FILE', 1, '--keep needs --alias'],
   ['add --alias bad --keep 0 FILE', 2, 'cannot keep 0 versions'],

@@ -34,16 +34,24 @@ critical  replicas  1 pin is unavailable (since 2026-12-20T10:00:00Z)
                     Fix: start node5 again
 warning   storage   the IPFS storage of node2 is nearly full
                     Fix: free space
-ok        clock     the clocks of the peers agree
 `)
     expect(status).toBe(2)
+  })
+
+  it('lists passing checks only on request, and never those of disabled features', async () => {
+    await using peer = await peerWith([fine, { name: 'bucket', state: 'ok', text: 'fine', disabled: true }])
+    const print = async (...flags: string[]): Promise<string> =>
+      (await run(['--host', peer.host, 'health', 'checks', ...flags])).stdout
+    expect(await print('--skip', 'bucket')).toBe('OK: 1 check passed\n')
+    expect(await print('--enc', 'json')).toBe('')
+    expect(await print('--all')).toMatch(/\nSTATE .*\nok +clock +the clocks of the peers agree\n$/)
   })
 
   it.each([
     [[fine], [], 0, 'OK: 1 check passed'],
     [[unknown, fine], [], 3, 'UNKNOWN: no result for 1 of 2 checks'],
     [[disk, unknown, fine], [], 1, 'WARNING: the IPFS'],
-    [[down, disk, fine], ['--ignore', 'replicas,storage'], 0, 'OK: 1 check passed'],
+    [[down, disk, fine], ['--skip', 'replicas,storage'], 0, 'OK: 1 check passed'],
     [[{ ...fine, state: 'new' }], [], 3, 'UNKNOWN: no result for 1 of 1']
   ])('exits with the Nagios status of the worst of %j %j', async (checks, flags, expected, summary) => {
     await using peer = await peerWith(checks)
@@ -59,7 +67,7 @@ ok        clock     the clocks of the peers agree
 
   it('refuses to ignore an unknown check', async () => {
     await using peer = await peerWith([disk, fine])
-    const { status, stderr } = await run(['--host', peer.host, 'health', 'checks', '--ignore', 'storge'])
+    const { status, stderr } = await run(['--host', peer.host, 'health', 'checks', '--skip', 'storge'])
     expect({ status, stderr }).toMatchObject({
       status: 3,
       stderr: expect.stringContaining('"storge". Valid checks: storage, clock')

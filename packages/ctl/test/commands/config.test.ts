@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
-import { run } from '../run.ts'
+import { objectsOf, run } from '../run.ts'
 
 describe('defaults of the global options', () => {
   let HOME: string
@@ -21,13 +21,12 @@ describe('defaults of the global options', () => {
     await config('set', 'enc', 'json')
     expect((await run(['version'], { HOME })).stdout).toBe('{\n    "version": "mine"\n}\n')
     expect((await run(['--enc', 'text', '--host', other.host, 'version'], { HOME })).stdout).toBe('other\n')
-    expect(JSON.parse((await config('ls')).stdout)).toEqual({ host: peer.host, encoding: 'json' })
-    await config('unset', 'enc')
+    expect(objectsOf((await config('ls')).stdout)).toEqual([
+      { option: 'host', value: peer.host },
+      { option: 'encoding', value: 'json' }
+    ])
+    await config('rm', 'enc')
     expect((await run(['version'], { HOME })).stdout).toBe('mine\n')
-    expect(await config('get', 'encoding')).toMatchObject({
-      status: 1,
-      stderr: 'error : no default is saved for encoding\n'
-    })
   })
 
   it('are empty without a file, and in an empty file', async () => {
@@ -44,7 +43,6 @@ describe('defaults of the global options', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600)
     expect((await config('ls')).stdout).toBe('OPTION      VALUE\nbasic-auth  <hidden>\n')
     expect((await config('ls', '--secrets')).stdout).toBe('OPTION      VALUE\nbasic-auth  me:pass word\n')
-    expect((await config('get', 'basic-auth')).stdout).toBe('me:pass word\n')
   })
 
   it.each([
@@ -67,7 +65,7 @@ describe('defaults of the global options', () => {
     expect(await config('set', 'timeout', '5')).toEqual({ status: 1, stdout: '', stderr })
     rmSync(join(HOME, '.config'))
     mkdirSync(file, { recursive: true })
-    for (const words of [['set', 'timeout', '5'], ['unset', 'timeout'], ['get', 'timeout'], ['ls']]) {
+    for (const words of [['set', 'timeout', '5'], ['rm', 'timeout'], ['ls']]) {
       expect(await config(...words)).toEqual({
         status: 1,
         stdout: '',

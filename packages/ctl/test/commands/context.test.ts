@@ -23,7 +23,7 @@ beforeEach(async () => {
   HOME = mkdtempSync(join(tmpdir(), 'ctl-home-'))
   prod = await echo('prod')
   other = await echo('other')
-  await ctl(`context set prod --host http://127.0.0.1:${prod.port} --token saved`)
+  await ctl(`context add prod --host http://127.0.0.1:${prod.port} --token saved`)
 })
 afterEach(async () => {
   await Promise.all([prod, other].map((peer) => peer[Symbol.asyncDispose]()))

@@ -62,7 +62,7 @@ it('ec show shows each shard, the tolerated losses and the next step', async () 
     { ...shard, index: 6, kind: 'index', state: 'healthy', holders: [{ ...holder, damaged: 2 }] }
   ]
   const document = { ...item, tolerated_peers: 1, tolerated_domains: 0, shards }
-  const { status, stdout } = await ask({ [`GET /erasure/${CID}`]: { document } }, 'status', CID)
+  const { status, stdout } = await ask({ [`GET /erasure/${CID}`]: { document } }, 'show', CID)
   expect(status).toBe(2)
   expect(stdout).toBe(`CID:           ${CID}
 Name:          film

@@ -90,8 +90,8 @@ describe('add --encrypt', () => {
   })
 
   it.each([
-    [['--to', 'bob'], 'need --encrypt'],
-    [['--key-file', 'key.txt'], 'need --encrypt'],
+    [['--to', 'bob'], 'needs --encrypt'],
+    [['--key-file', 'key.txt'], 'needs --encrypt'],
     [['--encrypt', '--nocopy'], 'cannot be combined'],
     [['--encrypt', '--format', 'car'], 'cannot be combined'],
     [['--encrypt', '--to', ''], '--to is empty'],
@@ -205,7 +205,7 @@ describe('get of encrypted content', () => {
 
   it('does not report a failed download as corruption', async () => {
     const outcome = await get(await encrypted(new Uint8Array(3 << 20)), undefined, 'a block is missing')
-    expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('a block is missing'), files: [] })
+    expect(outcome).toMatchObject({ status: 2, stderr: expect.stringContaining('a block is missing'), files: [] })
   })
 
   describe('with a hostile manifest', () => {

@@ -161,7 +161,7 @@ describe('get', () => {
       })
     )
     const outcome = await run(['--host', peer.host, 'get', CID, '-o', join(directory, 'f')])
-    expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('nobody has it') })
+    expect(outcome).toMatchObject({ status: 2, stderr: expect.stringContaining('nobody has it') })
     expect(readdirSync(directory)).toEqual([])
   })
 
@@ -180,10 +180,10 @@ describe('get', () => {
   it('writes a file to standard output, a directory only as an archive', async () => {
     expect(await get([{ name: 'f', content: 'abc' }], ['-o', '-'])).toMatchObject({ status: 0, stdout: 'abc' })
     const refused = await get([directoryEntry('d')], ['-o', '-'])
-    expect(refused).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('--archive') })
-    const archived = await get([directoryEntry('d')], ['-a', '-o', '-'])
+    expect(refused).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('--tar') })
+    const archived = await get([directoryEntry('d')], ['--tar', '-o', '-'])
     expect(archived).toMatchObject({ status: 0, stdout: expect.stringContaining('ustar') })
-    await get([directoryEntry('d')], ['-a', '-o', directory])
+    await get([directoryEntry('d')], ['--tar', '-o', directory])
     expect(readdirSync(directory)).toEqual([`${CID}.tar`])
   })
 
@@ -194,7 +194,7 @@ describe('get', () => {
     }))
     const target = join(directory, 'f')
     const outcome = await run(['--host', peer.host, 'get', CID, '-o', target])
-    expect(outcome).toMatchObject({ status: 2, stdout: expect.stringContaining('Code: 504') })
+    expect(outcome).toMatchObject({ status: 2, stdout: '', stderr: expect.stringMatching(/^error : /) })
     expect(outcome.stderr).toContain('ipfs-cluster-ctl status')
     expect(readdirSync(directory)).toEqual([])
     for (const words of [['notacid'], ['/ipns/'], [], [CID, CID]]) {

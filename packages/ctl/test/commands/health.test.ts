@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
-import { rowsOf, run } from '../run.ts'
+import { objectsOf, rowsOf, run } from '../run.ts'
 
 it('health ready has the exit status and the reason', async () => {
   const message = 'not ready: waiting for the IPFS node'
@@ -56,7 +56,7 @@ it('health workers prints an escaped table or JSON, and explains that a Go peer 
     String.raw`placement | idle | 4 | 1 | 9 | 2 | years ago | last error (years ago): a\u001b[2J\nb`,
     'expiry | paused | 0 | 0 | 0 | 0 | never | paused: syncing'
   ])
-  expect(JSON.parse((await run(['--enc', 'json', ...ask])).stdout)).toEqual(workers)
+  expect(objectsOf((await run(['--enc', 'json', ...ask])).stdout)).toEqual(workers)
   version = '1.1.6'
   expect(await run(ask)).toMatchObject({ status: 1, stderr: expect.stringContaining('runs the Go release') })
 })

@@ -89,7 +89,7 @@ describe('peers drain', () => {
     expect((await run([...words, PEER])).stdout).toContain('\n-  peer4 does not trust peer2\n')
   })
 
-  it('is stopped by --stop', async () => {
+  it('is stopped by --cancel', async () => {
     await using peer = await cannedPeer(() => (_, response) => response.writeHead(204).end())
     expect(await run(['--host', peer.host, 'peers', 'drain', '--cancel', PEER])).toMatchObject({
       status: 0,
@@ -101,8 +101,8 @@ describe('peers drain', () => {
   it('explains that a peer of the Go release cannot do it', async () => {
     await using peer = await cannedPeer(() => ({ status: 404, document: { code: 404, message: 'not found' } }))
     const { status, stdout, stderr } = await run(['--host', peer.host, 'peers', 'drain', PEER])
-    expect({ status, stdout }).toEqual({ status: 2, stdout: 'An error occurred:\n  Code: 404\n  Message: not found\n' })
-    expect(stderr).toMatch(/^hint: The peer may run the Go release/)
+    expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
+    expect(stderr).toMatch(/^error : not found\nhint: The peer may run the Go release/)
   })
 
   it.each([[['drain']], [['drain', 'x']], [['drain', PEER, OTHER]], [['drain', '--cancel', '--wait', PEER]]])(
@@ -239,6 +239,7 @@ describe('peers ls', () => {
   }
   const answer = (request: string): CannedResponse => {
     if (request === 'GET /peers') return { stream: [id] }
+    if (request === 'GET /overview') return { document: { peers: [{ id: OTHER, trust: 'trusted', tags: { a: 'b' } }] } }
     return {
       document: request === 'GET /peers/known' ? known : [{ name: 'freespace', peer: OTHER, weight: 9_900_000_000 }]
     }
@@ -279,13 +280,15 @@ describe('peers ls', () => {
     expect((await show('node1')).stdout).toBe(`Name:            node1
 ID:              ${OTHER}
 State:           up
+Trust:           trusted
+Tags:            a=b
 Allocated pins:  63
 Free space:      9.9 GB
 Version:         1.1.6
 Other peers:     0
 Addresses:       /ip4/1.2.3.4/tcp/9
 `)
-    expect((await show('node2')).stdout).toMatch(/^State: +down, last seen .*\nScheduling: +drained$/m)
+    expect((await show('node2')).stdout).toMatch(/^State: +down, last seen .*\nTrust: +unknown\nScheduling: +drained$/m)
     expect(JSON.parse((await show('node2', '--enc', 'json')).stdout)).toMatchObject({ id: PEER, state: 'down' })
     for (const unknown of ['node3', CID]) expect(await show(unknown)).toMatchObject({ status: 1, stdout: '' })
   })
@@ -333,9 +336,9 @@ describe('rebalance', () => {
   }
 
   it.each([
-    [[], 'GET /rebalance'],
-    [['--apply'], 'POST /rebalance'],
-    [['--stop'], 'DELETE /rebalance']
+    [['--status'], 'GET /rebalance'],
+    [[], 'POST /rebalance'],
+    [['--cancel'], 'DELETE /rebalance']
   ])('%j prints the progress', async (words, request) => {
     await using peer = await cannedPeer(() => ({ document: progress }))
     const { status, stdout } = await run(['--host', peer.host, 'rebalance', ...words])
@@ -359,7 +362,7 @@ describe('rebalance', () => {
       'CID | FROM | TO',
       `${CID} | node2 | node1`
     ])
-    expect(await run(['rebalance', '--dry-run', '--apply'])).toMatchObject({ status: 1, stdout: '' })
+    expect(await run(['rebalance', '--dry-run', '--cancel'])).toMatchObject({ status: 1, stdout: '' })
   })
 
   it('reports that there is nothing to do', async () => {

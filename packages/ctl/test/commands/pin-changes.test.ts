@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, describe, expect, it } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedResponse, CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
@@ -12,8 +9,6 @@ const [A, B, C] = [
   'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 ] as const
 const NOT_PINNED = { code: 404, message: 'pin is not part of the pinset' }
-const directory = mkdtempSync(join(tmpdir(), 'ctl-changes-'))
-afterAll(() => rmSync(directory, { recursive: true }))
 
 /** Starts a peer on which B is not pinned. */
 async function peerOf(
@@ -60,17 +55,10 @@ describe('pin rm', () => {
     expect(sentTo(peer, '/pins/batch')).toEqual([A, B, C].map((cid) => ({ op: 'rm', cid })))
   })
 
-  it.each([
-    ['--file', 'cids'],
-    ['--file', '-'],
-    ['-', undefined]
-  ])('reads the CIDs from %s %s', async (word, file) => {
+  it('reads the CIDs from standard input', async () => {
     await using peer = await peerOf()
     const text = `# old\n${A}\n${B}\n${C}\n`
-    const path = join(directory, 'cids')
-    writeFileSync(path, text)
-    const words = [word, ...(file === undefined ? [] : [file === '-' ? file : path])]
-    const outcome = await run(['--host', peer.host, 'pin', 'rm', ...words], {}, { stdin: text })
+    const outcome = await run(['--host', peer.host, 'pin', 'rm', '-'], {}, { stdin: text })
     expect(outcome).toMatchObject({ status: 2, stderr: `error : line 3: ${B}: pin is not part of the pinset\n` })
     expect(cidsOf(outcome.stdout)).toEqual([A, C])
   })
@@ -84,7 +72,6 @@ describe('pin rm', () => {
   })
 
   it('rejects options that it would ignore', async () => {
-    expect(await run(['pin', 'rm', A, '--file', 'cids'])).toMatchObject({ status: 1, stdout: '' })
     expect(await run(['pin', 'rm', '--wait', A, B])).toMatchObject({ status: 1, stdout: '' })
   })
 })
@@ -118,26 +105,34 @@ describe('pin set', () => {
     )
   })
 
+  it('changes the mode', async () => {
+    await using peer = await peerOf()
+    await run(['--host', peer.host, 'pin', 'set', '--mode', 'direct', A, B])
+    expect(sentTo(peer, '/pins/batch')).toEqual([A, B].map((cid) => ({ cid, op: 'set', mode: 'direct' })))
+  })
+
   it('reports that a peer of the Go release cannot do it', async () => {
     await using peer = await peerOf('1.1.6')
     for (const words of [
       ['pin', 'set', '--name', 'x', A],
-      ['pin', 'add', '--keep', A],
-      ['pin', 'add', '--keep', A, B]
+      ['pin', 'set', '--name', 'x', A, B]
     ]) {
       const { status, stdout, stderr } = await run(['--host', peer.host, ...words])
       expect({ status, stdout }).toEqual({ status: 1, stdout: '' })
-      expect(stderr).toMatch(/^error : this peer runs the Go release, which cannot (change|keep) /)
+      expect(stderr).toMatch(/^error : this peer runs the Go release, which cannot change /)
     }
     expect(new Set(peer.requests)).toEqual(new Set(['GET /version']))
   })
 
-  it.each([[[A]], [['--name', 'x']], [['--name', 'x', '--all', A]], [['--name', 'x', '--all', '--file', 'cids']]])(
-    'rejects %j',
-    async (words) => {
-      expect(await run(['pin', 'set', ...words])).toMatchObject({ status: 1, stdout: '' })
-    }
-  )
+  it.each([
+    [[A]],
+    [['--name', 'x']],
+    [['--name', 'x', '--all', A]],
+    [['--name', 'x', '--all', '-']],
+    [['--mode', 'deep', A]]
+  ])('rejects %j', async (words) => {
+    expect(await run(['pin', 'set', ...words])).toMatchObject({ status: 1, stdout: '' })
+  })
 })
 
 describe('pin add', () => {
@@ -152,7 +147,7 @@ describe('pin add', () => {
     expect(status).toBe(0)
     expect(stderr).toBe(
       `replaced: ${A} had the name "film", the metadata "app=films", the expiry 2099-01-01T00:00:00Z\n` +
-        'hint: To keep the existing options of a pin, use "pin set" or "pin add --keep".\n'
+        'hint: To keep the existing options of a pin, use "pin set".\n'
     )
   })
 
@@ -164,13 +159,5 @@ describe('pin add', () => {
     const { status, stderr } = await run(['--host', peer.host, 'pin', 'add', A, C])
     expect(status).toBe(0)
     expect(stderr).toMatch(/^(replaced: .*\n){2}hint: .*\n$/)
-  })
-
-  it('keeps the other options with --keep', async () => {
-    await using peer = await peerOf()
-    await run(['--host', peer.host, 'pin', 'add', '--ns', '--keep', '--rmax', '3', A])
-    expect(peer.requests).toEqual(['GET /version', `POST /pins/ipfs/${A}?keep=true&replication-max=3`])
-    await run(['--host', peer.host, 'pin', 'add', '--keep', '--rmax', '3', A, B])
-    expect(sentTo(peer, '/pins/batch')).toEqual([A, B].map((cid) => ({ cid, keep: true, replication_factor_max: 3 })))
   })
 })

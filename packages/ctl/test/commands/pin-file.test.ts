@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, describe, expect, it } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
@@ -11,8 +8,6 @@ const [A, B, C] = [
   'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd',
   'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 ] as const
-const directory = mkdtempSync(join(tmpdir(), 'ctl-pins-'))
-afterAll(() => rmSync(directory, { recursive: true }))
 
 /** Starts a peer that rejects the second pin of a batch. */
 async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
@@ -30,12 +25,11 @@ async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {
   })
 }
 
-describe('pin add --file', () => {
-  it('sends the CIDs of a file in one request, and reports failures by line', async () => {
+describe('pin add -', () => {
+  it('sends the CIDs of standard input in one request, and reports failures by line', async () => {
     await using peer = await batchPeer()
-    const path = join(directory, 'cids')
-    writeFileSync(path, `# mine\n${A}\r\n\nnot a cid\n  ${B}\n${C}`)
-    const outcome = await run(['--host', peer.host, 'pin', 'add', '--file', path, '--name', 'n', '-r', '2'])
+    const stdin = `# mine\n${A}\r\n\nnot a cid\n  ${B}\n${C}`
+    const outcome = await run(['--host', peer.host, 'pin', 'add', '-', '--name', 'n', '-r', '2'], {}, { stdin })
     expect(outcome.status).toBe(2)
     expect(outcome.stdout.split('\n').map((line) => line.slice(0, A.length))).toEqual([A, C.slice(0, A.length), ''])
     expect(outcome.stderr).toMatch(/^error : line 4: not a cid: .*\nerror : line 5: Qm.*: disk full\n$/)
@@ -43,15 +37,6 @@ describe('pin add --file', () => {
     expect(sent.map((line) => JSON.parse(line))).toEqual(
       [A, B, C].map((cid) => expect.objectContaining({ cid, name: 'n', replication_factor_max: 2 }))
     )
-  })
-
-  it.each([
-    ['-', []],
-    ['--file', ['-']]
-  ])('reads standard input for %s', async (word, more) => {
-    await using peer = await batchPeer()
-    const outcome = await run(['--host', peer.host, 'pin', 'add', word, ...more], {}, { stdin: `${A}\n${B}\n${C}\n` })
-    expect(outcome).toMatchObject({ status: 2, stderr: `error : line 2: ${B}: disk full\n` })
   })
 
   it('sends single requests to a peer of the Go release', async () => {
@@ -63,11 +48,7 @@ describe('pin add --file', () => {
     expect(peer.requests.filter((request) => request.startsWith('POST /pins/ipfs/'))).toHaveLength(40)
   })
 
-  it('rejects --wait and missing files', async () => {
+  it('rejects --wait', async () => {
     expect(await run(['pin', 'add', '--wait', '-'])).toMatchObject({ status: 1, stdout: '' })
-    await using peer = await batchPeer()
-    const outcome = await run(['--host', peer.host, 'pin', 'add', '--file', '/no/such/file'])
-    expect(outcome).toMatchObject({ status: 1 })
-    expect(outcome.stderr + outcome.stdout).toContain('open /no/such/file: no such file or directory')
   })
 })

@@ -36,9 +36,9 @@ it('does not pin with an unknown policy', async () => {
 })
 
 it('reads a policy from flags and from its own JSON, and prints removed settings', async () => {
-  await outputOf('policy set cold --redundancy strong')
+  await outputOf('policy add cold --redundancy strong')
   await outputOf(
-    'policy set all --rmin 2 --rmax 3 --require a=1,2 --require a=3 --forbid b=4 --spread c=2 --after 90d=cold --allow-untrusted --changes-per-hour 5'
+    'policy add all --rmin 2 --rmax 3 --require a=1,2 --require a=3 --forbid b=4 --spread c=2 --after 90d=cold --allow-untrusted --changes-per-hour 5'
   )
   const json = await outputOf('--enc json policy show all')
   expect(JSON.parse(json)).toEqual({
@@ -55,25 +55,42 @@ it('reads a policy from flags and from its own JSON, and prints removed settings
   await writeFile(file, json)
   expect(await outputOf(`policy set all --file ${file}`)).toContain('left unchanged')
   expect((await ctl(`policy set cold --file ${file}`)).stderr).toContain('defines the policy "all"')
-  expect(rowsOf(await outputOf('policy set all --rmin 1'))).toContain('After | not set (was: 90d=cold)')
-  await outputOf('policy default all')
-  expect(await outputOf('policy ls')).toMatch(/all \(default\) +1 replica /)
-  expect(await outputOf('policy default --unset')).toContain('no default policy')
-  await outputOf('policy rm all')
+  expect(rowsOf(await outputOf('policy set all --after='))).toContain('After | not set (was: 90d=cold)')
+})
+
+it('changes only the given settings of an existing policy, and never overwrites one', async () => {
+  const shown = async (): Promise<unknown> => JSON.parse(await outputOf('--enc json policy show part'))
+  expect(await ctl('policy set part -r 2')).toMatchObject({ status: 2, stderr: expect.stringContaining('policy add') })
+  await outputOf('policy add part --rmin 2 --rmax 3 --require a=1 --forbid b=2')
+  expect(await ctl('policy add part -r 1')).toMatchObject({ status: 2, stderr: expect.stringContaining('exists') })
+  await outputOf('policy set part --rmin 1 --forbid=')
+  expect(await shown()).toEqual({ name: 'part', replicas: { min: 1, max: 3 }, require: { a: ['1'] } })
+  await outputOf('policy set part --redundancy max')
+  expect(await shown()).toEqual({ name: 'part', redundancy: 'max', require: { a: ['1'] } })
+})
+
+it('makes a policy the default, except in a dry run', async () => {
+  await outputOf('policy add usual -r 1 --default')
+  await outputOf('policy add other -r 1')
+  expect(rowsOf(await outputOf('policy set other --default --dry-run'))).toContain('Default | yes (was: not set)')
+  await outputOf('policy set other --no-default')
+  expect(await outputOf('policy ls')).toMatch(/usual \(default\) +1 replica /)
+  await outputOf('policy set usual --no-default')
+  await outputOf('policy rm usual')
 })
 
 it('selects and removes the policy of pins', async () => {
-  for (const name of ['first', 'second']) await outputOf(`policy set ${name} --rmin 1`)
+  for (const name of ['first', 'second']) await outputOf(`policy add ${name} --rmin 1`)
   await outputOf('pin add --policy first --metadata a=b bafkqaalb bafkqaalc')
   expect(await metadataOf('bafkqaalc')).toEqual({ a: 'b', policy: 'first' })
   await outputOf('pin set --policy second --wait bafkqaalb')
   expect(await metadataOf('bafkqaalb')).toEqual({ a: 'b', policy: 'second' })
-  await outputOf('pin set --no-policy bafkqaalb bafkqaalc')
+  await outputOf('pin set --policy= bafkqaalb bafkqaalc')
   expect(await metadataOf('bafkqaalb')).toEqual({ a: 'b' })
 })
 
 it('names the setting that no peer satisfies', async () => {
-  await outputOf('policy set moon --rmin 1')
+  await outputOf('policy add moon --rmin 1')
   await outputOf('pin add --policy moon --wait bafkqaald')
   const problem = 'require.region=moon excludes 1 of 1 peers'
   const change = 'policy set moon --rmin 1 --require region=moon'
@@ -85,23 +102,22 @@ it('names the setting that no peer satisfies', async () => {
 })
 
 it('sets and clears the policies of a user', async () => {
-  await outputOf('policy set team --rmin 1')
+  await outputOf('policy add team --rmin 1')
   expect(await outputOf('--enc wide user add dave --policy team --allow-policies team')).toMatch(/team +team/)
   expect(await outputOf('--enc json user set dave --policy= --allow-policies=')).not.toContain('team')
 })
 
 it.each([
-  ['policy set p --require a=b', 'either --rmin or --redundancy'],
-  ['policy set p --rmin 1 --forbid a=1,b=2', 'for --forbid'],
-  ['policy set p --rmin 1 --forbid a=1 b=2', 'b=2'],
-  ['policy set p --rmin 1 --spread site', 'such as site=2'],
-  ['policy set p --rmin 1 --after soon=p', 'after.age'],
-  ['policy set p --rmin 1 --file f', 'cannot be combined'],
+  ['policy add p --require a=b', 'either --replication or --redundancy'],
+  ['policy add p --rmin 1 --forbid a=1,b=2', 'for --forbid'],
+  ['policy add p --rmin 1 --forbid a=1 b=2', 'b=2'],
+  ['policy add p --rmin 1 --spread site', 'such as site=2'],
+  ['policy add p --rmin 1 --after soon=p', 'after.age'],
+  ['policy add p --rmin 1 --file f', 'cannot be combined'],
   ['policy rm ..', 'invalid policy name'],
   ['pin add --policy= bafkqaala', 'specify the name'],
   ['pin add --policy p --allocations peer0 bafkqaala', 'with --allocations'],
   ['pin set --policy p --rmin 1 bafkqaala', 'with --replication-min'],
-  ['pin set --policy p --no-policy bafkqaala', 'either --policy or --no-policy'],
   ['add --policy p --redundancy max file', 'with --redundancy']
 ])('rejects %s', async (line, message) => {
   expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })

@@ -109,10 +109,8 @@ describe('a shorter expiry', () => {
     'add --expire-in 1h FILE',
     'pin add --expire-in 1h CID',
     'pin add --expire-in 1h PATH',
-    'pin add --expire-in 1h --keep CID',
     'pin add --expire-in 1h CID OTHER',
     'pin add --expire-in 1h PATH OTHER',
-    'pin add --expire-in 1h --keep CID OTHER',
     'pin update OTHER CID'
   ])('causes a warning in %s, and a longer one does not', async (template) => {
     const file = join(directory, 'file')

@@ -22,11 +22,8 @@ async function peerOf(version = VERSION): Promise<CannedPeer> {
   })
 }
 
-describe.each([
-  ['pin ls', '/allocations?', 'filter=all'],
-  ['status', '/pins?', 'filter=']
-])('%s', (command, path, filter) => {
-  const words = command.split(' ')
+describe('pin ls', () => {
+  const words = ['pin', 'ls']
 
   it('selects by name and metadata, newest first', async () => {
     await using peer = await peerOf()
@@ -34,7 +31,7 @@ describe.each([
     const { status, stdout } = await run(['--host', peer.host, ...words, ...flags])
     expect({ status, items: stdout.split(CID).length - 1 }).toEqual({ status: 0, items: 5 })
     const [, request = ''] = peer.requests
-    expect(request.startsWith(`GET ${path}${filter}`)).toBe(true)
+    expect(request.startsWith('GET /allocations?filter=all')).toBe(true)
     expect(request).toMatch(/&limit=5&.*match=ipartial&meta-app=a\+b&name=film&order=newest$/)
   })
 
@@ -66,6 +63,14 @@ describe.each([
     expect(await run(['--host', peer.host, ...words, '--limit', '-1'])).toMatchObject({ status: 1 })
     expect(await run(['--host', peer.host, ...words, '--replicas', 'few'])).toMatchObject({ status: 1 })
   })
+})
+
+it('status selects by name', async () => {
+  await using peer = await peerOf()
+  const { stdout } = await run(['--host', peer.host, 'status', '--name', 'film'])
+  expect(stdout.split(CID).length - 1).toBe(1500)
+  expect(peer.requests[1]).toMatch(/^GET \/pins\?.*&name=film$/)
+  expect(await run(['--host', peer.host, 'status', CID, '--name', 'film'])).toMatchObject({ status: 1, stdout: '' })
 })
 
 describe('--count', () => {

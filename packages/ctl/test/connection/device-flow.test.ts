@@ -18,7 +18,7 @@ async function logIn(expiresIn: number, ...attempts: CannedResponse[]): ReturnTy
 const failure = (code: number, message: string): CannedResponse => ({ status: code, document: { code, message } })
 
 it('polls until the person confirms, and escapes the text of the provider', async () => {
-  const { status, stdout, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
+  const { status, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
   expect([status, stdout]).toEqual([0, 'ict_a\n'])
   expect(stderr).toContain('ABCD')
   expect(stderr).not.toContain('\u001b')
@@ -30,7 +30,7 @@ it('does not fail on a request to slow down, and ends when the code expires', as
 })
 
 it('prints a refusal without the advice to pass credentials', async () => {
-  const { status, stdout, stderr } = await logIn(60, failure(401, 'unauthorized: the provider refused the login'))
-  expect([status, stdout]).toEqual([2, expect.stringContaining('the provider refused')])
+  const { status, stderr } = await logIn(60, failure(401, 'unauthorized: the provider refused the login'))
+  expect([status, stderr]).toEqual([2, expect.stringContaining('the provider refused')])
   expect(stderr).not.toContain('hint')
 })

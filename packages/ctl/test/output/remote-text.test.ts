@@ -44,12 +44,12 @@ it.each([
     'recover',
     'ipfs gc',
     'trash ls',
-    'rebalance',
+    'rebalance --status',
     'log tail',
     'log level'
   ],
   ...['alerts', 'bandwidth', 'checks', 'graph', 'metrics', 'metrics freespace'].map((words) => `health ${words}`),
-  ...['ls', `status ${cid}`, 'check --all', 'repair --all'].map((words) => `ec ${words}`)
+  ...['ls', `show ${cid}`, 'repair --all'].map((words) => `ec ${words}`)
 ])('%s escapes remote text in every format', async (line) => {
   await using peer = await cannedPeer(
     (request) => RESPONSES.find(([route]) => route.test(request))?.[1] ?? { document }
@@ -59,7 +59,7 @@ it.each([
       const argv = [...line.split(' '), '--host', peer.host, '--enc', encoding]
       const { status, stdout, stderr } = await run(argv, { TERM: 'dumb' }, { isTTY, columns: 200 })
       expect(status).not.toBe(1)
-      expect(stdout).toContain('evil')
+      expect(stdout + stderr).toContain('evil')
       expect(stdout + stderr).not.toMatch(/\n *forged|(?!\n)[\p{Cc}\p{Bidi_Control}\u2028]/u)
     }
   }

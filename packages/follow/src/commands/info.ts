@@ -1,9 +1,9 @@
 import { redactUrl, stringify } from '@ipfs-cluster/api'
 import { messageOf, plainLine, toError } from '@ipfs-cluster/runtime'
-import { bool } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { encodingFlag, isJson } from '../encoding.ts'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { FollowCommand } from '../command.ts'
 import { isIpfsOnline } from '../ipfs/wait.ts'
@@ -29,9 +29,7 @@ interface Info {
 export class Information extends FollowCommand {
   static override summary = 'displays information for this peer'
   static override usage = ''
-  static override flags = {
-    json: bool({ summary: 'print the information as JSON, including the list of trusted peers' })
-  }
+  static override flags = { enc: encodingFlag }
   static override description = `
 Prints the follower's directory and configuration URL, and checks that the
 URL is reachable. Also reports whether the peer and its IPFS node are
@@ -39,7 +37,7 @@ running, and how much of the pinset is pinned.
 `
 
   async run(): Promise<void> {
-    const { flags } = this.input(Information)
+    const asJson = isJson(this.input(Information).flags.enc)
     await this.requireInitialized()
     const { config, isAvailable, source } = await this.reading(() => this.#configure())
     const client = followerClient(this.directory, this.context.env)
@@ -52,7 +50,7 @@ running, and how much of the pinset is pinned.
       isIpfsOnline(config.ipfsConnector.ipfshttp.nodeMultiaddress, API_TIMEOUT)
     ])
     const info: Info = { config, source, isAvailable, peerOnline, ipfsOnline, progress }
-    await (flags.json ? this.#printJson(info) : this.#print(info))
+    await (asJson ? this.#printJson(info) : this.#print(info))
   }
 
   async #configure(): Promise<Pick<Info, 'config' | 'isAvailable' | 'source'>> {

@@ -18,7 +18,7 @@ export class Leave extends FollowCommand {
   static override usage = ''
   static override flags = {
     unpin: bool({ summary: "also unpin the cluster's content from the IPFS node" }),
-    yes: bool({ char: 'y', summary: 'confirm the deletion' })
+    force: bool({ summary: 'confirm the deletion' })
   }
   static override description = `
 Deletes the follower's directory, including its identity, its copy of the
@@ -38,10 +38,9 @@ storage budget removes only the pins that it has created under that budget.
     const { flags } = this.input(Leave)
     await this.requireInitialized()
     const { path } = this.directory
-    if (!flags.yes) {
+    if (!flags.force) {
       throw new ExitError(
-        `confirmation required: this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` +
-          'leave --yes"'
+        `error : this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` + 'leave --force"'
       )
     }
     using stop = new StopSignals(this.context.stderr)
@@ -91,7 +90,7 @@ async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator
 
 function notCopied(location: string): ExitError {
   return new ExitError(
-    `${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` +
+    `error : ${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` +
       '"run" to migrate it, or omit --unpin\nunpinning; nothing was deleted'
   )
 }

@@ -1,7 +1,8 @@
 import { ClusterError, stringify } from '@ipfs-cluster/api'
-import { bool, ExitError, writeOut } from '@ipfs-cluster/cli-kit'
+import { ExitError, writeOut } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import { loadIdentity } from '@ipfs-cluster/config'
+import { encodingFlag, isJson } from '../encoding.ts'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { doing, FollowCommand } from '../command.ts'
 import { PROGRAM } from '../globals.ts'
@@ -15,7 +16,7 @@ import { lockedPinsetError } from '../pinset/locked.ts'
 export class List extends FollowCommand {
   static override summary = "list items in the peers' pinset"
   static override usage = ''
-  static override flags = { json: bool({ summary: 'print one JSON object per pin' }) }
+  static override flags = { enc: encodingFlag }
   static override description = `
 Lists the cluster's pinset. If the peer is running, the list shows the status
 of each pin on this peer, such as "pinning". If the peer is stopped, the
@@ -23,9 +24,9 @@ command reads the pinset from disk and shows every status as "offline".
 `
 
   async run(): Promise<void> {
-    const { flags } = this.input(List)
+    const asJson = isJson(this.input(List).flags.enc)
     await this.requireInitialized()
-    const print = flags.json ? printJson : formatItem
+    const print = asJson ? printJson : formatItem
     const show = (item: Item): Promise<void> => writeOut(this.context.stdout, `${print(item)}\n`)
     const failure = await this.#listRunning(show)
     if (failure !== undefined) await doing('error obtaining the pinset', () => this.#listStored(show, failure))

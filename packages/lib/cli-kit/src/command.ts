@@ -1,7 +1,7 @@
 import { Command } from '@oclif/core/command'
 import type { Config } from '@oclif/core/config'
 import type { LoadOptions } from '@oclif/core/interfaces'
-import { ExitError } from './errors.ts'
+import { UsageError } from './errors.ts'
 import type { ArgMap, FlagMap } from './flags.ts'
 import { ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
@@ -62,7 +62,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   /** Runs the command. Resolves with the exit status; undefined means 0. */
   abstract override run(): Promise<number | void>
 
-  /** @throws UsageError, HelpRequest; ExitError for a surplus argument */
+  /** @throws UsageError, HelpRequest */
   protected override async init(): Promise<void> {
     await super.init()
     const declared = this.constructor as typeof GoCommand
@@ -71,10 +71,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     const surplus = this.#input.argv[Object.keys(declared.args).length]
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
     if (surplus === undefined || !declared.strict || !this.isAddition) return
-    // Not a UsageError, for which two of the programs exit with status 0.
-    throw new ExitError(`error : unexpected argument ${JSON.stringify(surplus)}`, 1, {
-      hints: ['Run the command with --help to see its usage.']
-    })
+    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */

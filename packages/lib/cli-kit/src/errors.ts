@@ -15,6 +15,21 @@ export class UsageError extends Error {
   }
 }
 
+/** A flag that the command does not have. */
+export class UnknownFlagError extends UsageError {
+  override name = 'UnknownFlagError'
+  /** Name without dashes. */
+  readonly flag: string
+  /** True if the Go release would take the flag for an argument, and so has no output for this error. */
+  readonly followsArgument: boolean
+
+  constructor(flag: string, followsArgument = false) {
+    super(`flag provided but not defined: -${flag}`)
+    this.flag = flag
+    this.followsArgument = followsArgument
+  }
+}
+
 /** Thrown for `--help`, so that the command does not run. */
 export class HelpRequest extends Error {
   override name = 'HelpRequest'

@@ -108,6 +108,11 @@ export function duration({
   return valueFlag(options, { initial: parseDuration(shown), shown, read: reading(parseDuration) })
 }
 
+/** Gives flags a section of their own in the help, after the common flags. */
+export function helpGroup<F extends FlagMap>(title: string, flags: F): F {
+  return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup: title }])) as F
+}
+
 /** A positional argument. Never read from standard input. */
 export function arg(options: { description?: string; required?: boolean; choices?: Choices } = {}): GoArg {
   return { ...options, name: '', input: [], ignoreStdin: true, parse: async (input) => input }

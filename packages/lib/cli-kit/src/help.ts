@@ -4,7 +4,11 @@ import { flagNames } from './parse.ts'
 import { isGroup } from './program.ts'
 import type { CommandClass, CommandNode, Program } from './program.ts'
 
-const WIDTH = 120
+/** Columns of the help without its indentation, so that it fits a terminal with 80. */
+const WIDTH = 77
+
+/** A longer label gets a line of its own. */
+const MAX_LABEL = 27
 
 /** Usage after the name of a program or group. */
 const GROUP_USAGE = 'command [command options] [arguments...]'
@@ -44,11 +48,11 @@ export async function helpText<G extends FlagMap>(
 function programHelp<G extends FlagMap>(program: Program<G>, commands: readonly Row[]): string {
   const { bin, version, summary, description, globals, usage = GROUP_USAGE } = program
   return sections([
-    ['NAME', [`${bin} - ${summary}`]],
+    ['NAME', wrap(`${bin} - ${summary}`, WIDTH)],
     ['USAGE', [`${bin} [global options] ${usage}`]],
     ['VERSION', [version]],
-    ['DESCRIPTION', description.trim().split('\n')],
-    ['COMMANDS', table([...commands, HELP_COMMAND])],
+    ['DESCRIPTION', reflow(description)],
+    ['COMMANDS', commandList(commands, program.sections)],
     ['GLOBAL OPTIONS', table([...flagRows(globals), HELP_LINE, VERSION_LINE])]
   ])
 }
@@ -59,8 +63,8 @@ function programHelp<G extends FlagMap>(program: Program<G>, commands: readonly 
  */
 export function groupHelp(path: string, summary: string, commands: readonly Row[]): string {
   return sections([
-    ['NAME', [`${path} - ${summary}`]],
-    ['USAGE', [`${path} ${GROUP_USAGE}`]],
+    ['NAME', wrap(`${path} - ${summary}`, WIDTH)],
+    ['USAGE', wrap(`${path} ${GROUP_USAGE}`, WIDTH)],
     ['COMMANDS', table([...commands, HELP_COMMAND])],
     ['OPTIONS', table([HELP_LINE])]
   ])
@@ -68,11 +72,15 @@ export function groupHelp(path: string, summary: string, commands: readonly Row[
 
 /** @param path - program and command, separated by spaces */
 export function commandHelp(path: string, command: DescribedCommand): string {
+  const groups = Map.groupBy(Object.entries(command.flags), ([, { helpGroup = '' }]) => helpGroup)
+  const rowsOf = (group: string): Row[] => flagRows(Object.fromEntries(groups.get(group) ?? []))
+  const others = [...groups.keys()].filter((group) => group !== '')
   return sections([
-    ['NAME', [`${path} - ${command.summary}`]],
-    ['USAGE', [commandUsage(path, command)]],
-    ['DESCRIPTION', command.description?.trim().split('\n') ?? []],
-    ['OPTIONS', table([...flagRows(command.flags), HELP_LINE])]
+    ['NAME', wrap(`${path} - ${command.summary}`, WIDTH)],
+    ['USAGE', wrap(commandUsage(path, command), WIDTH)],
+    ['DESCRIPTION', reflow(command.description ?? '')],
+    ['OPTIONS', table([...rowsOf(''), HELP_LINE])],
+    ...others.map((group) => [`${group.toUpperCase()} OPTIONS`, table(rowsOf(group))] as const)
   ])
 }
 
@@ -116,12 +124,45 @@ function flagText(flag: DescribedFlag): string {
   return `${flag.summary ?? ''}${initial}${env}`.trim()
 }
 
+function commandList(commands: readonly Row[], sections: Program['sections']): string[] {
+  if (sections === undefined) return table([...commands, HELP_COMMAND])
+  const left = labelWidth(commands)
+  const rowsOf = (names: readonly string[]): Row[] =>
+    names.flatMap((name) => commands.filter(([each]) => each === name))
+  const lists = Object.entries(sections).flatMap(([title, names]) => [`${title}:`, ...table(rowsOf(names), left), ''])
+  return [...lists, ...table([HELP_COMMAND], left)]
+}
+
+function labelWidth(rows: readonly Row[]): number {
+  return Math.max(...rows.map(([{ length }]) => (length > MAX_LABEL ? 0 : length)), HELP_LINE[0].length) + 2
+}
+
 /** Formats two columns, and wraps the second one. */
-function table(rows: readonly Row[]): string[] {
-  const left = Math.max(...rows.map(([label]) => label.length)) + 2
+function table(rows: readonly Row[], left = labelWidth(rows)): string[] {
   return rows.flatMap(([label, text]) => {
-    const [first = '', ...rest] = wrap(text, Math.max(20, WIDTH - 3 - left))
-    return [(label.padEnd(left) + first).trimEnd(), ...rest.map((line) => ' '.repeat(left) + line)]
+    const lines = wrap(text, WIDTH - left).map((line) => ' '.repeat(left) + line)
+    if (label.length > MAX_LABEL) return [label, ...lines]
+    return lines.with(0, (label + (lines[0] ?? '').slice(label.length)).trimEnd())
+  })
+}
+
+/** Wraps the paragraphs and list items of a description. Other indented paragraphs are examples, which stay as they are. */
+function reflow(description: string): string[] {
+  if (description === '') return []
+  const paragraphs = description.trim().split(/\n{2,}/)
+  const itemLines = (item: string): string[] =>
+    wrap(item.trim(), WIDTH - 4).map((line, i) => (i === 0 ? '  - ' : '    ') + line)
+  return paragraphs.flatMap((paragraph, i) => {
+    const gap = i === 0 ? [] : ['']
+    if (paragraph.startsWith('  - '))
+      return [
+        ...gap,
+        ...paragraph
+          .split(/^ {2}- /m)
+          .slice(1)
+          .flatMap(itemLines)
+      ]
+    return [...gap, ...(paragraph.startsWith(' ') ? paragraph.split('\n') : wrap(paragraph, WIDTH))]
   })
 }
 

@@ -12,14 +12,14 @@
  *   description: 'Says hello to a name.',
  *   globals: { debug: bool({ char: 'd', summary: 'log more' }) },
  *   commands: [{ name: 'hello', load: async () => (await import('./hello.ts')).Hello }],
- *   exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
+ *   exits: { noCommand: 0, unknownCommand: 'message' }
  * }
  * process.exitCode = await runProgram(program, process.argv.slice(2), processIo())
  */
 export { GoCommand } from './command.ts'
 export { completionScript, SHELLS } from './completion.ts'
 export { ExitError, FlagValueError, HelpRequest, UsageError } from './errors.ts'
-export { arg, bool, duration, int, string, strings, uint } from './flags.ts'
+export { arg, bool, duration, helpGroup, int, string, strings, uint } from './flags.ts'
 export { exitProcess, processIo, writeOut } from './io.ts'
 export { LiveLine } from './live-line.ts'
 export { manPage } from './man.ts'

@@ -1,34 +1,64 @@
 import { editDistance } from '@ipfs-cluster/api/edit-distance'
-import { walk } from './program.ts'
+import { flagNames } from './parse.ts'
+import { isGroup, walk } from './program.ts'
 import type { FlagMap } from './flags.ts'
 import type { CommandNode } from './program.ts'
 
 /** Most suggestions in a hint. */
 const MAX_SUGGESTIONS = 3
 
+/** Most flags that a hint lists. */
+const MAX_LISTED_FLAGS = 8
+
 /**
- * Finds commands that are similar to an unknown word, such as `pin ls` for `list`. Allows one typing error per three
- * letters.
+ * Suggests commands that are similar to an unknown word, such as `pin ls` for `list`. If a group has none, lists its
+ * commands.
  *
  * @param group - ID of the group that contains the commands; absent at the top level
  */
-export function nearestCommands<G extends FlagMap>(
+export async function commandHint<G extends FlagMap>(
   word: string,
   commands: readonly CommandNode<G>[],
   group?: string
-): string[] {
-  const limit = Math.max(1, word.length / 3)
-  const near = [...walk(commands, group)]
-    .map(([id, { name }]) => ({ id, distance: distanceOf(word.toLowerCase(), name) }))
-    .filter(({ distance }) => distance <= limit)
-  const least = Math.min(...near.map(({ distance }) => distance))
-  return near.flatMap(({ id, distance }) => (distance === least ? [id] : [])).slice(0, MAX_SUGGESTIONS)
+): Promise<string | undefined> {
+  const visible: [id: string, name: string][] = []
+  for (const [id, node] of walk(commands, group)) {
+    if (isGroup(node) || !(await node.load()).hidden) visible.push([id, node.name])
+  }
+  const listed = commands.map(({ name }) => name).join(', ')
+  return suggestion(word, visible) ?? (group && `the commands of '${group}' are: ${listed}`)
 }
 
-/** Typing errors between two words; 1 for swapped letters and for abbreviations, such as `ls` for `list`. */
+/** Suggests flags that are similar to an unknown one. If there are none, lists those of a command that has only a few. */
+export function flagHint(word: string, own: FlagMap, globals: FlagMap): string | undefined {
+  const visible = (flags: FlagMap) => Object.entries(flags).filter(([, { hidden }]) => hidden !== true)
+  const names = [...visible(own), ...visible(globals)].flatMap(([key, flag]) => flagNames(key, flag))
+  // One wrong letter is equally near to all other letters.
+  const candidates = [...new Set([...names, 'help'])].filter((name) => name.length > 1)
+  const near = suggestion(word, word.length > 1 ? candidates.map((name) => [`--${name}`, name]) : [])
+  const listed = visible(own).map(([key]) => `--${key}`)
+  if (near !== undefined || listed.length === 0 || listed.length > MAX_LISTED_FLAGS) return near
+  return `the flags of this command are: ${listed.join(', ')}`
+}
+
+/** Allows one typing error per three letters. */
+function suggestion(word: string, candidates: readonly (readonly [shown: string, name: string])[]): string | undefined {
+  const limit = Math.max(1, word.length / 3)
+  const near = candidates
+    .map(([shown, name]) => ({ shown, distance: distanceOf(word.toLowerCase(), name) }))
+    .filter(({ distance }) => distance <= limit)
+  const least = Math.min(...near.map(({ distance }) => distance))
+  const nearest = near.flatMap(({ shown, distance }) => (distance === least ? [`'${shown}'`] : []))
+  return nearest.length === 0 ? undefined : `did you mean ${nearest.slice(0, MAX_SUGGESTIONS).join(' or ')}?`
+}
+
+/** Typing errors between two words. Swapped letters and abbreviations, such as `ls` for `list`, count as one. */
 function distanceOf(a: string, b: string): number {
   if (a === b) return 0
-  return isShortFor(a, b) || isShortFor(b, a) || sorted(a) === sorted(b) ? 1 : editDistance(a, b)
+  const distance = sorted(a) === sorted(b) ? 1 : editDistance(a, b)
+  // A word with one error is a better match than one that it happens to abbreviate.
+  if (distance === 1) return 0.5
+  return isShortFor(a, b) || isShortFor(b, a) ? 1 : distance
 }
 
 function isShortFor(short: string, long: string): boolean {

@@ -1,5 +1,5 @@
 import { goQuote } from '@ipfs-cluster/api/go-values'
-import { ExitError, FlagValueError, HelpRequest, UsageError } from './errors.ts'
+import { ExitError, FlagValueError, HelpRequest, UnknownFlagError, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import type { ArgMap, ArgValues, FlagMap, FlagValues, GoFlag } from './flags.ts'
 
@@ -55,7 +55,7 @@ interface Named {
  * command without an option that the user relies on.
  *
  * @throws UsageError with Go's message for the first error in the line
- * @throws ExitError for an unknown flag after an argument
+ * @throws ExitError for a flag with a typographic dash
  * @throws HelpRequest for `--help` and `-h`
  */
 export function normalizeGo(
@@ -82,12 +82,7 @@ export function normalizeGo(
       positional.push(word)
       continue
     }
-    if (positional.length > 0 && !state.byName.has(flagName(word))) {
-      // Not a UsageError, for which two of the programs exit with status 0.
-      throw new ExitError(`error : flag provided but not defined: -${flagName(word)}`, 1, {
-        hints: ['Run the command with --help to see its flags. Put "--" before an argument that starts with a dash.']
-      })
-    }
+    if (positional.length > 0 && !state.byName.has(flagName(word))) throw new UnknownFlagError(flagName(word), true)
     if (readFlag(state, word, argv[i + 1])) i++
   }
   refuseTwoForms(flags, state.used)
@@ -148,7 +143,7 @@ function readFlag(state: State, word: string, next: string | undefined): boolean
   const name = flagName(word)
   if (name === '' || name.startsWith('-') || name.startsWith('=')) throw new UsageError(`bad flag syntax: ${word}`)
   const named = state.byName.get(name)
-  if (named === undefined) throw new UsageError(`flag provided but not defined: -${name}`)
+  if (named === undefined) throw new UnknownFlagError(name)
   state.used.add(name)
   const equals = word.indexOf('=')
   if (equals !== -1) {

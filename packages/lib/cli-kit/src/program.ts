@@ -36,7 +36,10 @@ interface Named {
   readonly name: string
   /** Names of earlier releases, which work but are not shown in the help. */
   readonly hiddenAliases?: readonly string[]
-  /** True if the Go release does not have this command. Such a command rejects surplus arguments. */
+  /**
+   * True if the Go release does not have this command. Such a command rejects surplus arguments, and reports
+   * an invalid command line like any other error.
+   */
   readonly isAddition?: boolean
 }
 
@@ -72,9 +75,9 @@ export interface Program<G extends FlagMap = FlagMap> {
   /** Options of all commands. Their long names work in any position. */
   readonly globals: G
   readonly commands: readonly CommandNode<G>[]
+  /** Names of the visible commands by task, as the help lists them. @default one list in the order of `commands` */
+  readonly sections?: Readonly<Record<string, readonly string[]>>
   readonly exits: {
-    /** Exit status for an invalid command line. */
-    readonly usage: number
     /** Exit status if no command is given, after printing the help. */
     readonly noCommand: number
     /**

@@ -1,5 +1,5 @@
 import { ClusterError, escapeControls } from '@ipfs-cluster/api'
-import { ExitError, HelpRequest, UsageError } from './errors.ts'
+import { ExitError, HelpRequest, UnknownFlagError, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
@@ -11,6 +11,7 @@ import type { FlagMap } from './flags.ts'
 import type { CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
 
 const UNKNOWN_TOPIC = 3
+const INVALID_USAGE = 1
 const VERSION_FLAG = { version: bool({ char: 'v' }) }
 
 /** A command or group with its ID. */
@@ -90,7 +91,8 @@ class Run<G extends FlagMap> {
     if (place !== undefined) return this.#node(place, rest, context)
     if (isHelp(name)) return this.#topic(rest)
     if (exits.unknownCommand === 'message') return this.#unknownTopic(name)
-    return this.#help(exits.unknownCommand)
+    await this.#help(exits.unknownCommand)
+    return this.#unknownTopic(name, undefined, exits.unknownCommand)
   }
 
   /** Creates the context of a command. Copies getters as such, since they may open a stream on first use. */
@@ -140,14 +142,35 @@ class Run<G extends FlagMap> {
     return child === undefined ? this.#unknownTopic(name, place) : this.#topic(rest, child)
   }
 
-  /** Prints the help for an invalid command line or a request for help; rethrows other errors. */
+  /**
+   * Handles a request for help, or an invalid command line; rethrows other errors. The commands of the Go release print
+   * its message and the help to standard output, but never exit with status 0, as two of its programs do.
+   */
   async #usage(err: unknown, heading: string, place?: Place<G>): Promise<number> {
     if (err instanceof HelpRequest) return this.#help(0, place)
     if (!(err instanceof UsageError)) throw err
+    const isUnknown = err instanceof UnknownFlagError
+    const hints = [(isUnknown ? await this.#flagHint(err.flag, place) : undefined) ?? this.#helpHint(place)]
+    if (isUnknown && err.followsArgument) hints.push('Put "--" before an argument that starts with a dash.')
+    if (place?.node.isAddition === true || (isUnknown && err.followsArgument))
+      throw new ExitError(`error : ${escapeControls(err.message)}`, INVALID_USAGE, { hints })
     const bare = err.twoForms && heading.endsWith('. ')
     const message = escapeControls(err.message)
     this.#io.stdout.write(bare ? `${message}\n` : `${heading}${message}\n\n`)
-    return this.#help(this.#program.exits.usage, place)
+    await this.#help(INVALID_USAGE, place)
+    // The help has pushed the message off the screen.
+    throw new ExitError(`error : ${message}`, INVALID_USAGE, { hints })
+  }
+
+  async #flagHint(flag: string, place: Place<G> | undefined): Promise<string | undefined> {
+    const { flagHint } = await import('./nearest.ts')
+    const { globals } = this.#program
+    if (place === undefined) return flagHint(flag, {}, { ...globals, ...VERSION_FLAG })
+    return flagHint(flag, isGroup(place.node) ? {} : (await place.node.load()).flags, globals)
+  }
+
+  #helpHint(place: Place<G> | undefined): string {
+    return `For the usage, run "${[this.#program.bin, place?.id ?? [], '--help'].flat().join(' ')}".`
   }
 
   /** @param place - command or group; absent for the help of the program */
@@ -157,12 +180,14 @@ class Run<G extends FlagMap> {
     return status
   }
 
-  async #unknownTopic(name: string, place?: Place<G>): Promise<number> {
-    this.#io.stderr.write(`No help topic for '${escapeControls(name)}'\n`)
-    const { nearestCommands } = await import('./nearest.ts')
-    const near = nearestCommands(name, this.#commandsIn(place), place?.id)
-    if (near.length > 0) this.#io.stderr.write(`hint: did you mean ${near.map((each) => `'${each}'`).join(' or ')}?\n`)
-    return UNKNOWN_TOPIC
+  async #unknownTopic(name: string, place?: Place<G>, status = UNKNOWN_TOPIC): Promise<never> {
+    const { commandHint } = await import('./nearest.ts')
+    const hint = (await commandHint(name, this.#commandsIn(place), place?.id)) ?? this.#helpHint(place)
+    const hasGoMessage = place?.node.isAddition !== true && status === UNKNOWN_TOPIC
+    const word = escapeControls(name)
+    throw new ExitError(hasGoMessage ? `No help topic for '${word}'` : `error : unknown command '${word}'`, status, {
+      hints: [hint]
+    })
   }
 
   #commandsIn(place: Place<G> | undefined): readonly CommandNode<G>[] {

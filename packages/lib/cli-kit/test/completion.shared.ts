@@ -34,5 +34,5 @@ export const program: Program = {
     { name: 'group', summary: 'Groups', commands: [{ name: 'inner', load: async () => Show }] },
     { name: '<friend>', summary: 'Of any friend', commands: [{ name: 'greet', load: async () => Show }] }
   ],
-  exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
+  exits: { noCommand: 0, unknownCommand: 'message' }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { GoCommand } from '../src/index.ts'
 import type { CommandNode } from '../src/index.ts'
-import { nearestCommands } from '../src/nearest.ts'
+import { commandHint } from '../src/nearest.ts'
 
 class Nothing extends GoCommand {
   async run(): Promise<void> {}
@@ -14,7 +14,7 @@ const commands: CommandNode[] = [
   { name: 'peers', summary: '', commands: ['ls', 'rm'].map(leaf) }
 ]
 
-describe('nearestCommands', () => {
+describe('commandHint', () => {
   it.each([
     ['stauts', ['status']],
     ['Status', ['status']],
@@ -26,11 +26,12 @@ describe('nearestCommands', () => {
     ['frobnicate', []],
     ['', []],
     ['x', []]
-  ])('%j: %j', (word, expected) => {
-    expect(nearestCommands(word, commands)).toEqual(expected)
+  ])('%j: %j', async (word, expected) => {
+    const hint = (await commandHint(word, commands)) ?? ''
+    expect([...hint.matchAll(/'(.+?)'/g)].map(([, name]) => name)).toEqual(expected)
   })
 
-  it('searches within a group, and returns the full command', () => {
-    expect(nearestCommands('list', [leaf('add'), leaf('ls')], 'pin')).toEqual(['pin ls'])
+  it('searches within a group, and returns the full command', async () => {
+    expect(await commandHint('list', [leaf('add'), leaf('ls')], 'pin')).toBe("did you mean 'pin ls'?")
   })
 })

@@ -79,8 +79,8 @@ describe('the flag grammar of Go', () => {
   })
 
   it.each(['--nope', '-nope', '--nope=1'])('refuses %s after an argument', async (flag) => {
-    const message = 'error : flag provided but not defined: -nope'
-    await expect(parse(['a', flag, 'b'])).rejects.toMatchObject({ exitCode: 1, message })
+    const message = 'flag provided but not defined: -nope'
+    await expect(parse(['a', flag, 'b'])).rejects.toMatchObject({ message, followsArgument: true })
   })
 
   it('does not parse flags after the first argument if they must come first', async () => {

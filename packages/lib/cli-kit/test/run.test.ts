@@ -35,6 +35,8 @@ class Fail extends GoCommand<Globals> {
   }
 }
 
+const UNKNOWN = `No help topic for 'nope'\nhint: For the usage, run "prog --help".\n`
+
 function program(service = false): Program<Globals> {
   return {
     bin: 'prog',
@@ -53,9 +55,7 @@ function program(service = false): Program<Globals> {
       }
     ],
     defaults: ({ env }) => ({ texts: env.USUAL === undefined ? {} : JSON.parse(env.USUAL), source: 'a file' }),
-    exits: service
-      ? { usage: 0, noCommand: 1, unknownCommand: 1 }
-      : { usage: 1, noCommand: 0, unknownCommand: 'message' },
+    exits: service ? { noCommand: 1, unknownCommand: 1 } : { noCommand: 0, unknownCommand: 'message' },
     before: async (context: CommandContext<Globals>) => (context.globals.host === 'stop' ? 9 : undefined)
   }
 }
@@ -140,7 +140,7 @@ describe('runProgram', () => {
     expect(out).toMatch(/USAGE:\n {3}prog (show|group inner) \[command options\] \[word\]\n/)
     expect(out).toContain('--loud, --ld, -w')
     expect(out).not.toContain('secret')
-    expect(Math.max(...out.split('\n').map((line) => line.length))).toBeLessThanOrEqual(120)
+    expect(Math.max(...out.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80)
   })
 
   it.each([[['group']], [['group', '-h']], [['help', 'group']], [['group', 'help']]])(
@@ -159,13 +159,25 @@ describe('runProgram', () => {
     expect((await run(['group', 'iner'])).err).toMatch(/\nhint: did you mean 'group inner'\?\n$/)
   })
 
+  it.each([
+    ['show --lodu', "did you mean '--loud'?"],
+    ['show word --hots x', "did you mean '--host'?"],
+    ['--verison', "did you mean '--version'?"],
+    ['group --debgu inner', "did you mean '--debug'?"],
+    ['show --secert', 'the flags of this command are: --loud'],
+    ['group create', "the commands of 'group' are: inner"],
+    ['fial', 'For the usage, run "prog --help".']
+  ])('gives a hint for %s, without hidden names', async (line, hint) => {
+    expect((await run(line.split(' '))).err).toContain(`\nhint: ${hint}\n`)
+  })
+
   it('supports both ways to treat a missing and an unknown command', async () => {
-    expect(await run(['nope'])).toEqual({ status: 3, out: '', err: "No help topic for 'nope'\n" })
+    expect(await run(['nope'])).toEqual({ status: 3, out: '', err: UNKNOWN })
     expect(await run(['nope'], { service: true })).toMatchObject({ status: 1, out: expect.stringContaining('USAGE') })
     expect(await run(['help', 'nope'], { service: true })).toEqual({
       status: 3,
       out: '',
-      err: "No help topic for 'nope'\n"
+      err: UNKNOWN
     })
     expect(await run(['group', 'nope'], { service: true })).toMatchObject({ status: 3 })
     expect((await run([])).status).toBe(0)
@@ -175,14 +187,13 @@ describe('runProgram', () => {
   it('prints the help for an invalid command line to standard output', async () => {
     expect(await run(['--nope', 'show'])).toMatchObject({
       status: 1,
-      err: '',
       out: expect.stringMatching(/^Incorrect Usage\. flag provided but not defined: -nope\n\nNAME:\n/)
     })
     expect(await run(['show', '--nope'])).toMatchObject({
       status: 1,
       out: expect.stringMatching(/^Incorrect Usage: flag provided but not defined: -nope\n\nNAME:\n {3}prog show - /)
     })
-    expect(await run(['show', '--nope'], { service: true })).toMatchObject({ status: 0 })
+    expect(await run(['show', '--nope'], { service: true })).toMatchObject({ status: 1 })
     expect(await run(['-l', 'a', '--host', 'b', 'show'])).toMatchObject({
       status: 1,
       out: expect.stringMatching(/^Cannot use two forms of the same flag: l host\nNAME:/)

@@ -25,7 +25,7 @@ const program: Program = {
   description: '',
   globals: {},
   commands: [{ name: 'echo', load: async () => Echo }],
-  exits: { usage: 1, noCommand: 0, unknownCommand: 'message' }
+  exits: { noCommand: 0, unknownCommand: 'message' }
 }
 
 async function output(isTTY: boolean, env = {}): Promise<string> {

@@ -25,10 +25,9 @@ The exit status is 1 if a check fails.
     const findings: Finding[] = []
     for await (const finding of runChecks(this.directory, this.context.env)) {
       findings.push(finding)
-      if (flags.enc === 'text') this.context.stdout.write(lineOf(finding))
+      this.context.stdout.write(flags.enc === 'text' ? lineOf(finding) : `${JSON.stringify(finding)}\n`)
     }
-    if (flags.enc === 'json') this.context.stdout.write(`${JSON.stringify(findings, null, 2)}\n`)
-    else this.context.stdout.write(summaryOf(findings))
+    if (flags.enc === 'text') this.context.stdout.write(summaryOf(findings))
     return findings.some(({ level }) => level === 'fail') ? 1 : 0
   }
 }

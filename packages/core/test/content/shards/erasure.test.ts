@@ -17,6 +17,7 @@ let assessments = 0
 const maintained = new Set<PeerId>()
 const replaced: string[] = []
 /** Statuses of shards that are not pinned, by peer and CID. */
+let localOf: (peer: PeerId) => LocalShards
 const statuses = new Map<string, TrackerStatus>()
 
 beforeEach(() => {
@@ -27,7 +28,7 @@ beforeEach(() => {
   replaced.length = 0
   statuses.clear()
   const locals = new Map<PeerId, LocalShards>()
-  const localOf = (peer: PeerId): LocalShards => {
+  localOf = (peer) => {
     const components = cluster.components(peer)
     const local = locals.get(peer) ?? new LocalShards(components, new ShardFinder(components))
     locals.set(peer, local)

@@ -1,6 +1,7 @@
-import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { bool } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
+import { readUser, userArg } from '../../arguments/access.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
 
@@ -18,17 +19,15 @@ recipients uploads all files again, which needs quota for their full size.
 After --cancel, new versions are not encrypted for the user. They can still
 pin and decrypt the earlier versions whose CIDs they have.
 `
-  static override args = { alias: aliasArg }
+  static override args = { alias: aliasArg, user: userArg }
   static override flags = {
-    with: string({ summary: 'name of the other user' }),
     write: bool({ summary: 'also let the user add versions' }),
     cancel: bool({ summary: 'stop sharing the alias with the user' })
   }
 
   async run(): Promise<number> {
     const { args, flags, given } = this.input(AliasShareCommand)
-    const [name, user] = [readAliasName(args.alias), flags.with]
-    if (!/^\w/.test(user)) throw new ExitError('error : specify the other user with --with')
+    const [name, user] = [readAliasName(args.alias), readUser(args.user)]
     refuseTogether(given, 'cancel', ['write'])
     const { confirmRecipient, forgetRecipient } = await import('../../encryption/index.ts')
     return this.ask(async (client, output) => {

@@ -1,4 +1,4 @@
-import { bool, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { writeAtomically } from '../../write-file.ts'
 
@@ -10,15 +10,16 @@ The file does not contain the reasons. Copy it to /etc/ipfs/denylists, then
 restart Kubo. Embedded IPFS nodes need no restart.
 `
   static override flags = {
-    file: string({ char: 'f', summary: 'replace this file atomically instead of writing to standard output' }),
     hashed: bool({ summary: 'write double hashes, which do not reveal the CIDs' })
   }
+  static override args = { file: arg({ description: 'file to replace atomically, instead of standard output' }) }
 
   async run(): Promise<number> {
-    const { file, hashed } = this.input(DenylistExportCommand).flags
+    const { args, flags } = this.input(DenylistExportCommand)
+    const { file = '-' } = args
     return this.ask(async ({ denylist }, output) => {
-      const content = denylist.export({ hashed })
-      await (file === '' ? output.rawStream(content) : writeAtomically(file, content))
+      const content = denylist.export({ hashed: flags.hashed })
+      await (file === '-' ? output.rawStream(content) : writeAtomically(file, content))
     })
   }
 }

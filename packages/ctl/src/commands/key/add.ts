@@ -1,5 +1,4 @@
 import { GoCommand } from '@ipfs-cluster/cli-kit'
-import { keyFileFlag } from '../../arguments/flags.ts'
 import type { Globals } from '../../globals.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
@@ -13,12 +12,10 @@ The default key file is ipfs-cluster-ctl/key.txt in $XDG_CONFIG_HOME or
 ~/.config. It is an age identity file without a passphrase. Back it up,
 because the cluster cannot recover a lost key.
 `
-  static override flags = { 'key-file': keyFileFlag }
 
   async run(): Promise<void> {
-    const { flags } = this.input(KeyAddCommand)
     const { createKeyFile } = await import('../../encryption/index.ts')
-    const { path, publicKeys } = await createKeyFile(this.context, flags['key-file'])
+    const { path, publicKeys } = await createKeyFile(this.context, this.context.globals['key-file'])
     printPublicKeys(this.context, publicKeys)
     this.context.stderr.write(`Saved the private key in ${path}. Back it up: a lost key cannot be recovered.\n`)
   }

@@ -1,5 +1,4 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { keyFileFlag } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { printPublicKeys } from '../../output/keys.ts'
@@ -11,12 +10,10 @@ Stores the public keys of your key file in your user record, and prints them.
 They replace any keys that you published before. Other users can then encrypt
 content for you with "add --encrypt --to USER".
 `
-  static override flags = { 'key-file': keyFileFlag }
 
   async run(): Promise<number> {
-    const { flags } = this.input(KeyPublishCommand)
     const { readKeyFile } = await import('../../encryption/index.ts')
-    const { publicKeys } = await readKeyFile(this.context, flags['key-file'])
+    const { publicKeys } = await readKeyFile(this.context, this.context.globals['key-file'])
     return this.ask(async (client) => {
       await requireExtended(client, 'store public keys')
       const { token } = await client.access.whoami()

@@ -1,5 +1,4 @@
 import { GoCommand } from '@ipfs-cluster/cli-kit'
-import { keyFileFlag } from '../../arguments/flags.ts'
 import type { Globals } from '../../globals.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
@@ -9,12 +8,10 @@ export class KeyShowCommand extends GoCommand<Globals> {
 Prints the public key of each private key in your key file. To encrypt content
 for you, other users pass a public key to "add --encrypt --to".
 `
-  static override flags = { 'key-file': keyFileFlag }
 
   async run(): Promise<void> {
-    const { flags } = this.input(KeyShowCommand)
     const { readKeyFile } = await import('../../encryption/index.ts')
-    const { publicKeys } = await readKeyFile(this.context, flags['key-file'])
+    const { publicKeys } = await readKeyFile(this.context, this.context.globals['key-file'])
     printPublicKeys(this.context, publicKeys)
   }
 }

@@ -1,8 +1,7 @@
-import { parsePinMode } from '@ipfs-cluster/api'
-import type { BatchResult, PeerId, PinOptions } from '@ipfs-cluster/api'
+import type { BatchResult } from '@ipfs-cluster/api'
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
-import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
+import type { BatchChange } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
@@ -15,23 +14,18 @@ import {
   replicationFlags
 } from '../../arguments/flags.ts'
 import { readPath } from '../../arguments/parse.ts'
-import { findPeers } from '../../arguments/peer-argument.ts'
-import { policyFlag, withPolicy } from '../../arguments/policy.ts'
-import { areMany, givenOptions } from '../../pin/options.ts'
+import { policyFlag } from '../../arguments/policy.ts'
+import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
 import { OverwrittenReport, pinAt } from '../../pin/overwritten.ts'
 
 const flags = {
-  ...replicationFlags,
-  allocations: allocationsFlag,
-  policy: policyFlag,
   name: nameFlag,
-  mode: string({
-    default: 'recursive',
-    summary: 'pin mode: recursive (the entire DAG) or direct (only the root block)'
-  }),
+  ...replicationFlags,
+  policy: policyFlag,
   'expire-in': expireInFlag,
   metadata: metadataFlag,
-  file: string({ char: 'f', summary: 'pin the CIDs in this file, one per line (- for standard input)' }),
+  allocations: allocationsFlag,
+  mode: string({ default: 'recursive', summary: MODE_SUMMARY }),
   ...pinResultFlags
 }
 
@@ -53,8 +47,8 @@ including its name, metadata and expiry. To change only the options that you
 specify, use "pin set". The pin keeps its placement policy unless you pass
 --policy.
 
-To pin many CIDs, pass them as arguments, or use --file with one CID per
-line. Use "pin add -" to read CIDs from standard input.
+To pin many CIDs, pass them as arguments, or use "pin add -" to read one CID
+per line from standard input.
 `
   static override usage = '<CID|Path>...'
   static override strict = false
@@ -63,9 +57,9 @@ line. Use "pin add -" to read CIDs from standard input.
 
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinAddCommand)
-    if (areMany(argv, flags.file)) return this.#pinAll(argv, flags, given)
+    if (areMany(argv)) return this.#pinAll(argv, flags, given)
     return this.ask(async (client, output) => {
-      const options = await pinOptions(client, flags, given)
+      const options = await withPlacement(client, givenOptions(flags, given), flags, given)
       this.#warnOfMode(flags.mode)
       const path = readPath(args.path ?? '')
       const before = await pinAt(client, path, options)
@@ -90,9 +84,9 @@ line. Use "pin add -" to read CIDs from standard input.
     }
     const { linesOf } = await import('../../pin/lines.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const lines = linesOf(argv, flags.file, this.context)
+    const lines = linesOf(argv, this.context)
     return this.ask(async (client, output) => {
-      const options = await pinOptions(client, flags, given)
+      const options = await withPlacement(client, givenOptions(flags, given), flags, given)
       const changeOf = (cid: CID): BatchChange => ({ cid, ...options })
       const report = new OverwrittenReport(this.context.stderr)
       const onResult = ({ replaced, pin }: BatchResult): void => report.add(replaced, pin)
@@ -106,23 +100,4 @@ line. Use "pin add -" to read CIDs from standard input.
     if (mode === 'recursive' || mode === 'direct') return
     this.context.stderr.write(`warning: unknown pin mode ${JSON.stringify(mode)}. Using recursive mode.\n`)
   }
-}
-
-async function pinOptions(
-  client: ClusterClient,
-  flags: Values,
-  given: ReadonlySet<string>
-): Promise<Partial<PinOptions>> {
-  return {
-    ...(await withPolicy(client, givenOptions(flags, given), flags, given)),
-    ...(given.has('mode') && { mode: parsePinMode(flags.mode) }),
-    ...(given.has('allocations') && { userAllocations: await readAllocations(client, flags.allocations) })
-  }
-}
-
-async function readAllocations(client: ClusterClient, text: string): Promise<PeerId[] | null> {
-  if (text === '') return null
-  const { peers, problems } = await findPeers(client, text.split(','))
-  if (problems.length === 0) return [...peers]
-  throw new ExitError('error decoding allocations: some peer IDs could not be decoded', 1, { hints: problems })
 }

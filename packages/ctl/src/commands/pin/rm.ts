@@ -1,5 +1,5 @@
 import { cidToText, escapeControls, ownerLabels, RemovedPin } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient, UnpinOptions } from '@ipfs-cluster/client'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
@@ -12,7 +12,6 @@ import { namesFor } from '../../peer-names.ts'
 import { areMany } from '../../pin/options.ts'
 
 const flags = {
-  file: string({ char: 'f', summary: 'unpin the CIDs in this file, one per line (- for standard input)' }),
   'dry-run': bool({ summary: 'print the pins and their other owners without removing anything' }),
   force: bool({ summary: 'also remove the pin for all users and aliases' }),
   ...pinResultFlags
@@ -29,8 +28,8 @@ If users or aliases also own the CID, it stays pinned, and the command lists
 them. If only they own it, the command fails. With --force, their pin requests
 fail, and an alias that serves the CID goes offline.
 
-To unpin many CIDs, pass them as arguments, or use --file with one CID per
-line. Use "pin rm -" to read CIDs from standard input. If a pin cannot be
+To unpin many CIDs, pass them as arguments, or use "pin rm -" to read one
+CID per line from standard input. If a pin cannot be
 removed, the command prints the reason, continues with the remaining pins,
 and exits with status 2.
 `
@@ -42,12 +41,12 @@ and exits with status 2.
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinRmCommand)
     const options = { force: flags.force, dryRun: flags['dry-run'] }
-    if (areMany(argv, flags.file)) {
+    if (areMany(argv)) {
       if (flags.wait)
         throw new ExitError(
           'error : --wait supports only a single CID. To track several unpins, run "status --filter unpinning"'
         )
-      return this.#removeAll(argv, flags.file, options)
+      return this.#removeAll(argv, options)
     }
     return this.ask(async (client, output) => {
       await requireSupport(client, options)
@@ -65,10 +64,10 @@ and exits with status 2.
     })
   }
 
-  async #removeAll(argv: readonly string[], file: string, options: UnpinOptions): Promise<number> {
+  async #removeAll(argv: readonly string[], options: UnpinOptions): Promise<number> {
     const { linesOf } = await import('../../pin/lines.ts')
     const { changeMany } = await import('../../pin/many.ts')
-    const lines = linesOf(argv, file, this.context)
+    const lines = linesOf(argv, this.context)
     return this.ask(async (client, output) => {
       await requireSupport(client, options)
       let kept = 0

@@ -5,30 +5,28 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { nameFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
+import { readChoice } from '../../arguments/access.ts'
+import { allocationsFlag, nameFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
-import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { namesFor } from '../../peer-names.ts'
 import type { Line } from '../../pin/lines.ts'
-import { areMany, givenOptions } from '../../pin/options.ts'
+import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
 import { waitFor } from '../../wait.ts'
 
 const NEVER = 'never'
+const PLACEMENT = ['policy', 'mode', 'allocations']
 
 const flags = {
-  ...replicationFlags,
-  policy: policyFlag,
-  'no-policy': bool({ summary: 'remove the placement policy, and keep the current replicas' }),
   name: nameFlag,
-  metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
+  ...replicationFlags,
+  policy: string({ summary: 'placement policy. An empty value removes the policy, and keeps the current replicas' }),
   'expire-in': string({ summary: `duration until the pin expires, such as 48h, or ${NEVER}` }),
-  ...waitFlags('the pin has its minimum number of replicas on the peers that keep it'),
+  metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
+  allocations: allocationsFlag,
+  mode: string({ summary: MODE_SUMMARY }),
   all: bool({ summary: 'change all pins of the cluster' }),
-  file: string({
-    char: 'f',
-    summary: 'change the pins of the CIDs in this file, one per line (- for standard input)'
-  })
+  ...waitFlags('the pin has its minimum number of replicas on the peers that keep it')
 }
 
 type Values = FlagValues<typeof flags>
@@ -47,7 +45,8 @@ To change the number of replicas of every pin:
 
   ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
 
-If a pin cannot be changed, the command prints the reason, continues with the
+Use "pin set -" to read one CID per line from standard input. If a pin
+cannot be changed, the command prints the reason, continues with the
 remaining pins, and exits with status 2.
 `
   static override usage = '<CID>...'
@@ -58,19 +57,20 @@ remaining pins, and exits with status 2.
   async run(): Promise<number> {
     const { argv, flags, given } = this.input(PinSetCommand)
     const requested = readChanges(flags, given)
-    if (Object.keys(requested).length === 0 && !given.has('policy')) {
+    if (Object.keys(requested).length === 0 && !PLACEMENT.some((flag) => given.has(flag))) {
       throw new ExitError(
         'error : nothing to change. Specify --rmin, --rmax, --policy, --name, --metadata or --expire-in'
       )
     }
-    const isMany = areMany(argv, flags.file)
+    const isMany = areMany(argv)
     if (flags.all && (isMany || argv.length > 0)) throw new ExitError('error : --all cannot be combined with CIDs')
     const [cid] = argv
     if (!flags.all && !isMany && cid === undefined) throw new ExitError('error : specify one or more CIDs, or --all')
     if (flags.wait && (flags.all || isMany)) throw new ExitError('error : --wait supports only a single CID')
     return this.ask(async (client, output) => {
       await requireExtended(client, 'change one option of a pin')
-      const changes = await withPolicy(client, requested, flags, given)
+      const placement = new Set([...given].filter((flag) => flag !== 'policy' || flags.policy !== ''))
+      const changes = await withPlacement(client, requested, flags, placement)
       if (!flags.all && !isMany && cid !== undefined) {
         const pin = await client.pinSet(readCid(cid, 'parsing cid'), changes)
         output.print(pinPrinter(await namesFor(client, output)), pin)
@@ -80,7 +80,7 @@ remaining pins, and exits with status 2.
       }
       const { linesOf } = await import('../../pin/lines.ts')
       const { changeMany } = await import('../../pin/many.ts')
-      const lines = flags.all ? allPins(client) : linesOf(argv, flags.file, this.context)
+      const lines = flags.all ? allPins(client) : linesOf(argv, this.context)
       return changeMany(client, output, this.context, {
         lines,
         changeOf: (each) => ({ ...changes, op: 'set', cid: each }),
@@ -101,10 +101,10 @@ remaining pins, and exits with status 2.
 
 /** @throws ExitError for a value that cannot be used */
 function readChanges(values: Values, given: ReadonlySet<string>): PinChanges {
-  if (values['no-policy'] && given.has('policy')) throw new ExitError('error : specify either --policy or --no-policy')
+  if (given.has('mode')) readChoice('mode', values.mode, ['recursive', 'direct'])
   const isForever = values['expire-in'] === NEVER
   const removed = values.metadata.filter((word) => !word.includes('=') && word.endsWith('-'))
-  if (values['no-policy']) removed.push(`${POLICY_KEY}-`)
+  if (given.has('policy') && values.policy === '') removed.push(`${POLICY_KEY}-`)
   const metadata = values.metadata.filter((word) => !removed.includes(word))
   const options = givenOptions({ ...values, metadata, ...(isForever && { 'expire-in': '' }) }, given)
   return {

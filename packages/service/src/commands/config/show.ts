@@ -35,7 +35,10 @@ environment variable that overrides service.json.
       return
     }
     const settings = this.#settings(loaded, flags.secrets)
-    const text = flags.enc === 'json' ? JSON.stringify(settings, null, 2) : formatTable(settings.map(rowOf)).join('\n')
+    const text =
+      flags.enc === 'json'
+        ? settings.map((each) => JSON.stringify(each)).join('\n')
+        : formatTable(settings.map(rowOf)).join('\n')
     stdout.write(`${text}\n`)
   }
 

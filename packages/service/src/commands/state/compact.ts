@@ -59,7 +59,8 @@ peer or an archive that may need them.
   }
 
   async #compact(name: string, set: { isJoining: boolean; compact(): Promise<CompactionResult> }): Promise<void> {
-    if (set.isJoining) throw new ExitError('the peer was stopped while it was catching up. Start it to let it finish')
+    if (set.isJoining)
+      throw new ExitError('error : the peer was stopped while it was catching up. Start it to let it finish')
     const { folded, deleted, heldFor } = await set.compact()
     const { stdout } = this.context
     stdout.write(`${name}: ${folded} changes added to the base, ${deleted} deleted\n`)

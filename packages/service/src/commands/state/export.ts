@@ -58,7 +58,7 @@ users and aliases, use "ipfs-cluster-ctl backup export" instead.
     })
     if (leftOut > 0) {
       throw new ExitError(
-        `the export is incomplete. Unreadable pins: ${leftOut}. Pin their CIDs again, or unpin them`,
+        `error : the export is incomplete. Unreadable pins: ${leftOut}. Pin their CIDs again, or unpin them`,
         INCOMPLETE
       )
     }
