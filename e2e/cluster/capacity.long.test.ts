@@ -88,7 +88,7 @@ it(
     ] as const) {
       await truncate(file, megabytes * MB)
       const { code, stdout } = await large.ctl('add', ...flags, file)
-      expect([code, stdout]).toEqual([2, expect.stringMatching(/disk space.*Available bytes: .* on peer2/)])
+      expect([code, stdout]).toEqual([2, expect.stringMatching(/disk space.*Available: .* on peer2/)])
     }
     expect(await diskUsage(large)).toBeLessThan(10_000)
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { ClusterError, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, plainReason, readableSize } from '@ipfs-cluster/api'
 import type { IpfsRepoStat, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -121,7 +121,7 @@ export class Capacity implements Startable {
   /** Why the IPFS node cannot store further content; undefined if it can. */
   get fullReason(): string | undefined {
     if (this.#limit === undefined || this.withoutTrash(this.#repoSize) < this.#limit) return this.#writeError
-    return `the storage limit is reached: ${this.#repoSize} of ${this.#limit} bytes are used (limits.storage)`
+    return `the storage limit is reached: ${readableSize(Number(this.#repoSize))} of ${readableSize(Number(this.#limit))} are used (limits.storage)`
   }
 
   /** The part of the size of the repository that new content cannot displace. */

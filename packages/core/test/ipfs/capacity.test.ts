@@ -87,7 +87,7 @@ describe('a storage limit', () => {
     node.size = 1000
     await expect(ipfs.pin(PIN)).rejects.toMatchObject(FULL)
     await expect(ipfs.putBlocks(blocks(1))).rejects.toMatchObject(FULL)
-    expect(capacity.fullReason).toContain('1000 of 1000 bytes')
+    expect(capacity.fullReason).toContain('1 kB of 1 kB')
     expect([node.calls, node.writes]).toEqual([[], 0])
     node.size = 999
     await ipfs.pin(PIN)

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { ClusterError, isDefined } from '@ipfs-cluster/api'
+import { ClusterError, isDefined, readableSize } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import pLimit from 'p-limit'
@@ -51,13 +51,17 @@ export class SpaceGuard {
           return await allocator.allocate(request, options)
         } catch (cause) {
           if (!isShortage(cause) || lacking.size === 0) throw cause
-          const reason = `Some peers lack the disk space for ${request.size ?? 0} bytes. ${this.advice(lacking)}`
+          const reason = `Some peers lack the disk space for ${readableSize(request.size ?? 0)}. ${this.advice(lacking)}`
           throw new ClusterError(cause.code, `${cause.message} ${reason}`, { cause })
         }
       },
       explain: async (explain, original, options) => {
         const { request, lacking } = await this.#restrict(original, options)
-        return withExclusionReason(await explain(request, options), lacking, `too full for ${request.size ?? 0} bytes`)
+        return withExclusionReason(
+          await explain(request, options),
+          lacking,
+          `too full for ${readableSize(request.size ?? 0)}`
+        )
       }
     })
   }
@@ -106,8 +110,8 @@ export class SpaceGuard {
   /** Lists the available bytes of peers, and suggests a fix. */
   advice(available: ReadonlyMap<PeerId, number>): string {
     const largest = [...available].sort(([, a], [, b]) => b - a).slice(0, MAX_NAMED_PEERS)
-    const list = largest.map(([peer, bytes]) => `${bytes} on ${this.#components.nameOf(peer)}`).join(', ')
-    return `Available bytes: ${list}. Run "ipfs-cluster-ctl ipfs gc", raise the storage limits, or add a peer.`
+    const list = largest.map(([peer, bytes]) => `${readableSize(bytes)} on ${this.#components.nameOf(peer)}`).join(', ')
+    return `Available: ${list}. Run "ipfs-cluster-ctl ipfs gc", raise the storage limits, or add a peer.`
   }
 
   /** Keeps the pins of a burst from all choosing before the first has reserved. A slow plugin delays the next for one turn. */

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { IpfsRepoStat } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_METRIC_TTL } from './defaults.ts'
@@ -57,7 +57,7 @@ function freeSpace({ repoSize, storageMax }: IpfsRepoStat): Reading {
   if (free <= 0n) {
     throw new ClusterError(
       'ERR_IPFS',
-      `the IPFS node is full: ${repoSize} of ${storageMax} bytes are used. Free disk space, ` +
+      `the IPFS node is full: ${readableSize(Number(repoSize))} of ${readableSize(Number(storageMax))} are used. Free disk space, ` +
         'or raise limits.storage (with Kubo, also Datastore.StorageMax)'
     )
   }

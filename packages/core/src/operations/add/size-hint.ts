@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { AddParams, PeerId } from '@ipfs-cluster/api'
 import { DEFAULT_SHARD_SIZE } from '@ipfs-cluster/erasure'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
@@ -37,7 +37,7 @@ export function checkFits(
   const where = code === undefined && !shard ? 'on one peer' : 'across the peers'
   throw new ClusterError(
     'ERR_STORAGE_FULL',
-    `not enough disk space: the content needs ${needed} bytes ${where}. ${space.advice(known)} ` +
+    `not enough disk space: the content needs ${readableSize(needed)} ${where}. ${space.advice(known)} ` +
       'If most of the content is already stored, skip this check with "--size-hint 0".'
   )
 }

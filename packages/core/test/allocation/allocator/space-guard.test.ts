@@ -72,7 +72,7 @@ describe('SpaceGuard', () => {
   it('skips peers where a known size no longer fits, and explains why', async () => {
     const { allocate, probe, pinOf } = setup([100, 70])
     expect(await Promise.all([allocate(60), allocate(60)])).toEqual([A, B])
-    await expect(allocate(60)).rejects.toThrow('disk space for 60 bytes. Available bytes: 40 on A, 10 on B.')
+    await expect(allocate(60)).rejects.toThrow('disk space for 60 bytes. Available: 40 bytes on A, 10 bytes on B.')
     expect(verdictReason((await probe.explain!({ pin: pinOf(30) })).peers[1]!)).toContain('it is too full for 30 bytes')
   })
 

@@ -13,8 +13,8 @@ describe('informers', () => {
   })
 
   it.each([
-    ['full', 100n, 100n, 'the IPFS node is full: 100 of 100 bytes are used'],
-    ['more than full', 101n, 100n, 'the IPFS node is full: 101 of 100 bytes are used'],
+    ['full', 100n, 100n, 'the IPFS node is full: 100 bytes of 100 bytes are used'],
+    ['more than full', 101n, 100n, 'the IPFS node is full: 101 bytes of 100 bytes are used'],
     ['without room at all', 0n, 0n, 'the IPFS node is full'],
     ['larger than can be', 0n, 2n ** 63n, 'reported an invalid value'],
     ['of a negative size', -1n - 2n ** 63n, 0n, 'reported an invalid value']
