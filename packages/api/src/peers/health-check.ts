@@ -1,4 +1,4 @@
-import { list, text, word } from '../json/codec.ts'
+import { absentable, boolean, list, text, word } from '../json/codec.ts'
 import { peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -16,6 +16,8 @@ export const HealthCheck = struct('HealthCheck', {
   advice: optional('advice', text),
   /** Time when the check entered its current state, if known. */
   since: optional('since', time),
+  /** True if the check passes only because the cluster does not use its feature. */
+  disabled: optional('disabled', absentable(boolean)),
   /** IDs of the affected peers. */
   peers: optional('peers', list(peerId))
 })

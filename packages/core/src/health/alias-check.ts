@@ -10,6 +10,7 @@ export const aliasCheck: ClusterCheck = {
   name: 'aliases',
   severity: 'warning',
   ok: 'no alias has a failed or stuck update',
+  isDisabled: ({ aliases }) => aliases.length === 0,
   find({ aliases }) {
     const [first, ...others] = aliases.filter((alias) => aliasProblem(alias) !== undefined)
     if (first === undefined) return undefined

@@ -10,15 +10,16 @@ const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
 const NO_PROBLEM = { state: 'ok', advice: '', peers: [] } as const
 const UNKNOWN = { ...NO_PROBLEM, state: 'unknown' } as const
 
-type Result = { readonly name: string; readonly detail?: string } & (
+type Result = { readonly name: string; readonly detail?: string; readonly disabled?: true } & (
   | Problem
   | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string })
 )
 
 /** Results of all checks, the most urgent first. `since` is set only if the peers with the problem report it. */
 export function healthChecks(state: ClusterState): HealthCheck[] {
-  return evaluate(state).map(({ name, state: result, text, detail, advice, peers = [] }) => ({
+  return evaluate(state).map(({ name, state: result, text, detail, advice, disabled, peers = [] }) => ({
     name,
+    ...(disabled && { disabled }),
     state: result,
     text: detail === undefined ? text : `${text} (${detail})`,
     advice,
@@ -45,7 +46,8 @@ function evaluate(state: ClusterState): Result[] {
     const { name, ok } = check
     const problem = check.find(state)
     const detail = check.detail?.(state.peers)
-    if (problem === undefined) return { name, ...NO_PROBLEM, text: ok, detail }
+    if (problem === undefined)
+      return { name, ...NO_PROBLEM, text: ok, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
     // A peer that does not know yet which others are online takes them for lost.
     const isPremature = !state.isSettled && clusterChecks.some((each) => each === check)
     if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }

@@ -22,6 +22,7 @@ const quorumCheck: ClusterCheck = {
   name: 'quorum',
   severity: 'critical',
   ok: 'enough peers are up to change the pinset',
+  isDisabled: ({ quorum }) => !quorum,
   find({ peers, quorum = 0 }) {
     const unreachable = peers.filter(({ state }) => state === 'unreachable')
     const up = peers.filter(({ state }) => state === 'up')
@@ -89,6 +90,7 @@ const shards: ClusterCheck = {
   name: 'shards',
   severity: 'critical',
   ok: 'every erasure-coded pin has full redundancy',
+  isDisabled: ({ erasure }) => erasure?.total === 0,
   find({ erasure, peers }) {
     if (erasure === undefined) return 'unknown'
     const { lost, critical, reduced, unknown } = erasure

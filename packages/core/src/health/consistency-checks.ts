@@ -31,6 +31,7 @@ export const admissionCheck: ClusterCheck = {
   name: 'admission',
   severity: 'warning',
   ok: 'no uninvited peer has joined a production cluster, or could join it',
+  isDisabled: ({ facts }) => !facts.requiresInvitation,
   find({ peers, followers, quorum, facts, isComplete }) {
     const [uninvited] = followers.filter(({ trust }) => trust === 'untrusted')
     if (uninvited !== undefined) {

@@ -61,7 +61,11 @@ export function createHealth(
   health.register({ ...checks.blocks, isFailing: async () => (await content.replicas.damaged()).length > 0 })
   health.register({ ...checks.queue, isFailing: () => isStuck(tracker.queuedSince()) })
   health.register({ ...checks.discovery, isFailing: () => network.isIsolated?.() === true })
-  health.register({ ...checks.webhooks, isFailing: () => controllers.webhooks.hasProblems })
+  health.register({
+    ...checks.webhooks,
+    isDisabled: () => controllers.webhooks.local.length === 0,
+    isFailing: () => controllers.webhooks.hasProblems
+  })
   health.register(checks.api)
   health.register({ ...checks.denylist, isFailing: () => access.denials.hasProblem })
   health.register({

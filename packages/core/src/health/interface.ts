@@ -80,6 +80,8 @@ export interface Check {
   readonly ok: string
   /** Figures to show whether or not there is a problem. */
   readonly detail?: ((peers: ClusterState['peers']) => string | undefined) | undefined
+  /** True if the cluster does not use the feature that the check covers. @default false */
+  readonly isDisabled?: ((state: ClusterState) => boolean) | undefined
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */
   find(state: ClusterState): Problem | 'unknown' | undefined
 }

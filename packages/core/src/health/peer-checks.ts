@@ -4,7 +4,7 @@ import { LOSS_ADVICE } from '../consensus/records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { MIN_FREE_DISK } from './defaults.ts'
 import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
-import type { CheckTexts, PeerCheck } from './interface.ts'
+import type { CheckTexts, ClusterState, PeerCheck } from './interface.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
 
 /** Share of free storage below which an IPFS node counts as nearly full. */
@@ -80,6 +80,7 @@ export const bucket: PeerCheck = {
   needsNode: true,
   severity: 'critical',
   ok: 'no S3 bucket is failing',
+  isDisabled: ({ peers }) => peers.every(({ bucketBacklog }) => bucketBacklog === undefined),
   detail: describeBacklog,
   isFailing: ({ bucketFault }) => BUCKET_FAULTS.has(bucketFault),
   text: (_names, peers) => describeBucketFaults(peers),
@@ -91,6 +92,7 @@ export const gc: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no IPFS node has suspended garbage collection',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.gcSuspended !== undefined,
   text: (names) => `the IPFS node on ${names} has rebuilt its index, so garbage collection is suspended`,
   advice: (names) => `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
@@ -101,6 +103,7 @@ export const scrub: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no embedded IPFS node reports an overdue scrub. Kubo and blocks in S3 are not covered',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined,
   text: (names) => `the IPFS node on ${names} needs more than 30 days to verify its blocks, so damage is detected late`,
   advice: (names) =>
@@ -112,6 +115,7 @@ export const swarmKey: PeerCheck = {
   needsNode: true,
   severity: 'critical',
   ok: 'no swarm.key is malformed',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.swarmKey !== undefined,
   text: (names) => `the IPFS node on ${names} has an invalid swarm.key and cannot connect to other nodes`,
   advice: (names) => `fix the swarm.key file on ${names} (the log shows its path), then restart the peer`
@@ -132,6 +136,7 @@ export const network: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no IPFS node is isolated',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.isolated !== undefined,
   text: (names) => `the IPFS node on ${names} is not connected to the public network`,
   advice: (names) =>
@@ -143,6 +148,7 @@ export const reachable: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no IPFS node is blocked by a firewall',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.unreachable !== undefined,
   text: (names) =>
     `the IPFS node on ${names} is unreachable from the public network, so public nodes cannot fetch its content`,
@@ -154,6 +160,7 @@ export const address: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no IPFS node announces a wrong address',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.address !== undefined,
   text: (names) =>
     `the IPFS node on ${names} announces an address that differs from the address that other nodes observe`,
@@ -165,6 +172,7 @@ export const announce: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'provider records are renewed in time',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.announcing !== undefined,
   text: (names) => `the IPFS node on ${names} cannot announce its pins before their provider records expire`,
   advice: (names) => `check the internet connection on ${names}, or set ipfs_node.announce_strategy to "roots"`
@@ -175,6 +183,7 @@ export const gateway: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no embedded gateway fetches arbitrary content for the public',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.openGateway !== undefined,
   text: (names) => `the gateway on ${names} fetches, stores and serves any CID for anyone who can connect`,
   advice: (names) => `set ipfs_node.gateway.serve to "pinned" on ${names}, then restart the peer`
@@ -185,6 +194,7 @@ export const sites: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'no gateway host is missing its alias or pin',
+  isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.missingSite !== undefined,
   text: (names) => `a host in ipfs_node.gateway.hosts on ${names} refers to a missing alias or pin`,
   advice: (names) =>
@@ -319,4 +329,8 @@ function missingChangesAdvice(names: string): string {
     `check the disk space and the log of ${names}, and start the peers that are down. ` +
     'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
   )
+}
+
+function hasNoEmbeddedNode({ networks }: ClusterState): boolean {
+  return networks.values().every((each) => each === undefined)
 }

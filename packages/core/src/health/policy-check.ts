@@ -6,6 +6,7 @@ export const policyCheck: ClusterCheck = {
   name: 'policies',
   severity: 'warning',
   ok: 'every pin complies with its placement policy',
+  isDisabled: ({ policies }) => policies.policies.length === 0,
   find({ policies: report }) {
     const { policies, unknown } = report
     if (unknown !== undefined && unknown.violations > 0) {

@@ -43,11 +43,12 @@ export class HealthRegistry {
   }
 }
 
-function acrossPeers({ name, severity, needsNode = false, ok, detail, text, advice }: PeerCheck): Check {
+function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled, text, advice }: PeerCheck): Check {
   return {
     name,
     ok,
     detail,
+    isDisabled,
     find({ peers }) {
       const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
       const names = namesOf(failing)

@@ -16,6 +16,7 @@ export function testHealth(faults: object = {}): HealthRegistry {
     operationTotals: () => ({ failed: 0 }),
     queuedSince: () => undefined,
     damaged: () => [],
+    local: [],
     ...faults
   }
   return createHealth(

@@ -22,7 +22,7 @@ warning, 2 for a critical problem, and 3 if the result is unknown or the peer
 is unreachable.
 `
   static override flags = {
-    all: bool({ summary: 'also list the checks that pass' }),
+    all: bool({ summary: 'also list the checks that pass, except those of features that the cluster does not use' }),
     skip: string({ summary: 'names of checks to skip, separated by commas' })
   }
 
@@ -39,7 +39,7 @@ is unreachable.
         const message = `error : unknown check ${JSON.stringify(wrong)}. Valid checks: ${escapeControls(names.join(', '))}`
         throw new ExitError(message, STATUSES.unknown)
       }
-      const checks = all.filter(({ name }) => !skipped.includes(name))
+      const checks = all.filter(({ name, disabled }) => !skipped.includes(name) && !disabled)
       output.print(checksPrinter(flags.all), checks)
       status = STATUSES[worstOf(checks)]
     })
