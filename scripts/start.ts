@@ -119,7 +119,7 @@ async function showCtl({ restUrl, directory, password }: QuickstartPeer, words: 
     stdio: ['ignore', 'inherit', 'inherit']
   })
   const [code] = (await once(ctl, 'exit')) as [number | null]
-  if (code !== 0) throw new Error(`ipfs-cluster-ctl failed with exit status ${code}`)
+  if (code !== 0) throw new Error(`the client failed with exit status ${code}`)
   print('')
 }
 

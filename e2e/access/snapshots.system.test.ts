@@ -74,7 +74,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const [bob, carol] = [await addUser('bob'), await addUser('carol')]
     const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
     await bob.run(`mkdir docs; ${add('docs')}`)
-    await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('Code: 403')
+    await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow(/exited with 2:\nerror : /)
     await bob.run(`$CTL alias share docs carol; ${add('docs')}`)
     expect(await carol.run('$CTL alias ls; $CTL get -o - @bob:docs/file | cmp - docs/file')).toMatch(
       /bob:docs .*readers: carol/
@@ -88,7 +88,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
     for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs ann'])
-      await expect(carol.run(command)).rejects.toThrow('Code: 403')
+      await expect(carol.run(command)).rejects.toThrow('only the owner')
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
     // The default of the owner applies to an administrator too.

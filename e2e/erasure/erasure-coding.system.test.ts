@@ -100,8 +100,8 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
     for (const index of [1, 2]) await cluster.at(index).kill()
     const told = /can be read, and 3 are needed: restart \w+ of these peers: .*peer[12] /
     const begun = performance.now()
-    const { code, stdout } = await cluster.at(0).ctl('get', root, '-o', `${copy}2`)
-    expect([code, stdout]).toEqual([2, expect.stringMatching(told)])
+    const { code, stderr } = await cluster.at(0).ctl('get', root, '-o', `${copy}2`)
+    expect([code, stderr]).toEqual([2, expect.stringMatching(told)])
     expect(performance.now() - begun).toBeLessThan(SOON)
     for (const command of ['cat', 'get', 'dag/export']) {
       const asked = performance.now()

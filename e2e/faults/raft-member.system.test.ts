@@ -29,10 +29,8 @@ it('a Raft member with the log of another cluster is reported by all members unt
     ['peers', 'cordon', other],
     ['safety', '--without', other]
   ]) {
-    expect(await member.ctl(...command)).toMatchObject({
-      code: 2,
-      stdout: expect.stringContaining('is in another cluster')
-    })
+    const { code, stdout, stderr } = await member.ctl(...command)
+    expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('is in another cluster')])
   }
   for (const peer of peers) {
     await until(async () => {

@@ -57,7 +57,7 @@ describe('config show', () => {
 
   it('prints the origins as JSON', async () => {
     const { stdout } = await run(['show', '--origin', '--secrets', '--enc', 'json'])
-    expect(JSON.parse(stdout)).toContainEqual({
+    expect(stdout.split(/(?<=\n)/).map((line) => JSON.parse(line) as unknown)).toContainEqual({
       key: 'cluster.secret',
       value: JSON.stringify(SECRET),
       origin: expect.stringContaining(file)

@@ -18,7 +18,7 @@ async function logIn(expiresIn: number, ...attempts: CannedResponse[]): ReturnTy
 const failure = (code: number, message: string): CannedResponse => ({ status: code, document: { code, message } })
 
 it('polls until the person confirms, and escapes the text of the provider', async () => {
-  const { status, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
+  const { status, stdout, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
   expect([status, stdout]).toEqual([0, 'ict_a\n'])
   expect(stderr).toContain('ABCD')
   expect(stderr).not.toContain('\u001b')

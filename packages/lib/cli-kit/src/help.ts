@@ -49,7 +49,7 @@ function programHelp<G extends FlagMap>(program: Program<G>, commands: readonly 
   const { bin, version, summary, description, globals, usage = GROUP_USAGE } = program
   return sections([
     ['NAME', wrap(`${bin} - ${summary}`, WIDTH)],
-    ['USAGE', [`${bin} [global options] ${usage}`]],
+    ['USAGE', wrap(`${bin} [global options] ${usage}`, WIDTH)],
     ['VERSION', [version]],
     ['DESCRIPTION', reflow(description)],
     ['COMMANDS', commandList(commands, program.sections)],

@@ -81,7 +81,8 @@ function entriesOfText(text: string): Entries {
   const remote = REMOTE_LINE.exec(text)
   if (remote !== null) {
     const [, cid, name = ''] = remote
-    if (/[\\\t]/.test(name)) return [new Error('the name has escapes or more columns. Use "pin remote ls --enc=json"')]
+    if (/[\\\t]/.test(name))
+      return [new Error('the name has escapes or more columns. Use "ipfs pin remote ls --enc=json"')]
     return [namedEntry(cid, name, 'recursive')]
   }
   const [, first = '', mode, name = ''] = TEXT_LINE.exec(text) ?? []

@@ -1,0 +1,215 @@
+/** The grammar that all commands share, except those of the Go release. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from '@jest/globals'
+import { isGroup, runProgram } from '@ipfs-cluster/cli-kit'
+import type { FlagMap, Program } from '@ipfs-cluster/cli-kit'
+import { program as ctl } from 'ipfs-cluster-ctl'
+import { followProgram, runFollow } from 'ipfs-cluster-follow'
+import { program as service } from 'ipfs-cluster-service'
+import { ServedPeer } from '../../packages/http/test/access/served-peer.ts'
+import { flagNames } from '../../packages/lib/cli-kit/src/parse.ts'
+import { findNode, walk } from '../../packages/lib/cli-kit/src/program.ts'
+import { inProcess } from '../../packages/lib/cli-kit/test-suites/replay/in-process.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
+
+const words = (text: string): string[] => text.trim().split(/\s+/)
+
+/** The last word of our commands in a group. Add one only if none of the first five has its meaning. */
+const VERBS = words(`add ls show set rm
+  accept-loss compact convert cordon drain empty export force-new-cluster import init invite leave measure prune publish
+  release repair restore rollback share tail test trust use validate
+  checks history level maintenance ready timeline trends untracked workers`)
+
+/** Synonyms of `--dry-run`, `--cancel`, `--force`, `--metadata` and `--enc`. */
+const FORBIDDEN_FLAGS = words('plan preview apply simulate stop end abort undo unset yes confirm meta json')
+
+/** Flags that several commands have. Add one only if it means the same in all of them. */
+const SHARED_FLAGS =
+  words(`after all allocations allow-policies allow-untrusted ca-file cancel changes-per-hour cid count
+  default dry-run embedded-ipfs enc encrypt expire-in file forbid force gateway if keep max-bytes max-in-progress max-pins
+  metadata mode name peer policy print-only quiet redundancy replication replication-max replication-min require revoke
+  role secrets since spread status stop-with-stdin storage tag unpin user wait wait-timeout watch
+  local filter no-status wait-limit`)
+
+/** The letters of flags. In the Go release, some have a second meaning. */
+const LETTERS: Record<string, Record<string, string>> = {
+  'ipfs-cluster-ctl': { f: 'file', n: 'name', o: 'output', q: 'quiet', r: 'replication', u: 'user', w: 'wait' },
+  'ipfs-cluster-service': { f: 'force' }
+}
+const GO_LETTERS = /^(add -[rwQHs]|init -s|daemon -[ujx]|state (export|crdt dot) -f)$/
+
+const GO_COMMANDS: Record<string, RegExp> = {
+  'ipfs-cluster-ctl':
+    /^(id|peers (ls|rm)|add|pin (add|rm|update|ls)|status|recover|version|health (graph|metrics|alerts|bandwidth)|ipfs gc|commands)$/,
+  'ipfs-cluster-service': /^(init|daemon|version|state (export|import|cleanup|crdt (info|dot|mark-\w+)))$/,
+  'ipfs-cluster-follow': /^name (info|init|run|list)$/
+}
+
+const follow = followProgram('name')
+const programs = [ctl, service, follow] as unknown as Program[]
+
+const commands = await Promise.all(
+  programs.flatMap((program) =>
+    [...walk(program.commands)].flatMap(([id, node]) =>
+      isGroup(node) ? [] : node.load().then(({ flags, hidden }) => ({ program, id, node, flags, hidden }))
+    )
+  )
+)
+const ours = commands.filter(({ program, id }) => !GO_COMMANDS[program.bin]?.test(id))
+
+/** Runs a program without a home directory, so that a command that did run would fail in another way. */
+function run(program: Program, line: string): ReturnType<ReturnType<typeof inProcess>> {
+  const start = program.bin === follow.bin ? runFollow : runProgram.bind(undefined, withoutHooks(program))
+  return inProcess(start)(words(line), { HOME: '/nonexistent' })
+}
+
+/** Some groups need a peer directory before their commands read their flags. */
+function withoutHooks<T extends Pick<Program, 'commands'>>(parent: T): T {
+  const commands = parent.commands.map((node) => (isGroup(node) ? { ...withoutHooks(node), before: undefined } : node))
+  return { ...parent, commands }
+}
+
+/** Swaps the first two letters. */
+const mistyped = (word: string): string => word.replace(/^(.)(.)/, '$2$1')
+
+describe('the names', () => {
+  it('of commands are known verbs', () => {
+    expect(ours.filter(({ id, node }) => id.includes(' ') && !VERBS.includes(node.name)).map(({ id }) => id)).toEqual(
+      []
+    )
+  })
+
+  it.each(commands)('of the flags of $id follow the grammar', ({ program, id, flags }) => {
+    const names = Object.entries(flags).flatMap(([key, flag]) => flagNames(key, flag))
+    expect(names.filter((name) => FORBIDDEN_FLAGS.includes(name))).toEqual([])
+    expect('wait-timeout' in flags).toBe('wait' in flags)
+    expect(new Set(['replication', 'rmin', 'rmax'].map((name) => names.includes(name))).size).toBe(1)
+    for (const [name, { char }] of Object.entries(flags)) {
+      if (char !== undefined && !GO_LETTERS.test(`${id} -${char}`)) expect(LETTERS[program.bin]?.[char]).toBe(name)
+    }
+  })
+
+  it('of flags have one meaning', () => {
+    const uses = Map.groupBy(
+      commands.flatMap(({ flags }) => Object.entries(flags)),
+      ([name]) => name
+    )
+    const shared = [...uses].filter(([, each]) => each.length > 1)
+    expect(shared.map(([name]) => name).toSorted()).toEqual(SHARED_FLAGS.toSorted())
+    expect(shared.filter(([, each]) => new Set(each.map(([, { type }]) => type)).size > 1)).toEqual([])
+  })
+
+  it('of the top-level commands are each in one section of the help', () => {
+    const hidden = commands.filter((command) => command.hidden).map(({ id }) => id)
+    const visible = ctl.commands.map(({ name }) => name).filter((name) => !hidden.includes(name))
+    expect(
+      Object.values(ctl.sections ?? {})
+        .flat()
+        .toSorted()
+    ).toEqual(visible.toSorted())
+  })
+})
+
+describe.each(commands.filter(({ hidden }) => !hidden))('$program.bin $id', ({ program, id, node, flags }) => {
+  it('is suggested for a typing error', async () => {
+    const { status, stderr } = await run(program, id.replace(/\S+$/, mistyped))
+    expect(status).not.toBe(0)
+    expect(stderr).toMatch(new RegExp(`^hint: did you mean .*'${id}'`, 'm'))
+  })
+
+  it('accepts a global flag after its name', async () => {
+    const name = program.bin === ctl.bin ? 'host' : 'config'
+    const before: Program['before'] = async ({ globals }) => Number(globals[name])
+    const start = inProcess((argv, io) => runProgram({ ...program, before }, argv, io))
+    expect(await start([...words(id), `--${name}`, '42'])).toMatchObject({ status: 42 })
+  })
+
+  it('suggests a mistyped flag, and fits its help in 80 columns', async () => {
+    const flag = Object.keys(flags).find((name) => name[0] !== name[1] && flags[name]?.hidden !== true) ?? 'help'
+    const { status, stdout, stderr } = await run(program, `${id} --${mistyped(flag)}`)
+    expect(status).toBe(1)
+    expect(stderr).toMatch(new RegExp(`^error : .*\nhint: did you mean .*'--${flag}'.*\n$`))
+    expect(stdout).toMatch(node.isAddition === true ? /^$/ : /^Incorrect Usage/)
+    expect((await run(program, `${id} --help`)).stdout).not.toMatch(/.{81}/)
+  })
+})
+
+describe('our commands', () => {
+  const served = new ServedPeer()
+  const ask = (password: string, line: string): ReturnType<typeof run> =>
+    run(programs[0]!, `--host ${served.restAddress} --force-http --basic-auth root:${password} ${line}`)
+  const listings = [
+    ...ours.filter(({ id }) => id.endsWith(' ls') && !/^(config|context) /.test(id)).map(({ id }) => id),
+    ...['settings', 'peers maintenance', 'health checks --all', 'health timeline', 'health trends', 'health workers']
+  ]
+
+  it.each(ours)('use or reject every argument of $id', async ({ program, id, node }) => {
+    const { args, strict, usage = '' } = await node.load()
+    expect({ isAddition: node.isAddition, strict }).toEqual({ isAddition: true, strict: !usage.includes('...') })
+    if (!strict) return
+    const { status, stderr } = await run(program, `${id} ${Object.keys(args).join(' ')} surplus`)
+    expect([status, stderr.split('\n')[0]]).toEqual([1, 'error : unexpected argument "surplus"'])
+  })
+
+  it.each(listings)('print a stream of objects for %s, and one line for an error of the peer', async (line) => {
+    const { stdout, stderr } = await ask('secret', `--enc json ${line}`)
+    expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(/^(\{\n(?! {4}"code")|$)/), stderr: '' })
+    expect(await ask('wrong', line)).toMatchObject({ stdout: '', stderr: expect.stringMatching(/^error : .*\nhint: /) })
+  })
+})
+
+describe('the sources', () => {
+  const files = globSync(
+    ['packages/{,lib/}*/src/**/*.{ts,tsx}', 'scripts/**/*.ts', 'deploy/**/*.{sh,ts,service,yaml,yml}'],
+    {
+      cwd: ROOT,
+      exclude: ['**/node_modules']
+    }
+  )
+  const matches = (pattern: RegExp, within = /./): { file: string; match: RegExpExecArray }[] =>
+    files
+      .filter((file) => within.test(file))
+      .flatMap((file) =>
+        [...readFileSync(join(ROOT, file), 'utf8').matchAll(pattern)].map((match) => ({ file, match }))
+      )
+
+  it('begin each error with "error ACTION: " or "error : "', () => {
+    const found = matches(/ExitError\(\s*['`](?!error [^:\n]*: |['`$])(.{20})/g, /packages\/(ctl|service|follow|lib)/)
+    // The texts of the Go release.
+    expect(found.map(({ match }) => match[1]).toSorted()).toEqual(['Configuration for th', 'configuration URL no'])
+  })
+
+  it('name only commands and flags that exist', () => {
+    const groups = ctl.commands.flatMap((node) => (isGroup(node) && node.name !== 'ipfs' ? node.name : []))
+    const mentions = [
+      ...matches(/["`]ipfs-cluster-(ctl|service) ([a-z][^"`\n|;]*)/g),
+      ...matches(new RegExp(`"()((?:${groups.join('|')}) [^"]*)"`, 'g'), /packages\/ctl/)
+    ]
+    expect(mentions.length).toBeGreaterThan(100)
+    const wrong = mentions.filter(
+      ({ match: [, name, line = ''] }) => !exists(programs[name === 'service' ? 1 : 0]!, line)
+    )
+    expect(wrong.map(({ file, match }) => `${file}: ${match[0]}`)).toEqual([])
+  })
+})
+
+/** True if a command line begins with a command or a group, and has only flags of that command. */
+function exists(program: Program, line: string): boolean {
+  let nodes = program.commands
+  for (const word of words(line)) {
+    // A placeholder, or the end of a string that continues.
+    if (word === 'help' || !/^[a-z][a-z-]*$/.test(word)) return true
+    const node = findNode(nodes, word)
+    if (node === undefined) return false
+    if (isGroup(node)) {
+      nodes = node.commands
+      continue
+    }
+    const flags: FlagMap = { ...program.globals, ...commands.find((command) => command.node === node)?.flags }
+    const names = ['help', ...Object.entries(flags).flatMap(([key, flag]) => flagNames(key, flag))]
+    return [...line.matchAll(/ --([a-z][a-z-]*)/g)].every(([, name = '']) => names.includes(name))
+  }
+  return true
+}
