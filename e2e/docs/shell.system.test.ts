@@ -28,7 +28,7 @@ const SETUP = `
 /** Further commands to run before an example: the first pattern that matches its code selects them. */
 const PREPARATIONS: readonly (readonly [RegExp, string])[] = [
   [/ipfs-cluster-service init/, ''],
-  [/--encrypt/, 'ipfs-cluster-ctl key new'],
+  [/--encrypt/, 'ipfs-cluster-ctl key add'],
   [/ipfs-cluster-service/, 'ipfs-cluster-service init --embedded-ipfs'],
   [
     /ipfs-cluster-follow/,
