@@ -179,15 +179,15 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
 
   it('shows an empty rebalancing plan', async () => {
     // With only one schedulable peer, the plan does not depend on where the pins are.
-    const onOthers = async (command: string): Promise<void> => {
-      for (const { id } of cluster.peers.slice(1)) expect((await cluster.at(0).ctl('peers', command, id)).code).toBe(0)
+    const onOthers = async (...words: string[]): Promise<void> => {
+      for (const { id } of cluster.peers.slice(1)) expect((await cluster.at(0).ctl('peers', ...words, id)).code).toBe(0)
     }
     await onOthers('cordon')
     await browser.goTo('Peers')
     await page.getByRole('button', { name: 'Create plan' }).click()
     await shows('Storage is balanced')
     await isAccessible()
-    await onOthers('uncordon')
+    await onOthers('cordon', '--cancel')
   })
 
   it('shows where a setting comes from, and has a menu on a phone', async () => {
