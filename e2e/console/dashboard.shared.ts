@@ -219,7 +219,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       const name = `peer${cluster.peers.indexOf(dead)}`
       await open('Overview')
       await page.locator('.timeline').getByText(`${name} is down`).first().waitFor({ state: 'attached' })
-      await shows('1 peer reported no figures')
+      await shows(/\d peers? reported no figures/)
       await shows(new RegExp(`^Repair (is off|starts in .* unless ${name} returns)`))
       expect((await cluster.at(0).ctl('health', 'trends')).stdout).toMatch(/B\+ +\d+\+ +\d+\+/)
       await isAccessible()

@@ -6,7 +6,7 @@ import { ConsolePage } from '../console-page.ts'
 import { ADMIN, exampleCluster } from '../example-cluster.ts'
 
 const DIRECTORY = join(import.meta.dirname, '../../../docs/images/console')
-const DESKTOP = { width: 1360, height: 1000 }
+const DESKTOP = { width: 1360, height: 900 }
 
 /** Compresses a screenshot; only the browser can write WebP. */
 const ENCODE = `async (url) => {
@@ -38,6 +38,7 @@ await page.getByRole('button', { name: 'Log in' }).click()
 await take('overview', async () => {
   await page.getByText('all health checks passed').waitFor()
   await page.getByText('Repair and transfers').waitFor({ state: 'detached' })
+  await page.getByRole('img', { name: /^Pins: .* maximum 15/ }).waitFor()
   await page.getByRole('img', { name: /^Write throughput: .* maximum [\d.]+\sMB/ }).waitFor()
   await page.getByRole('cell', { name: 'no pins at risk' }).nth(4).waitFor()
 })
@@ -50,11 +51,15 @@ await take('peers', async () => {
   await page.getByRole('button', { name: 'Create plan' }).click()
   await page.getByText(/Start rebalancing|Storage is balanced/).waitFor()
 })
-await cluster.at(2).kill()
+// The pins survive one failure without a repair.
+await Promise.all([2, 4].map((index) => cluster.at(index).kill()))
 await take('incident', async () => {
   await browser.goTo('Overview')
-  await page.getByText('porto is down, last seen').waitFor()
-  await page.getByText('Repair starts').waitFor()
+  await page
+    .getByText(/porto.*prague are down/)
+    .first()
+    .waitFor()
+  await page.getByText('Repair starts').nth(1).waitFor()
 })
 
 /** Saves a screenshot of the page as WebP, a third of its PNG. */

@@ -65,7 +65,12 @@ export function Work({ overview }: { overview: Overview }): JSX.Element | null {
 }
 
 /** Tells when repair replaces the replicas of each peer that has failed, or that it never will. */
-function pendingRepairs({ peers, repinning }: Overview, { startsAt = {} }: RepairProgressInfo): string[] {
+function pendingRepairs(
+  { peers, pins, erasure, repinning }: Overview,
+  { startsAt = {} }: RepairProgressInfo
+): string[] {
+  // Repair leaves pins alone that have their minimum number of replicas.
+  if (pins.underReplicated + pins.unavailable + (erasure?.reduced ?? 0) + (erasure?.critical ?? 0) === 0) return []
   const failed = peers.filter(
     (peer) => peerTone(peer) === 'bad' && peer.allocated > 0 && peer.schedulingState !== 'drain'
   )
