@@ -74,7 +74,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const [bob, carol] = [await addUser('bob'), await addUser('carol')]
     const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
     await bob.run(`mkdir docs; ${add('docs')}`)
-    await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow(/exited with 2:\nerror : /)
+    await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('only its own aliases')
     await bob.run(`$CTL alias share docs carol; ${add('docs')}`)
     expect(await carol.run('$CTL alias ls; $CTL get -o - @bob:docs/file | cmp - docs/file')).toMatch(
       /bob:docs .*readers: carol/

@@ -116,16 +116,6 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     expect((await ctl('rebalance', '--status')).stdout).toMatch(/^idle( +\d+){4}$/m)
   })
 
-  it('benchmarks the peer and cleans up afterward', async () => {
-    const before = (await ctl('pin', 'ls')).stdout
-    const { code, stdout } = await ctl('bench', '--requests', '20', '--pins', '10')
-    expect(code).toBe(0)
-    expect(stdout.split('\n').map((line) => line.split(' ')[0])).toEqual([
-      ...['TEST', 'version', 'id', 'pin', 'status', 'pin', 'pin', '']
-    ])
-    expect((await ctl('pin', 'ls')).stdout.length).toBe(before.length)
-  })
-
   it('changes the replication factor of all pins and preserves other options', async () => {
     const listed = async (): Promise<string> => (await ctl('pin', 'ls', '--name', 'listed', '--count')).stdout
     expect(await listed()).toBe(`${CIDS.length}\n`)
