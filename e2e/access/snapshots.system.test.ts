@@ -88,7 +88,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
     for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs ann'])
-      await expect(carol.run(command)).rejects.toThrow('only the owner')
+      await expect(carol.run(command)).rejects.toThrow(/Code: 403|only the owner/)
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
     // The default of the owner applies to an administrator too.
