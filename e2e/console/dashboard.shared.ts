@@ -229,12 +229,12 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await use(inDialog('Drain'))
       await open('Peers')
       await isAccessible()
-      await use(link(name))
+      await use(link(name).first())
       await shows('drained, safe to remove')
       await use(button('Remove peer'))
       await use(inDialog('Remove peer'))
       await link('peer5').waitFor()
-      await link(name).waitFor({ state: 'detached' })
+      await link(name).first().waitFor({ state: 'detached' })
       const pins = await Array.fromAsync(client.allocations(['pin']))
       await untilStored(
         pins.map(({ cid }) => cid.toString()),
