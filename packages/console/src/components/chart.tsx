@@ -24,7 +24,7 @@ interface ChartProps {
   readonly tone: Tone
 }
 
-/** A time series. Its caption shows the latest value, or the one under the pointer. */
+/** A time series. Its caption shows the latest sample, or the one under the pointer, with the time of that sample. */
 export function Chart({ title, times, values, format, tone }: ChartProps): JSX.Element {
   const canvas = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>(null)
@@ -54,7 +54,7 @@ export function Chart({ title, times, values, format, tone }: ChartProps): JSX.E
     <figure class="chart">
       <figcaption>
         <span class="muted">
-          {hovered === undefined ? title : `${title}, ${formatClock((times[index] ?? 0) * 1000)}`}
+          {title} at {formatClock((times[index] ?? 0) * 1000)}
         </span>
         <strong>{describe(values[index])}</strong>
       </figcaption>
