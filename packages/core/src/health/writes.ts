@@ -38,7 +38,7 @@ export async function findWriteFailures(
     } catch (err) {
       signal?.throwIfAborted()
       const subject = name === undefined ? 'default settings' : `policy ${quote(name)}`
-      const reason = plainLine(messageOf(err).replace(' See logs for more info.', '')).replace(/\.$/, '')
+      const reason = plainLine(messageOf(err).replace('. See logs for more info', '')).replace(/\.$/, '')
       failures.push({ isDefault: name === undefined, reason: `pins with the ${subject} are refused: ${reason}` })
     }
   }
