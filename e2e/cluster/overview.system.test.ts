@@ -77,6 +77,8 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     )
     expect(lost.stdout).toMatch(/^warning +peers +peer1 is down, last seen \d{4}-/m)
     expect(lost.code).toBe(1)
+    const [cid = ''] = (await cluster.at(0).ctl('pin', 'ls', '--replicas', 'under_replicated')).stdout.split(' ')
+    expect((await cluster.at(0).ctl('status', '--why', cid)).stdout).toMatch(/^peer1 +cluster_error/m)
     await cluster.at(0).daemon.waitFor(/health check replicas is warning: 3 pins are under-replicated/)
     expect((await cluster.at(0).ctl('safety')).code).toBe(0)
     const without = await cluster.at(0).ctl('safety', '--without', 'peer2')

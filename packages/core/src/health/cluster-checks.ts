@@ -64,6 +64,10 @@ const replicas: ClusterCheck = {
     }
     const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
     if (lost.length === 0) return { state: 'warning', text, advice: inspect('under_replicated'), ...common }
+    if (lost.every(({ schedulingState }) => schedulingState === 'maintenance')) {
+      const advice = `finish the maintenance of ${namesOf(lost)}. Automatic repair waits until it ends`
+      return { state: 'warning', text, advice, ...common }
+    }
     const wait = `${restart(lost)}, or wait for automatic repair to reallocate the pins (see repair.after)`
     return { state: 'warning', text, advice: repinning ? wait : restartOrDrain(lost), ...common }
   }
@@ -159,7 +163,12 @@ const members: ClusterCheck = {
     if (first === undefined) return undefined
     const seen = down.length > 1 || first.lastSeen.isZero ? '' : `, last seen ${first.lastSeen.toString()}`
     const text = `${namesOf(down)} ${down.length === 1 ? 'is' : 'are'} down${seen}`
-    return { state: 'warning', text, advice: repinning ? '' : restartOrDrain(down), peers: idsOf(down) }
+    return {
+      state: 'warning',
+      text,
+      advice: repinning ? restartOrReplace(down) : restartOrDrain(down),
+      peers: idsOf(down)
+    }
   }
 }
 
@@ -273,6 +282,11 @@ function restart(peers: readonly PeerOverview[]): string {
 function restartOrDrain(peers: readonly PeerOverview[]): string {
   const [name = ''] = peers.map(nameOf)
   return `${restart(peers)}, or move the pins with "ipfs-cluster-ctl peers drain ${name}"`
+}
+
+function restartOrReplace(peers: readonly PeerOverview[]): string {
+  const [name = ''] = peers.map(nameOf)
+  return `${restart(peers)}. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke ${name}", and invite a new peer`
 }
 
 /** Number of pins by replicas, the fewest first. */

@@ -77,8 +77,8 @@ export class HealthWatch implements Startable {
   check(state: ClusterState): HealthCheck[] {
     return healthChecks(state).map((check) => {
       const last = SHARED.has(check.name) ? this.#last.get(check.name) : undefined
-      if (last === undefined || check.state === 'unknown') return check
-      return { ...check, since: last.state === check.state ? last.since : Time.now().truncate() }
+      // The start of a state is unknown until a round has observed it.
+      return last?.state === check.state ? { ...check, since: last.since } : check
     })
   }
 

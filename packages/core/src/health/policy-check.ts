@@ -1,13 +1,13 @@
 import { quote } from '@ipfs-cluster/api'
 import type { ClusterCheck } from './interface.ts'
-import { counted } from './names.ts'
+import { counted, namesOf } from './names.ts'
 
 export const policyCheck: ClusterCheck = {
   name: 'policies',
   severity: 'warning',
   ok: 'every pin complies with its placement policy',
   isDisabled: ({ policies }) => policies.policies.length === 0,
-  find({ policies: report }) {
+  find({ policies: report, peers }) {
     const { policies, unknown } = report
     if (unknown !== undefined && unknown.violations > 0) {
       return {
@@ -35,12 +35,14 @@ export const policyCheck: ClusterCheck = {
     const violations = usages.reduce((sum, usage) => sum + usage.violations, 0)
     if (violations === 0)
       return unknown === undefined || usages.some(({ unchecked }) => unchecked > 0) ? 'unknown' : undefined
+    const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
+    const move =
+      'move the pins with "ipfs-cluster-ctl rebalance". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
     return {
       state: 'warning',
       text: `${counted(violations, 'pin')} ${violations === 1 ? 'violates its' : 'violate their'} placement policy`,
       detail: usages.flatMap(({ examples }) => examples)[0] ?? '',
-      advice:
-        'move the pins with "ipfs-cluster-ctl rebalance". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
+      advice: lost.length === 0 ? move : `return ${namesOf(lost)} to service, or add a peer that the policy allows`
     }
   }
 }

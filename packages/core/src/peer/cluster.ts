@@ -140,7 +140,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
 }
 
 function statusMethods(
-  { statuses, pinning, local, recoverLocal, consensus, policySurvey }: UseCases,
+  { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers }: UseCases,
   { call, stream }: Gate
 ): Pick<Cluster, 'status' | 'statusAll' | 'listStatuses' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'> {
   return {
@@ -152,6 +152,8 @@ function statusMethods(
         pinning.explain(cid, options),
         Array.fromAsync(local.peers(options))
       ])
+      // A peer that is down has no ping, which is where a status gets its name.
+      for (const [peer, entry] of Object.entries(info.peerMap)) entry.peername ||= peers.nameOf(peer)
       explainStatuses(info, ids, consensus)
       const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)
       return { info, ...(allocation !== undefined && { allocation }), ...(policy !== undefined && { policy }) }

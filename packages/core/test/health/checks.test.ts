@@ -6,6 +6,8 @@ import type { ClusterState } from '../../src/health/index.ts'
 import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
+const REPLACE =
+  'node2 is down. Restart node2. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke node2", and invite a new peer'
 const LIST_AT_RISK =
   'List the pins with "ipfs-cluster-ctl ec ls --at-risk", and add a peer if several shards share one peer'
 
@@ -109,12 +111,12 @@ describe('nextSteps', () => {
     [
       'items that cannot be read without an offline peer',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 1, lost: 2, unknown: 0 } },
-      ['2 erasure-coded pins cannot be read. Restart node2']
+      ['2 erasure-coded pins cannot be read. Restart node2', REPLACE]
     ],
     [
       'lost shards',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 0, lost: 0, unknown: 0 } },
-      [`1 erasure-coded pin has reduced redundancy. ${LIST_AT_RISK}`]
+      [`1 erasure-coded pin has reduced redundancy. ${LIST_AT_RISK}`, REPLACE]
     ],
     [
       'crowded items, while all peers are up',
@@ -156,8 +158,14 @@ describe('nextSteps', () => {
       'under-replicated pins that wait for repair',
       state([node1, down], { underReplicated: 3 }, true),
       [
-        '3 pins are under-replicated. Restart node2, or wait for automatic repair to reallocate the pins (see repair.after)'
+        '3 pins are under-replicated. Restart node2, or wait for automatic repair to reallocate the pins (see repair.after)',
+        REPLACE
       ]
+    ],
+    [
+      'under-replicated pins during maintenance',
+      state([node1, peer('node2', { state: 'down', schedulingState: 'maintenance' })], { underReplicated: 3 }, true),
+      ['3 pins are under-replicated. Finish the maintenance of node2. Automatic repair waits until it ends']
     ],
     [
       'a Raft member that does not trust another',
