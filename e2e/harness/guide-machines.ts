@@ -1,5 +1,5 @@
-import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, globSync, mkdirSync, symlinkSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { root } from '../../scripts/lib/project.ts'
 import { QUICK } from './cluster.ts'
 import { temporaryDirectory } from './directory.ts'
@@ -14,6 +14,9 @@ import { Terminal } from './terminal.ts'
 const VERSIONS = ['v0.1.0', 'v0.2.0']
 
 const PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
+
+/** Directory of a release whose archives the machines install. */
+const RELEASE = process.env['IPFS_CLUSTER_RELEASE']
 
 interface GuideMachine {
   readonly machine: Machine
@@ -107,15 +110,20 @@ export class GuideMachines implements AsyncDisposable {
     return { machine, terminal }
   }
 
-  /** Creates an archive like that of a release, with links to the programs instead of copies. */
+  /** Copies the archive of the given release, or else creates one like it, with a link to the program. */
   async #pack(program: string, version: string): Promise<void> {
     const directory = join(this.#directory.path, version)
     mkdirSync(join(directory, program), { recursive: true })
+    const archive = join(directory, `${program}_${version}_linux-amd64.tar.gz`)
+    if (RELEASE !== undefined) {
+      const [released] = globSync(resolve(root, RELEASE, `${program}_v*_linux-amd64.tar.gz`))
+      if (released === undefined) throw new Error(`${RELEASE} has no archive of ${program} for linux-amd64`)
+      return cpSync(released, archive)
+    }
     symlinkSync(join(OUR_BINS, program), join(directory, program, program))
     if (program === 'ipfs-cluster-service') {
       cpSync(join(root, 'deploy/systemd'), join(directory, program, 'systemd'), { recursive: true })
     }
-    const archive = join(directory, `${program}_${version}_linux-amd64.tar.gz`)
     const { code, stderr } = await runProgram('tar', ['-czf', archive, '-C', directory, program])
     if (code !== 0) throw new Error(stderr)
   }
