@@ -149,7 +149,8 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
     expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/ peer2 +down +- +0 .*; drained$/m)
     // Its name is still good for commands.
-    expect(await ctl('peers', 'cordon', '--cancel', 'peer2')).toMatchObject({ code: 0 })
+    expect(await ctl('peers', 'cordon', '--cancel', 'peer2')).toMatchObject({ code: 2 })
+    expect(await ctl('peers', 'drain', '--cancel', 'peer2')).toMatchObject({ code: 0 })
     expect((await ctl('peers', 'maintenance')).stdout).toBe('')
   })
 

@@ -353,7 +353,7 @@ export const ERRORS = {
   /** Too many peers are under maintenance, cordoned, drained or lost. */
   ERR_SCHEDULING_LIMIT: {
     status: 500,
-    next: 'Run `ipfs-cluster-ctl peers cordon --cancel` for peers that no longer exist, then retry.'
+    next: 'List the peers with `ipfs-cluster-ctl peers maintenance`. For those that no longer exist, run `peers maintenance`, `peers cordon` or `peers drain` with `--cancel`.'
   },
   /** The request did not finish within its timeout. */
   ERR_TIMEOUT: { status: 0, next: 'Increase the timeout, or check whether the peer is overloaded.' },

@@ -207,8 +207,7 @@ async function test(): Promise<void> {
       for (const other of range(0, replicas)) {
         const peer = peers.find((each) => ordinalOf(each) === other && each.state === 'up')
         if (peer === undefined) throw new Error(`${nameOf(pod)} cannot reach ${nameOf(other)}. Check DNS and port 9096`)
-        if (isDrained(peer))
-          throw new Error(`${peer.peername} is drained. Run "peers cordon --cancel ${peer.peername}"`)
+        if (isDrained(peer)) throw new Error(`${peer.peername} is drained. Run "peers drain --cancel ${peer.peername}"`)
       }
     })
     log(`${nameOf(pod)} is ready and reaches all ${replicas} pods`)

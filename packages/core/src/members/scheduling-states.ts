@@ -142,7 +142,7 @@ export class SchedulingStates implements Startable, EventSource<SchedulingStates
       throw new ClusterError(
         'ERR_SCHEDULING_LIMIT',
         `too many peers are cordoned, draining or in maintenance (${this.#states.size}). ` +
-          'Return a peer to service with "ipfs-cluster-ctl peers cordon --cancel PEER"'
+          'List them with "ipfs-cluster-ctl peers maintenance", and end a state with --cancel of the command that started it'
       )
     }
     await this.#store(replacement)

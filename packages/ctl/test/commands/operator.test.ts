@@ -17,6 +17,28 @@ function named(answer: (request: string) => CannedResponse): (request: string) =
   return (request) => (request === 'GET /peers/known' ? { document: peers } : answer(request))
 }
 
+describe.each(['maintenance', 'cordon', 'drain'])('peers %s --cancel', (command) => {
+  it.each([
+    ['maintenance', 'maintenance'],
+    ['cordon', 'cordon'],
+    ['drain', 'drain'],
+    ['lost', 'drain']
+  ])('ends the state %s only if it is the command %s', async (kind, owner) => {
+    const document = [
+      { peer: OTHER, kind: command },
+      { peer: PEER, kind }
+    ]
+    await using peer = await cannedPeer(
+      named((request) => (request.startsWith('GET') ? { document } : (_, response) => response.writeHead(204).end()))
+    )
+    const refusal = expect.stringMatching(`^error : node2 is .*\nhint: .*peers ${owner} --cancel node2"`)
+    expect(await run(['--host', peer.host, 'peers', command, '--cancel', 'node2'])).toMatchObject(
+      command === owner ? { status: 0, stdout: '', stderr: '' } : { status: 2, stdout: '', stderr: refusal }
+    )
+    expect(peer.requests.includes(`DELETE /peers/${PEER}/scheduling`)).toBe(command === owner)
+  })
+})
+
 describe('peers drain', () => {
   it('starts, and prints the progress, the reasons for delays and the next step', async () => {
     const reasons = [`${CID}: not enough peers: 1 more needed, 0 available`]
@@ -87,15 +109,6 @@ describe('peers drain', () => {
     })
     left = 3
     expect((await run([...words, PEER])).stdout).toContain('\n-  peer4 does not trust peer2\n')
-  })
-
-  it('is stopped by --cancel', async () => {
-    await using peer = await cannedPeer(() => (_, response) => response.writeHead(204).end())
-    expect(await run(['--host', peer.host, 'peers', 'drain', '--cancel', PEER])).toMatchObject({
-      status: 0,
-      stdout: ''
-    })
-    expect(peer.requests).toEqual([`DELETE /peers/${PEER}/scheduling`])
   })
 
   it('explains that a peer of the Go release cannot do it', async () => {
@@ -209,6 +222,7 @@ describe('scheduling states', () => {
     expect(peer.requests.filter((request) => request !== 'GET /peers/known')).toEqual([
       `GET /safety?without=${PEER}`,
       `POST /peers/${PEER}/maintenance?for=2h0m0s`,
+      'GET /peers/scheduling',
       'GET /peers/scheduling',
       `DELETE /peers/${PEER}/scheduling`
     ])

@@ -4,6 +4,7 @@ import { peerArg } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
+import { cancelState } from '../../scheduling.ts'
 
 export class PeersCordonCommand extends CtlCommand {
   static override summary = 'Stop allocating new pins to a peer'
@@ -13,7 +14,7 @@ allocations.
 `
   static override usage = '<peer>'
   static override flags = {
-    cancel: bool({ summary: 'allocate pins to the peer again. Also ends its maintenance or drain' })
+    cancel: bool({ summary: 'allocate pins to the peer again' })
   }
   static override args = { peer: peerArg }
 
@@ -21,7 +22,7 @@ allocations.
     const { args, flags } = this.input(PeersCordonCommand)
     return this.ask(async (client, output) => {
       const peer = await resolvePeer(client, args.peer)
-      if (flags.cancel) return client.peerUncordon(peer)
+      if (flags.cancel) return cancelState(client, 'cordon', peer, args.peer)
       const schedulingState = await client.peerCordon(peer)
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })

@@ -6,6 +6,7 @@ import { peerArg, refuseTogether, waitFlags } from '../../arguments/flags.ts'
 import { drainPrinter, drainText } from '../../output/drain.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
+import { cancelState } from '../../scheduling.ts'
 import { waitForDrain } from '../../wait.ts'
 
 export class PeersDrainCommand extends CtlCommand {
@@ -26,7 +27,7 @@ an hour later.
   static override flags = {
     'to-minimum': bool({ summary: 'allow pins to drop to their minimum number of replicas if too few peers remain' }),
     status: bool({ summary: 'show the progress without starting a drain' }),
-    cancel: bool({ summary: 'cancel the drain' }),
+    cancel: bool({ summary: 'cancel the drain, or return a drained peer to service' }),
     ...waitFlags('the drain is complete')
   }
   static override args = { peer: peerArg }
@@ -37,7 +38,7 @@ an hour later.
     refuseTogether(given, 'status', ['to-minimum'])
     return this.ask(async (client, output) => {
       const peer = await resolvePeer(client, args.peer)
-      if (flags.cancel) return client.peerUncordon(peer)
+      if (flags.cancel) return cancelState(client, 'drain', peer, args.peer)
       if (!flags.status) await client.peerDrain(peer, { toMinimum: flags['to-minimum'] })
       const nameOf = await namesFor(client, output)
       const watch = {
