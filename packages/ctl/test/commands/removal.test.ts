@@ -65,7 +65,7 @@ describe('pin rm', () => {
     await ctl(`pin add ${cid}`)
     expect(await ctl(`pin rm --dry-run ${cid}`)).toMatchObject(outcome(0, `would stay pinned for ${user.name}`))
     expect(await ctl(`pin rm --wait ${cid}`)).toMatchObject(outcome(0, `stays pinned for ${user.name}`))
-    const text = expect.stringContaining(user.name)
+    const text = expect.stringMatching(`${user.name}.*pin rm --force ${cid}.*goes offline`)
     expect(await served.root.rest(`DELETE /pins/${cid}`)).toMatchObject({ status: 409, text })
     expect(await served.root.pinsvc(`DELETE /pins/${cid}`)).toMatchObject({ status: 409, text })
     expect(await served.root.proxy(`pin/rm?arg=${cid}`)).toMatchObject({ status: 409, text })

@@ -167,7 +167,7 @@ export class Removals {
     if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',
-      'cannot check the pin for other owners: the records of this peer are incomplete. Use another peer, or "pin rm --force"'
+      'cannot check the pin for other owners: the records of this peer are incomplete. Use another peer. "pin rm --force CID" skips the check, but also removes the pin for all users and aliases'
     )
   }
 }
@@ -178,6 +178,7 @@ function ownedByOthers(cid: CID, owners: readonly PinOwner[]): ClusterError {
   return new ClusterError(
     'ERR_PIN_OWNED',
     `cannot unpin ${cidToText(cid)}: it belongs to ${names || 'users or aliases whose requests this peer lacks'}. ` +
-      'To remove it for all owners, run "ipfs-cluster-ctl pin rm --force"'
+      `To remove it for all owners, run "ipfs-cluster-ctl pin rm --force ${cidToText(cid)}". ` +
+      'Their pin requests then fail, and the site of an alias that serves this CID goes offline'
   )
 }
