@@ -131,9 +131,25 @@ describe.each(commands.filter(({ hidden }) => !hidden))('$program.bin $id', ({ p
     const { status, stdout, stderr } = await run(program, `${id} --${mistyped(flag)}`)
     expect(status).toBe(1)
     expect(stderr).toMatch(new RegExp(`^error : .*\nhint: did you mean .*'--${flag}'.*\n$`))
-    expect(stdout).toMatch(node.isAddition === true ? /^$/ : /^Incorrect Usage/)
+    expect(stdout).toMatch(node.isAddition === true ? /^$/ : /^Incorrect Usage.*\n$/)
     expect((await run(program, `${id} --help`)).stdout).not.toMatch(/.{81}/)
   })
+})
+
+it.each([
+  ['policy get x', "did you mean 'policy show'?"],
+  ['config get x', "did you mean 'config ls'?"],
+  ['config unset x', "did you mean 'config rm'?"],
+  ['token create', "did you mean 'token add'?"],
+  ['token revoke x', "did you mean 'token rm'?"],
+  ['pin remove x', "did you mean 'pin rm'?"],
+  ['trash restor x', "did you mean 'trash restore'?"],
+  ['backup import x', "did you mean 'backup restore'?"],
+  ['peers uncordon x', "did you mean 'peers cordon --cancel'?"],
+  ['key untrust x', "the commands of 'key' are"],
+  ['pin export', "the commands of 'pin' are"]
+])('suggests a command with the same effect as "%s", or none', async (line, hint) => {
+  expect((await run(programs[0]!, line)).stderr).toContain(`\nhint: ${hint}`)
 })
 
 describe('our commands', () => {

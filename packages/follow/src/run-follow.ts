@@ -1,11 +1,14 @@
-import { parseGo, runProgram, splitGlobals } from '@ipfs-cluster/cli-kit'
+import { ExitError, parseGo, runProgram, splitGlobals } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io } from '@ipfs-cluster/cli-kit'
-import { globals } from './globals.ts'
+import { globals, PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { followProgram } from './program.ts'
 
 /** Command for a cluster name without one. */
 const DEFAULT_COMMAND = 'info'
+
+/** Exit status for an unknown command. */
+const UNKNOWN_COMMAND = 3
 
 /**
  * Runs the program. Its first argument is the name of a cluster, the second one a command.
@@ -21,6 +24,14 @@ export async function runFollow(argv: readonly string[], io: Io): Promise<number
   const program = followProgram(cluster)
   const options = argv.slice(0, argv.length - words.length).filter((word) => word !== '--')
   const [, name] = (await splitGlobals(program, argv)).words
+  if (name !== undefined && isCommand(cluster) && !isCommand(name) && !isHelp(name) && !name.startsWith('-')) {
+    const before = (): never => {
+      throw new ExitError('error : the name of the cluster comes before the command', UNKNOWN_COMMAND, {
+        hints: [`did you mean '${PROGRAM} ${name} ${cluster}'?`]
+      })
+    }
+    return runProgram({ ...program, before }, options, io)
+  }
   const command = name === undefined ? [DEFAULT_COMMAND] : []
   return runProgram(program, [...options, `--cluster=${cluster}`, '--', cluster, ...command, ...rest], io)
 }
@@ -37,6 +48,12 @@ async function wordsOf(argv: readonly string[], { env }: Io): Promise<string[]> 
   } catch {
     return []
   }
+}
+
+function isCommand(word: string): boolean {
+  return followProgram().commands.some(
+    (group) => 'commands' in group && group.commands.some(({ name }) => name === word)
+  )
 }
 
 function isHelp(word: string): boolean {

@@ -86,6 +86,15 @@ describe('Go compatibility of help, versions and usage errors', () => {
     expect(made).toMatchObject({ status: 0, stdout: expect.stringContaining(`${root}/other/here/service.json`) })
   })
 
+  it.each(['run', 'init', 'leave'])('says that the name comes before %s', async (command) => {
+    expect(await runHere([command, 'friends'], { HOME: root })).toMatchObject({
+      status: 3,
+      stderr: expect.stringContaining(
+        `before the command\nhint: did you mean 'ipfs-cluster-follow friends ${command}'?`
+      )
+    })
+  })
+
   it.each(['a/b', '..', '.', ''])('refuses %j as the name of a cluster', async (name) => {
     expect(await runHere([name, 'list'], { HOME: root })).toMatchObject({
       status: 1,

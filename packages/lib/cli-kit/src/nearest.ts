@@ -11,6 +11,27 @@ const MAX_SUGGESTIONS = 3
 const MAX_LISTED_FLAGS = 8
 
 /**
+ * Verbs with the same meaning. They are matched by meaning, never by spelling, which would turn `get` into `set`.
+ * `names` are the commands to suggest, the best first.
+ */
+const VERBS: readonly { readonly words: readonly string[]; readonly names: readonly string[] }[] = [
+  { words: ['show', 'get', 'info', 'describe'], names: ['show', 'info', 'ls'] },
+  { words: ['ls', 'list'], names: ['ls', 'list'] },
+  { words: ['add', 'create', 'new'], names: ['add'] },
+  { words: ['rm', 'remove', 'delete', 'del', 'revoke', 'unset', 'unpin'], names: ['rm'] },
+  { words: ['set'], names: ['set'] },
+  { words: ['import'], names: ['import', 'restore'] },
+  { words: ['export'], names: ['export'] }
+]
+
+const GUESS = 'did you mean'
+
+/** True if a hint names what the user probably meant, so that the help is not needed. */
+export function isGuess(hint: string | undefined): boolean {
+  return hint?.startsWith(GUESS) === true
+}
+
+/**
  * Suggests commands that are similar to an unknown word, such as `pin ls` for `list`. If a group has none, lists its
  * commands.
  *
@@ -23,10 +44,16 @@ export async function commandHint<G extends FlagMap>(
 ): Promise<string | undefined> {
   const visible: [id: string, name: string][] = []
   for (const [id, node] of walk(commands, group)) {
-    if (isGroup(node) || !(await node.load()).hidden) visible.push([id, node.name])
+    const command = isGroup(node) ? undefined : await node.load()
+    if (command?.hidden === true) continue
+    visible.push([id, node.name])
+    if (command?.flags['cancel'] !== undefined && word === `un${node.name}`) return guess([`${id} --cancel`])
   }
   const listed = commands.map(({ name }) => name).join(', ')
-  return suggestion(word, visible) ?? (group && `the commands of '${group}' are: ${listed}`)
+  const verb = VERBS.find(({ words }) => words.includes(word.toLowerCase()))
+  const best = verb?.names.find((name) => visible.some(([, each]) => each === name))
+  const near = verb ? guess(visible.flatMap(([id, name]) => (name === best ? [id] : []))) : suggestion(word, visible)
+  return near ?? (group && `the commands of '${group}' are: ${listed}`)
 }
 
 /** Suggests flags that are similar to an unknown one. If there are none, lists those of a command that has only a few. */
@@ -41,15 +68,24 @@ export function flagHint(word: string, own: FlagMap, globals: FlagMap): string |
   return `the flags of this command are: ${listed.join(', ')}`
 }
 
-/** Allows one typing error per three letters. */
+/** Allows one typing error per three letters. Never suggests `trust` for `untrust`, or `--wait` for `--no-wait`. */
 function suggestion(word: string, candidates: readonly (readonly [shown: string, name: string])[]): string | undefined {
   const limit = Math.max(1, word.length / 3)
   const near = candidates
+    .filter(([, name]) => !negates(word, name) && !negates(name, word))
     .map(([shown, name]) => ({ shown, distance: distanceOf(word.toLowerCase(), name) }))
     .filter(({ distance }) => distance <= limit)
   const least = Math.min(...near.map(({ distance }) => distance))
-  const nearest = near.flatMap(({ shown, distance }) => (distance === least ? [`'${shown}'`] : []))
-  return nearest.length === 0 ? undefined : `did you mean ${nearest.slice(0, MAX_SUGGESTIONS).join(' or ')}?`
+  return guess(near.flatMap(({ shown, distance }) => (distance === least ? [shown] : [])))
+}
+
+function guess(names: readonly string[]): string | undefined {
+  const quoted = names.slice(0, MAX_SUGGESTIONS).map((name) => `'${name}'`)
+  return quoted.length === 0 ? undefined : `${GUESS} ${quoted.join(' or ')}?`
+}
+
+function negates(word: string, other: string): boolean {
+  return word === `un${other}` || word === `no-${other}`
 }
 
 /** Typing errors between two words. Swapped letters and abbreviations, such as `ls` for `list`, count as one. */

@@ -91,7 +91,6 @@ class Run<G extends FlagMap> {
     if (place !== undefined) return this.#node(place, rest, context)
     if (isHelp(name)) return this.#topic(rest)
     if (exits.unknownCommand === 'message') return this.#unknownTopic(name)
-    await this.#help(exits.unknownCommand)
     return this.#unknownTopic(name, undefined, exits.unknownCommand)
   }
 
@@ -144,7 +143,8 @@ class Run<G extends FlagMap> {
 
   /**
    * Handles a request for help, or an invalid command line; rethrows other errors. The commands of the Go release print
-   * its message and the help to standard output, but never exit with status 0, as two of its programs do.
+   * its message and the help to standard output, but never exit with status 0, as two of its programs do. A
+   * suggestion replaces the help.
    */
   async #usage(err: unknown, heading: string, place?: Place<G>): Promise<number> {
     if (err instanceof HelpRequest) return this.#help(0, place)
@@ -156,9 +156,13 @@ class Run<G extends FlagMap> {
       throw new ExitError(`error : ${escapeControls(err.message)}`, INVALID_USAGE, { hints })
     const bare = err.twoForms && heading.endsWith('. ')
     const message = escapeControls(err.message)
-    this.#io.stdout.write(bare ? `${message}\n` : `${heading}${message}\n\n`)
-    await this.#help(INVALID_USAGE, place)
-    // The help has pushed the message off the screen.
+    this.#io.stdout.write(bare ? `${message}\n` : `${heading}${message}\n`)
+    const { isGuess } = await import('./nearest.ts')
+    if (!isGuess(hints[0])) {
+      if (!bare) this.#io.stdout.write('\n')
+      await this.#help(INVALID_USAGE, place)
+    }
+    // Standard output may be redirected, or the help has pushed the message off the screen.
     throw new ExitError(`error : ${message}`, INVALID_USAGE, { hints })
   }
 
@@ -181,8 +185,10 @@ class Run<G extends FlagMap> {
   }
 
   async #unknownTopic(name: string, place?: Place<G>, status = UNKNOWN_TOPIC): Promise<never> {
-    const { commandHint } = await import('./nearest.ts')
+    const { commandHint, isGuess } = await import('./nearest.ts')
     const hint = (await commandHint(name, this.#commandsIn(place), place?.id)) ?? this.#helpHint(place)
+    // With another status, the Go release prints the help instead of a message.
+    if (status !== UNKNOWN_TOPIC && !isGuess(hint)) await this.#help(status)
     const hasGoMessage = place?.node.isAddition !== true && status === UNKNOWN_TOPIC
     const word = escapeControls(name)
     throw new ExitError(hasGoMessage ? `No help topic for '${word}'` : `error : unknown command '${word}'`, status, {

@@ -171,6 +171,11 @@ describe('runProgram', () => {
     expect((await run(line.split(' '))).err).toContain(`\nhint: ${hint}\n`)
   })
 
+  it('omits the help if it has a suggestion', async () => {
+    expect(await run(['sohw'], { service: true })).toMatchObject({ status: 1, out: '' })
+    expect((await run(['--verison'])).out).toBe('Incorrect Usage. flag provided but not defined: -verison\n')
+  })
+
   it('supports both ways to treat a missing and an unknown command', async () => {
     expect(await run(['nope'])).toEqual({ status: 3, out: '', err: UNKNOWN })
     expect(await run(['nope'], { service: true })).toMatchObject({ status: 1, out: expect.stringContaining('USAGE') })
