@@ -50,7 +50,9 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
       })
       const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` }
       const args = ['--host', '/ip4/192.0.2.1/tcp/9094', '--https', 'version']
-      expect((await ctl(args, env)).stdout).toContain('tls: failed to verify certificate')
+      const { stdout, stderr } = await ctl(args, env)
+      expect(stdout).toContain('tls: failed to verify certificate')
+      expect(stderr).toMatch(/^hint: .*\n$/)
       expect(await ctl(['--no-check-certificate', ...args], env)).toMatchObject({ code: 0, stdout: '9.9.9\n' })
     })
 

@@ -1,6 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainProgressInfo, GlobalPinInfo, PeerId, Pin } from '@ipfs-cluster/api'
-import { cidToText, ClusterError, escapeControls, PinInfoShort, POLICY_KEY, stayingPeersOf } from '@ipfs-cluster/api'
+import {
+  cidToText,
+  ClusterError,
+  escapeControls,
+  PinInfoShort,
+  plainReason,
+  POLICY_KEY,
+  stayingPeersOf
+} from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -23,6 +31,7 @@ export interface WaitOptions {
 }
 
 const FAILED = ['undefined', 'cluster_error', 'pin_error', 'unpin_error']
+const MAX_NAMED_FAILURES = 3
 const FIRST_DELAY = 100
 const MAX_DELAY = 1000
 
@@ -56,6 +65,7 @@ export function hasFailed(info: GlobalPinInfo): boolean {
 export async function waitFor(client: ClusterClient, cid: CID, options: WaitOptions): Promise<GlobalPinInfo> {
   const start = performance.now()
   const signal = options.timeout > 0 ? AbortSignal.timeout(options.timeout) : undefined
+  let hints: string[] = []
   try {
     for (let delay = FIRST_DELAY; ; delay = Math.min(delay * 2, MAX_DELAY)) {
       await sleep(delay, undefined, signal === undefined ? {} : { signal })
@@ -64,6 +74,7 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
       options.line?.show(() => progressOf(counted, options))
       const mayFail = performance.now() - start >= GRACE
       if (mayFail && hasFailed(counted)) {
+        hints = failureHints(cid, counted)
         throw new Error(`error has occurred while attempting to reach status: ${options.target}`)
       }
       if (!hasFailed(counted) && isReached(counted, options)) return info
@@ -71,10 +82,21 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
   } catch (error) {
     const isTimeout = signal?.aborted === true
     const reason = isTimeout ? 'context deadline exceeded' : escapeControls(messageOf(error))
-    throw ExitError.during('waiting for pin status', reason, isTimeout ? EXIT.timedOut : EXIT.failed)
+    throw new ExitError(`error waiting for pin status: ${reason}`, isTimeout ? EXIT.timedOut : EXIT.failed, { hints })
   } finally {
     options.line?.clear()
   }
+}
+
+/** The message of the Go release names neither the peer nor its error. */
+function failureHints(cid: CID, { peerMap }: GlobalPinInfo): string[] {
+  const failures = Object.entries(peerMap)
+    .filter(([, { status }]) => FAILED.includes(status))
+    .map(([peer, { peername, status, error }]) => `${peername || peer}: ${plainReason(error) || status}`)
+  return [
+    ...failures.slice(0, MAX_NAMED_FAILURES),
+    `For details, run "ipfs-cluster-ctl status --why ${cidToText(cid)}".`
+  ]
 }
 
 /** Reads the pin each time, because repair can choose other peers during the wait. */

@@ -13,7 +13,10 @@ const PEERS = [
 ]
 
 function infoJson(statuses: readonly string[]): object {
-  const entries = statuses.map((status, i) => [PEERS[i], { peername: `peer${i}`, status }] as const)
+  const entries = statuses.map(
+    (status, i) =>
+      [PEERS[i], { peername: `peer${i}`, status, error: status === 'pin_error' ? 'disk\nfull' : '' }] as const
+  )
   return { cid: CID, peer_map: Object.fromEntries(entries) }
 }
 
@@ -93,7 +96,12 @@ describe('pin add --wait', () => {
     await using peer = await peerWith([['pinned', 'pin_error', 'pinned']])
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'add', '--wait', CID])
     expect({ status, stdout }).toEqual({ status: 1, stdout: '' })
-    expect(stderr).toBe('error waiting for pin status: error has occurred while attempting to reach status: pinned\n')
+    expect(stderr.split('\n')).toEqual([
+      'error waiting for pin status: error has occurred while attempting to reach status: pinned',
+      expect.stringMatching(/^hint: peer1: disk.+full$/),
+      `hint: For details, run "ipfs-cluster-ctl status --why ${CID}".`,
+      ''
+    ])
   })
 
   it('waits until all peers have removed the pin', async () => {

@@ -1,4 +1,5 @@
 import {
+  ALIAS_NAME,
   ERRORS,
   parseCidOrRootPath,
   parseDuration,
@@ -20,7 +21,7 @@ export function readCid(text: string, action: string, parse: (text: string) => C
   return attempt(
     action,
     () => parse(text),
-    () => hintFor(text)
+    () => [hintFor(text)]
   )
 }
 
@@ -47,8 +48,12 @@ export function readMetadata(pairs: readonly string[]): Record<string, string> {
   )
 }
 
-/** Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`. Adds `/ipfs/` to a CID. */
-export function readPath(text: string): string {
+/**
+ * Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`. Adds `/ipfs/` to a CID.
+ *
+ * @param hints - further hints for an invalid path
+ */
+export function readPath(text: string, hints: readonly string[] = []): string {
   const slash = text.endsWith('/') ? '/' : ''
   try {
     return parseIpfsPath(text).text + slash
@@ -58,14 +63,16 @@ export function readPath(text: string): string {
   return attempt(
     '',
     () => parseIpfsPath(`/ipfs/${text.replace(/^ipfs:\/*/, '')}`).text + slash,
-    () => hintFor(text.replace(/^\/ipfs\//, '').replace(/\/.*/s, ''))
+    () => [...hints, hintFor(text.replace(/^\/ipfs\//, '').replace(/\/.*/s, ''))]
   )
 }
 
 /** Converts an IPFS path or `@ALIAS/PATH` to the form that `GET /content` takes. */
 export function readContentPath(text: string): string {
   if (text.startsWith('@')) return text.replace(/\/$/, '')
-  const [, namespace, ...steps] = readPath(text).replace(/\/$/, '').split('/')
+  const [name = ''] = text.split(/[/@]/)
+  const hints = ALIAS_NAME.test(name.slice(name.indexOf(':') + 1)) ? [`For an alias, write @${text}.`] : []
+  const [, namespace, ...steps] = readPath(text, hints).replace(/\/$/, '').split('/')
   return (namespace === 'ipns' ? [namespace, ...steps] : steps).join('/')
 }
 
@@ -75,13 +82,13 @@ function hintFor(cid: string): string {
   return `a CID that begins with Qm has ${V0_LENGTH} characters, but this CID has ${cid.length}`
 }
 
-function attempt<T>(action: string, read: () => T, hint?: () => string): T {
+function attempt<T>(action: string, read: () => T, hints?: () => string[]): T {
   try {
     return read()
   } catch (error) {
     const failure = ExitError.during(action, error)
-    if (hint === undefined) throw failure
-    throw new ExitError(failure.message, failure.exitCode, { cause: error, hints: [hint()] })
+    if (hints === undefined) throw failure
+    throw new ExitError(failure.message, failure.exitCode, { cause: error, hints: hints() })
   }
 }
 

@@ -23,8 +23,9 @@ export function reportFailure(error: unknown, encoding: Encoding): FailureReport
   const block = (code: number, hint: string | undefined, status: number): FailureReport => {
     const reason = plainReason(error.message)
     if (encoding === 'table' || encoding === 'wide') return { stdout: '', stderr: lines(reason, hint), status }
-    // The block has the URL of the request, which hides the reason.
-    const stderr = lines(reason === error.message ? undefined : reason, hint)
+    // The block has the URL of the request, which hides the reason. A certificate error is clear without a repetition.
+    const isClear = reason === error.message || error.message.includes('tls: failed to verify certificate')
+    const stderr = lines(isClear ? undefined : reason, hint)
     return { stdout: errorBlock(code, error.message, encoding), stderr, status }
   }
   if (error instanceof ApiError) return block(error.status, hintFor(error), EXIT.refused)

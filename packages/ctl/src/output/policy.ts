@@ -18,10 +18,12 @@ const COLUMNS: Columns = {
   PROBLEMS: 'note'
 }
 
-/** Prints the settings of a policy. */
-export const policyPrinter: Printer<Policy> = {
-  json: Policy.toJSON,
-  view: (policy) => [labeled({ Name: policy.name, ...settingsOf(policy) })]
+/** Prints the settings of a policy. The JSON is the policy alone, as `policy set --file` reads it. */
+export const policyPrinter: Printer<Pick<PolicyInfo, 'policy' | 'isDefault'>> = {
+  json: ({ policy }) => Policy.toJSON(policy),
+  view: ({ policy, isDefault }) => [
+    labeled({ Name: policy.name, ...settingsOf(policy), Default: isDefault ? 'yes' : '' })
+  ]
 }
 
 /** Prints a policy and its state as a row. */

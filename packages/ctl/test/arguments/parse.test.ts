@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { ExitError } from '@ipfs-cluster/cli-kit'
 import { Time } from '@ipfs-cluster/api'
-import { readCid, readExpiry, readMetadata, readPath } from '../../src/arguments/parse.ts'
+import { readCid, readExpiry, readMetadata, readContentPath, readPath } from '../../src/arguments/parse.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 
@@ -43,6 +43,11 @@ describe('hints for invalid CIDs', () => {
     [`/ipfs/${CID}x/a/b`, 'a CID that begins with Qm has 46 characters, but this CID has 47']
   ])('%s', (text, hint) => {
     expect(failureOf(() => readPath(text))).toMatch(new RegExp(`^error : invalid path .*\nhint: ${hint}`))
+  })
+
+  it.each(['photos', 'photos/a.jpg', 'alice:photos@2'])('suggest an alias for %s', (text) => {
+    expect(failureOf(() => readContentPath(text))).toContain(`\nhint: For an alias, write @${text}.`)
+    expect(failureOf(() => readPath(text))).not.toContain('For an alias')
   })
 
   it('are used for every CID argument', () => {

@@ -74,6 +74,8 @@ it('makes a policy the default, except in a dry run', async () => {
   await outputOf('policy add other -r 1')
   expect(rowsOf(await outputOf('policy set other --default --dry-run'))).toContain('Default | yes (was: not set)')
   await outputOf('policy set other --no-default')
+  expect(rowsOf(await outputOf('policy show usual'))).toContain('Default | yes')
+  expect(await outputOf('policy show other')).not.toContain('Default')
   expect(await outputOf('policy ls')).toMatch(/usual \(default\) +1 replica /)
   await outputOf('policy set usual --no-default')
   await outputOf('policy rm usual')
@@ -104,6 +106,10 @@ it('names the setting that no peer satisfies', async () => {
 it('sets and clears the policies of a user', async () => {
   await outputOf('policy add team --rmin 1')
   expect(await outputOf('--enc wide user add dave --policy team --allow-policies team')).toMatch(/team +team/)
+  const { name, token } = await served.user()
+  await outputOf(`user set ${name} --allow-policies team`)
+  const shown = await run(['--host', served.restAddress, '--force-http', '--token', token, 'policy', 'show', 'team'])
+  expect(shown).toMatchObject({ status: 0 })
   expect(await outputOf('--enc json user set dave --policy= --allow-policies=')).not.toContain('team')
 })
 

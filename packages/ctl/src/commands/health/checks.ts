@@ -15,7 +15,8 @@ export class HealthChecksCommand extends CtlCommand {
   static override description = `
 Checks for problems such as under-replicated pins, peers that are down, full
 disks and clock skew. The first line is a summary. Each failed check shows
-the problem, when it began, and how to fix it.
+the problem, when it began, and how to fix it. With "--enc json", the output
+is one object per problem, so a healthy cluster prints nothing.
 
 The exit status follows the Nagios plugin convention: 0 for healthy, 1 for a
 warning, 2 for a critical problem, and 3 if the result is unknown or the peer
