@@ -109,11 +109,11 @@ describe('a clock with one hour of skew', () => {
   ])('is logged once when it is %s ours', async (word, skew) => {
     await using outsider = await SwarmMember.join(host, OUR_PROTOCOL)
     for (let count = 0; count < 3; count++) await outsider.ping(skew + 30)
-    const line = new RegExp(`\\tWARN\\t.*clock skew: ${outsider.id} is about 60 min ${word} this peer\\. .*`)
+    const line = new RegExp(`\\tWARN\\t.*clock skew: .*${outsider.id}\\)? is about 60 min ${word} this peer\\. .*`)
     await host.daemon.waitFor(line)
     await outsider.ping(skew + 30)
     expect((await members()).some(({ id }) => id === outsider.id)).toBe(skew > 0)
-    expect(warnings(host, new RegExp(`clock skew: ${outsider.id}`))).toHaveLength(1)
+    expect(warnings(host, new RegExp(`clock skew: .*${outsider.id}`))).toHaveLength(1)
     await goesOn(host)
   })
 

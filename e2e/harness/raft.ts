@@ -59,7 +59,7 @@ export function raftLeader(peers: readonly Peer[]): Peer | undefined {
   const roles = peers
     .filter(({ bins, running }) => bins === OUR_BINS && running)
     .map((peer) => {
-      const line = [...peer.daemon.stderr.matchAll(/(\S+) (?:is the leader|no leader) in term (\d+)/g)].at(-1)
+      const line = [...peer.daemon.stderr.matchAll(/(\w+)\)? (?:is the leader|no leader) in term (\d+)/g)].at(-1)
       return { id: line?.[1] === 'peer' ? peer.id : line?.[1], term: Number(line?.[2] ?? 0) }
     })
   const newest = roles.toSorted((a, b) => b.term - a.term)[0]

@@ -5,7 +5,10 @@ import type { ComponentLogger } from '@ipfs-cluster/runtime'
 const QUOTED_OR_PEER_ID = /"[^"]*"|(?<![\w/(=])(12D3KooW\w{44}|Qm\w{44})\b/g
 
 /** Messages of the Go release that have a peer ID. Scripts may match them. */
-const GO_MESSAGE = /^(?: +- |Peer (?:added|removed) |metric alert for )/
+const GO_MESSAGE = /^(?: +- |Peer (?:added|removed) )/
+
+/** The Go release's warning about a peer that is down. The name can only follow it. */
+const GO_ALERT = /^metric alert for .*: Peer: (\w+)\.$/
 
 /**
  * Replaces the ID of each known peer with `NAME (ID)`, in all but debug messages. So components and libraries that know
@@ -18,8 +21,11 @@ export function namedPeersLogger(logger: ComponentLogger, nameOf: (peer: PeerId)
     const name = id && nameOf(id)
     return name === id ? text : `${name} (${id})`
   }
-  const named = (message: string): string =>
-    GO_MESSAGE.test(message) ? message : message.replace(QUOTED_OR_PEER_ID, label)
+  const named = (message: string): string => {
+    const [, down] = GO_ALERT.exec(message) ?? []
+    if (down !== undefined) return nameOf(down) === down ? message : `${message} Name: ${nameOf(down)}.`
+    return GO_MESSAGE.test(message) ? message : message.replace(QUOTED_OR_PEER_ID, label)
+  }
   return {
     forComponent(component) {
       const log = logger.forComponent(component)

@@ -20,11 +20,16 @@ it('names each known peer', () => {
   ])
 })
 
+it('keeps the alert of the Go release in front of the name', () => {
+  const alert = `metric alert for ping: Peer: ${KNOWN}.`
+  expect(logged(alert)).toEqual([`${alert} Name: node1.`])
+})
+
 it.each([
   `node1 (${KNOWN}) is down`,
   `cannot dial /ip4/10.0.0.1/tcp/9096/p2p/${KNOWN}`,
   `Run "ipfs-cluster-ctl peers rm ${KNOWN}"`,
-  `metric alert for ping: Peer: ${KNOWN}.`,
+  `metric alert for ping: Peer: ${UNKNOWN}.`,
   `Peer added ${KNOWN}`,
   `    - ${KNOWN}`
 ])('does not change %s', (message) => {
