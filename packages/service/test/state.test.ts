@@ -295,7 +295,7 @@ describe('entries that are not pins', () => {
     const exported = await run('-c', directory(), 'state', 'export', '-f', file)
     expect(exported).toMatchObject({ status: 2, stdout: '' })
     expect(exported.stderr).toContain(`skipped the unreadable pin ${unreadable}: `)
-    expect(exported.stderr).toMatch(/^the export is incomplete. Unreadable pins: 1\./m)
+    expect(exported.stderr).toMatch(/^error : the export is incomplete. Unreadable pins: 1\./m)
     expect((await readFile(file, 'utf8')).split('\n')).toHaveLength(4)
     await run('-c', join(root, 'restored'), 'init')
     expect(await run('-c', join(root, 'restored'), 'state', 'import', '-f', file)).toMatchObject({ status: 0 })

@@ -1,5 +1,5 @@
 import { controlOf, defaultPinOptions } from '@ipfs-cluster/api'
-import type { Metric, Pin, PinOptions, Policy } from '@ipfs-cluster/api'
+import type { Metric, PeerOverview, Pin, PinOptions, Policy } from '@ipfs-cluster/api'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
@@ -30,8 +30,8 @@ let down: string | undefined
 const pin = (options: Partial<PinOptions> = {}, n = 1): Promise<Pin> =>
   cluster.pin(cidOf(n), { ...defaultPinOptions(), ...options })
 
-async function health(): Promise<unknown> {
-  return policyCheck.find({ policies: await peer.useCases.policySurvey.report() } as ClusterState)
+async function health(peers: Partial<PeerOverview>[] = []): Promise<unknown> {
+  return policyCheck.find({ policies: await peer.useCases.policySurvey.report(), peers } as ClusterState)
 }
 
 beforeEach(async () => {
@@ -145,6 +145,9 @@ describe('with policies', () => {
     const { usage } = await cluster.policies.set({ ...US, name: 'eu' })
     expect(usage).toMatchObject({ pins: 1, violations: 1 })
     expect(await health()).toMatchObject({ text: '1 pin violates its placement policy' })
+    expect(await health([{ peername: 'paris', state: 'down', allocated: 1 }])).toMatchObject({
+      advice: 'return paris to service, or add a peer that the policy allows'
+    })
     expect(await cluster.changePin(cidOf(1), { name: 'renamed' })).toMatchObject({ allocations: [PARIS1, BERLIN] })
     expect(await pin({ pinUpdate: cidOf(1) }, 2)).toMatchObject({ allocations: [US1, US2] })
   })
