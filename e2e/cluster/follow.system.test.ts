@@ -162,7 +162,7 @@ describe('a collaborative cluster', () => {
     await beside.stop()
     expect(await beside.command('leave', '--unpin')).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('confirmation required')
+      stderr: expect.stringContaining('To confirm, run')
     })
     expect(await pinnedBy(node)).toBe(cids.length)
     expect((await beside.command('leave', '--unpin', '--force')).stdout).toContain(
