@@ -419,7 +419,7 @@ it('logs once how to return to the full history, without commands that a followe
     await consensus.logPin(pinOf(cid))
     await consensus.set.compact()
   }
-  expect(lines.filter((line) => line.includes('compact-history.md'))).toHaveLength(1)
+  expect(lines.filter((line) => line.includes('capacity.md'))).toHaveLength(1)
   expect(lines.join()).not.toContain('ipfs-cluster-service')
 })
 
