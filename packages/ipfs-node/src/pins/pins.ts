@@ -1,6 +1,7 @@
 import { FingerprintSet, rawAlias } from '@ipfs-cluster/dag'
 import { walk } from '@ipfs-cluster/dag/read'
 import type { ReadOptions } from '@ipfs-cluster/dag/read'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
@@ -60,6 +61,8 @@ export class Pins {
   /** Keys of pins that changed since {@link markIncomplete} started; undefined while it does not run. */
   #changed: FingerprintSet | undefined
   #marking: Promise<void> = Promise.resolve()
+  /** Without this order, a removal would find nothing while an earlier pin waits for the disk, and the pin would stay. */
+  readonly #changes = new KeyedQueue<string>()
   readonly #removed = new LRUCache<string, true>({ maxSize: MAX_REMOVED, sizeCalculation: () => 1 })
 
   constructor(components: PinsComponents) {
@@ -85,12 +88,18 @@ export class Pins {
       if (base !== undefined && !(await this.#isComplete(base)))
         await this.#fetch(root, lease, { ...options, base: undefined })
     }
+    // The caller may have unpinned the root since it gave up.
+    options.signal?.throwIfAborted()
     await this.record(root, mode, options.name)
     this.#blocks.store.recent.onPinned(lease.blocks)
   }
 
   /** Pins a DAG whose blocks are all stored, and protected by a lease of the caller. */
   async record(root: CID, mode: PinMode, name = ''): Promise<void> {
+    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, name))
+  }
+
+  async #record(root: CID, mode: PinMode, name: string): Promise<void> {
     await this.#blocks.store.flush()
     const other = mode === 'recursive' ? 'direct' : 'recursive'
     const rows = await this.#rowsOf(root, mode)
@@ -106,6 +115,10 @@ export class Pins {
 
   /** @throws KuboError if there is no such pin, or it is recursive and `recursive` is false */
   async remove(root: CID, options: { recursive: boolean }): Promise<void> {
+    await this.#changes.run(keyOf(root.bytes), () => this.#remove(root, options))
+  }
+
+  async #remove(root: CID, options: { recursive: boolean }): Promise<void> {
     const entry = (await this.find(root, 'recursive')) ?? (await this.find(root, 'direct'))
     if (entry === undefined) throw new KuboError('not pinned or pinned indirectly')
     if (entry.mode === 'recursive' && !options.recursive) {
