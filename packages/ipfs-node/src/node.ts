@@ -135,6 +135,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()
   cleanups.push(async () => {
+    await bucket?.flush()
     await bucket?.stop()
     await store.close()
   })

@@ -38,7 +38,9 @@ const TIMES = {
   /** Between two searches for missing objects, for each request that the listing takes. */
   audit: 10_000,
   /** Between two searches for redundant versions. */
-  prune: 600_000
+  prune: 600_000,
+  /** For the last uploads at a shutdown. The peer kills its node after 10 seconds. */
+  flush: 7000
 }
 
 export interface BucketStorageInit {
@@ -70,6 +72,7 @@ export class BucketStorage implements RemoteStorage {
   readonly #damaged = new Map<string, Uint8Array>()
   #failedRead: { name: string; options: GetOptions; error: unknown } | undefined
   #nextAudit = 0
+  #isFlushing = false
   /** Undefined unless started. */
   #store: BlockStore | undefined
   readonly #tasks: RepeatingTask[] = []
@@ -134,6 +137,22 @@ export class BucketStorage implements RemoteStorage {
     this.#startPruning()
   }
 
+  /**
+   * Uploads the backlog before a shutdown, because the disk may be discarded afterward. If the bucket fails or is too slow,
+   * logs the bytes that are left. Call it after the last write, and before {@link stop}.
+   */
+  async flush(): Promise<void> {
+    this.#isFlushing = true
+    const deadline = performance.now() + this.#times.flush
+    const isFailing = (): boolean => this.#faults.has('upload') || this.#faults.has('lease')
+    while (this.backlog > 0 && !isFailing() && performance.now() < deadline) await sleep(this.#times.poll)
+    if (this.backlog === 0) return
+    this.#log(
+      `${this.backlog} bytes are not uploaded to ${this.#inventory.bucket.url} yet. ` +
+        `Keep ${this.#repo.path}: the next start uploads them`
+    )
+  }
+
   /** The backlog stays on disk for the next start. */
   async stop(): Promise<void> {
     this.#store = undefined
@@ -179,7 +198,7 @@ export class BucketStorage implements RemoteStorage {
     const deletion = uploader.deleteLoose(signal)
     await deletion.catch(() => {})
     for (const segment of segments.local()) {
-      const isDue = !segments.isActive(segment) || segment.age >= this.#times.seal
+      const isDue = this.#isFlushing || !segments.isActive(segment) || segment.age >= this.#times.seal
       if (isDue) await uploader.upload(segment, signal)
     }
     await deletion

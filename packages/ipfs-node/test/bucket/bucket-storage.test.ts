@@ -117,6 +117,24 @@ it('starts during an outage, and accepts blocks until the backlog is full', asyn
   expect(await hasAll(node, [...BLOCKS, large])).toBe(true)
 })
 
+it('uploads the open segment at a shutdown', async () => {
+  const bucket = new MemoryBucket()
+  const node = await open(bucket, undefined, Infinity)
+  for (const { key, bytes } of BLOCKS) await node.store.put(key, bytes)
+  await node.storage.flush()
+  await node.close()
+  expect(await hasAll(await open(bucket))).toBe(true)
+})
+
+it('logs the backlog that it cannot upload at a shutdown', async () => {
+  const [bucket, warn] = [new MemoryBucket(), jest.fn()]
+  const node = await open(bucket, undefined, Infinity, { log: warn })
+  bucket.isDown = true
+  await node.store.put(FIRST.key, FIRST.bytes)
+  await node.storage.flush()
+  expect(warn).toHaveBeenLastCalledWith(expect.stringMatching(/^\d+ bytes are not uploaded to s3:.* Keep /))
+})
+
 it('marks no pin as incomplete during an outage', async () => {
   const { bucket, path } = await uploaded()
   const { repo, store } = await open(bucket, path)
