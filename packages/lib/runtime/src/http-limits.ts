@@ -8,6 +8,7 @@ import { readableSize } from '@ipfs-cluster/api'
 import type { ClusterError } from '@ipfs-cluster/api'
 import { Budget } from './concurrency/budget.ts'
 import type { OpenAccount } from './concurrency/budget.ts'
+import { yieldToConnections } from './concurrency/time-slice.ts'
 
 const MIB = 2 ** 20
 
@@ -52,6 +53,7 @@ export function responseAccount(
 export function limitConnections(server: Server, limits = CONNECTIONS): void {
   const budget = new Budget({ ...limits, describe: (count) => `${count} connections` })
   const states = new WeakMap<Socket, { requests: number; since: number }>()
+  server.on('connection', yieldToConnections)
   server.on(server instanceof TlsServer ? 'secureConnection' : 'connection', (socket: Socket) => {
     const state = { requests: 0, since: performance.now() }
     const account = budget.open(networkOf(socket.remoteAddress) ?? '', {

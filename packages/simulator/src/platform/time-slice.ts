@@ -11,3 +11,5 @@ export async function yieldIfDue(): Promise<void> {}
 export function withTimeShare<T>(handle: () => T): T {
   return handle()
 }
+
+export function yieldToConnections(): void {}

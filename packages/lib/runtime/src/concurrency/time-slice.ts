@@ -43,6 +43,9 @@ let virtualTime = 0
 /** When the time of this turn ends. Undefined until a step runs in it. */
 let sliceEndsAt: number | undefined
 let isResuming = false
+/** Start of the last period for accepting connections, in which steps wait. A turn without a connection ends it early. */
+let acceptsStartAt = -Infinity
+let [hasAccepted, acceptsResumeAt] = [false, -Infinity]
 let [lastClock, lastStepAt] = [background, 0]
 let [lastRequestAt, longStepsResumeAt] = [-Infinity, -Infinity]
 
@@ -63,6 +66,21 @@ export function withTimeShare<T>(handle: () => T): T {
 }
 
 /**
+ * Call it for each accepted connection. Node.js accepts only one in each turn of the event loop, so with a slice in each
+ * turn, a client would wait for seconds behind a few hundred others. While connections arrive, half of the time goes to
+ * turns without steps.
+ */
+export function yieldToConnections(): void {
+  const now = performance.now()
+  hasAccepted = true
+  if (now >= acceptsResumeAt) [acceptsStartAt, acceptsResumeAt] = [now, now + 2 * SLICE]
+}
+
+function isAcceptPeriod(now: number): boolean {
+  return now >= acceptsStartAt && now < acceptsStartAt + SLICE
+}
+
+/**
  * Runs a synchronous step of a long computation, in a later turn of the event loop if the time of this turn is used up.
  * So a turn takes little more than 10 ms and one step, however many computations run concurrently.
  *
@@ -75,7 +93,7 @@ export async function timeSliced<T>(step: () => T, { estimate = 0, signal }: Ste
   clock.time = Math.max(clock.time, virtualTime - CREDIT)
   if (clock === lastClock) clock.time += Math.max(0, Math.min(start - lastStepAt, MAX_GAP))
   const isLong = estimate > SLICE
-  if (start >= (sliceEndsAt ?? startSlice(start + SLICE)) || isLong) {
+  if (start >= (sliceEndsAt ?? startSlice(start + SLICE)) || isLong || isAcceptPeriod(start)) {
     await waitForTurn(clock.time + estimate, isLong, isLong ? signal : undefined)
     start = performance.now()
   }
@@ -119,6 +137,10 @@ async function resumeAll(): Promise<void> {
     // Otherwise new requests would always start before a waiting one, and a stream of them would starve it.
     virtualTime += Math.max(0, now - before) / Math.max(1, waiting.length)
     before = now
+    const isAccepting = hasAccepted && isAcceptPeriod(now)
+    hasAccepted = false
+    if (isAccepting) continue
+    acceptsStartAt = -Infinity
     const index = waiting.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
     if (index < 0) {
       await sleep(1)

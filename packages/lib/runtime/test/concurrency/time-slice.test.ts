@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { timeSliced, withTimeShare, yieldIfDue } from '../../src/index.ts'
+import { timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -78,4 +78,23 @@ it('skips a long step whose request has ended', async () => {
   await expect(result).rejects.toMatchObject({ name: 'AbortError' })
   await timeSliced(() => {}, { estimate: 100 })
   expect(step).not.toHaveBeenCalled()
+})
+
+it('accepts a backlog of connections without a step between every two, and does not starve the steps', async () => {
+  await nextTurn()
+  let now = performance.now() + 1000
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false, steps: 0 }
+  const endless = (async () => {
+    for (; !state.isDone; state.steps++) await timeSliced(() => (now += 10))
+  })()
+  for (let connection = 0; connection < 500; connection++, now += 0.1) {
+    yieldToConnections()
+    await nextTurn()
+  }
+  state.isDone = true
+  const { steps } = state
+  await endless
+  expect(steps).toBeGreaterThanOrEqual(4)
+  expect(steps).toBeLessThan(20)
 })
