@@ -25,6 +25,7 @@ export class ExportedBlocks {
   readonly #fetched = new Set<string>()
   readonly #recent = new RecentReads(CACHE_BYTES)
   #aheadBytes = 0
+  readonly #received = { bytes: 0, blocks: 0 }
   #reading: Promise<void> | undefined
   #hasEnded = false
 
@@ -44,7 +45,12 @@ export class ExportedBlocks {
   }
 
   async #take(key: string): Promise<Uint8Array | undefined> {
-    while (!this.#ahead.has(key) && this.#canRead) await (this.#reading ??= this.#readNext())
+    // Other requests can drain the buffer for as long as a large file takes. A prefetched block that follows the file
+    // would time out if it waited for its turn.
+    const { bytes, blocks } = this.#received
+    const mayWait = (): boolean =>
+      this.#received.bytes - bytes < MAX_AHEAD_BYTES && this.#received.blocks - blocks < MAX_AHEAD_BLOCKS
+    while (!this.#ahead.has(key) && this.#canRead && mayWait()) await (this.#reading ??= this.#readNext())
     const data = this.#ahead.get(key)
     this.#ahead.delete(key)
     this.#aheadBytes -= data?.length ?? 0
@@ -61,6 +67,8 @@ export class ExportedBlocks {
     this.#hasEnded = done === true
     // Readers take an inline block from its CID.
     if (done === true || value.cid.multihash.code === identity.code) return
+    this.#received.bytes += value.data.length
+    this.#received.blocks++
     const key = blockKey(value.cid)
     if (this.#fetched.delete(key) || this.#ahead.has(key)) return
     this.#ahead.set(key, value.data)

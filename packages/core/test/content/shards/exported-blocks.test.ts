@@ -9,9 +9,13 @@ import { ExportedBlocks } from '../../../src/content/shards/exported-blocks.ts'
 /**
  * Requests some of 40 blocks by index, and checks their bytes.
  *
+ * @param options - `prefetched` is requested first, and awaited last
  * @returns the indexes that were fetched one by one, and the number of exported blocks
  */
-async function read(order: number[], { size = 10, missing = -1, forged = -1 } = {}): Promise<[number[], number]> {
+async function read(
+  order: number[],
+  { size = 10, missing = -1, forged = -1, prefetched = -1 } = {}
+): Promise<[number[], number]> {
   const dataOf = (i: number): Buffer => Buffer.alloc(size, i)
   const cidOf = async (i: number): Promise<CID> => CID.createV1(raw.code, await sha256.digest(dataOf(i)))
   let exported = 0
@@ -28,13 +32,17 @@ async function read(order: number[], { size = 10, missing = -1, forged = -1 } = 
   }
   const blocks = new ExportedBlocks(car())
   const fetched: number[] = []
-  for (const i of order) {
+  const request = async (i: number): Promise<void> => {
     const data = await blocks.get(await cidOf(i), async () => {
       fetched.push(i)
       return dataOf(i)
     })
     expect(dataOf(i).equals(data)).toBe(true)
   }
+  const inOrder = async (): Promise<void> => {
+    for (const i of order) await request(i)
+  }
+  await Promise.all([prefetched >= 0 && request(prefetched), inOrder()])
   return [fetched, exported]
 }
 
@@ -49,4 +57,10 @@ it.each([{ missing: 2 }, { forged: 2 }])('fetches the remaining blocks after the
 
 it('reads at most 16 MiB ahead', async () => {
   expect(await read([39, 0], { size: 1 << 20 })).toEqual([[39], 16])
+})
+
+it('fetches a prefetched block instead of waiting for a large file that precedes it', async () => {
+  const file = Array.from({ length: 39 }, (_, i) => i)
+  const [fetched] = await read(file, { size: 1 << 20, prefetched: 39 })
+  expect(fetched).toEqual([39])
 })
