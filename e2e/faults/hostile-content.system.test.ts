@@ -10,6 +10,9 @@ import { Peer } from '../harness/peer.ts'
 import { childOf } from '../harness/processes.ts'
 import { call } from '../harness/public-network.ts'
 
+/** Seconds of CPU time. The decoding of a block cannot be interrupted, and the worst one takes a second on a slow machine. */
+const MAX_DELAY = 1.5
+
 /** Seconds of CPU time of a process, which unlike elapsed time does not depend on the load of the machine. */
 function cpuTime(pid: number): number {
   const [, fields = ''] = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')
@@ -75,7 +78,7 @@ needs('linux').describe('hostile content', () => {
     expect((await fetch(`${peer.rest}/content/${root}`)).status).toBe(400)
   })
 
-  it.each(Object.entries(BOMBS))('with %s delays no other request for a second', async (_what, build) => {
+  it.each(Object.entries(BOMBS))('with %s delays other requests by one decoding at most', async (_what, build) => {
     const root = await store(build)
     const commands = ['get?', 'ls?', 'refs?recursive=true&', 'dag/export?', 'dag/get?', 'files/stat?', 'pin/add?']
     const targets = [
@@ -98,7 +101,7 @@ needs('linux').describe('hostile content', () => {
       const delay = await longestDelay(pid, probe, work)
       stop.abort()
       await work
-      expect(delay).toBeLessThan(1)
+      expect(delay).toBeLessThan(MAX_DELAY)
     }
   })
 })

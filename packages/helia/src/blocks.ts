@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assertDigestLimit, decodeBlock, MIN_DIGEST_BYTES } from '@ipfs-cluster/dag'
-import { linksOf } from '@ipfs-cluster/dag/read'
-import { abortable, backoff, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
+import { decoding, linksOf } from '@ipfs-cluster/dag/read'
+import { abortable, backoff, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Helia } from 'helia'
 import { equals } from 'multiformats/bytes'
@@ -137,10 +137,10 @@ export class Blocks {
     if (cid.code === raw.code) return []
     try {
       const codec = await this.#helia.getCodec(cid.code)
-      return await timeSliced(() => decodeBlock(codec, bytes).links)
+      return await decoding(cid, bytes, () => decodeBlock(codec, bytes).links)
     } catch {
       // The cluster accepts every upload that Kubo can pin, whichever codecs Helia has.
-      return timeSliced(() => Array.from(linksOf(cid, bytes), (link) => link.cid))
+      return decoding(cid, bytes, () => Array.from(linksOf(cid, bytes), (link) => link.cid))
     }
   }
 }

@@ -1,8 +1,9 @@
 import { blockKey, decodeBlock } from '@ipfs-cluster/dag'
+import { decoding } from '@ipfs-cluster/dag/read'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import { messageOf, timeSliced } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -45,7 +46,7 @@ export async function* dagBlocks(
       current = parent
     } else {
       block = next.value
-      const links = await timeSliced(() => linksOf(next.value))
+      const links = await decoding(block.cid, block.data, () => linksOf(next.value), options)
       const key = blockKey(block.cid)
       if (links.length > 0) {
         if (seen.has(key)) continue
@@ -57,7 +58,8 @@ export async function* dagBlocks(
     }
     if (block === undefined) continue
     const complete = block
-    if (await timeSliced(() => isDirectory(complete))) directories.set(blockKey(block.cid), block.cid)
+    if (await decoding(block.cid, block.data, () => isDirectory(complete), options))
+      directories.set(blockKey(block.cid), block.cid)
     else yield block
   }
   yield* readAhead([...directories.values()], readBlock, options)
