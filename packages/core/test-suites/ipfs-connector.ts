@@ -215,11 +215,6 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
       expect(Array.isArray(await connector.swarmPeers())).toBe(true)
     })
 
-    it('reads the configuration', async () => {
-      expect(await connector.configKey('Addresses/API')).toBeDefined()
-      await expect(connector.configKey('Datastore/NoSuchKey')).rejects.toThrow('key not found in configuration')
-    })
-
     it('collects garbage', async () => {
       const pinned = await stored('pinned through a collection')
       await connector.pin(pinned)

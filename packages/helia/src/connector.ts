@@ -275,17 +275,6 @@ export class HeliaConnector implements IpfsConnector {
     await this.#run('swarm/connect', options, connect, 'requestTimeout')
   }
 
-  /** Helia has no configuration file, so this returns the few keys of Kubo's that have an equivalent. */
-  async configKey(key: string, options: AbortOptions = {}): Promise<unknown> {
-    const config = new Map<string, unknown>([
-      ['Addresses/API', []],
-      ['Addresses/Swarm', (await this.id(options)).addresses],
-      ['Datastore/StorageMax', `${this.#settings.storageMax}B`]
-    ])
-    if (!config.has(key)) throw new ClusterError('ERR_BAD_REQUEST', 'key not found in configuration')
-    return config.get(key)
-  }
-
   async #pin(root: CID, type: PinType, options: IpfsPinOptions): Promise<void> {
     const pin = async (call: Call): Promise<void> => {
       const current = await this.#roots.get(root)

@@ -35,5 +35,5 @@ export const ALIVE_CHECK_INTERVAL = 60_000
 /** Default of `GetContentOptions.timeout`. */
 export const DEFAULT_CONTENT_TIMEOUT = 30_000
 
-/** Blocks removed by one call, whose URL contains all CIDs. */
-export const REMOVE_BATCH_SIZE = 100
+/** CIDs in one call. With them the URL has 6 KiB, which proxies allow. */
+export const CIDS_PER_CALL = 100

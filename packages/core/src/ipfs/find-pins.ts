@@ -1,9 +1,6 @@
-import { PARALLEL_CALLS } from './defaults.ts'
+import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, KuboError } from './kubo-error.ts'
 import type { CallOptions, KuboRpc } from './kubo-rpc.ts'
-
-/** CIDs in one call. With them the URL has 6 KiB, which proxies allow. */
-const BATCH_SIZE = 100
 
 /** Returns those of some CIDs that the node has pinned in this way. */
 export async function findPins(
@@ -16,7 +13,7 @@ export async function findPins(
   let next = 0
   const worker = async (): Promise<void> => {
     while (next < cids.length) {
-      const batch = cids.slice(next, (next += BATCH_SIZE))
+      const batch = cids.slice(next, (next += CIDS_PER_CALL))
       for (const cid of await findInBatch(rpc, type, batch, options)) pinned.add(cid)
     }
   }

@@ -211,8 +211,6 @@ export interface IpfsConnector extends Startable {
   bucketStat?(): IpfsBucketStat | undefined
   /** Connects the node to other nodes. Fails only if no address can be reached. */
   swarmConnect(addresses: readonly Multiaddr[], options?: AbortOptions): Promise<void>
-  /** A value of the node's configuration, e.g. of `Datastore/StorageMax`. */
-  configKey(key: string, options?: AbortOptions): Promise<unknown>
 }
 
 /** Settings of `ipfs_connector.ipfshttp`. Durations are in milliseconds; 0 disables a timeout. */

@@ -18,7 +18,7 @@ import {
   MAX_ORIGINS,
   PARALLEL_CALLS,
   READY_BACKOFF,
-  REMOVE_BATCH_SIZE
+  CIDS_PER_CALL
 } from './defaults.ts'
 import { parseEndpoint } from './endpoint.ts'
 import { findPins } from './find-pins.ts'
@@ -273,8 +273,8 @@ export class IpfsHttp implements IpfsConnector {
 
   async removeBlocks(cids: readonly CID[], options: AbortOptions = {}): Promise<void> {
     const { removeBlocks } = await import('./kubo-commands.ts')
-    for (let i = 0; i < cids.length; i += REMOVE_BATCH_SIZE) {
-      await removeBlocks(this.#rpc, cids.slice(i, i + REMOVE_BATCH_SIZE), options)
+    for (let i = 0; i < cids.length; i += CIDS_PER_CALL) {
+      await removeBlocks(this.#rpc, cids.slice(i, i + CIDS_PER_CALL), options)
     }
   }
 
@@ -383,17 +383,6 @@ export class IpfsHttp implements IpfsConnector {
     await Promise.all(Array.from({ length: PARALLEL_CALLS }, worker))
     options.signal?.throwIfAborted()
     if (errors.length > 0 && errors.length === addresses.length) throw errors[0]
-  }
-
-  async configKey(key: string, options: AbortOptions = {}): Promise<unknown> {
-    const { nodeConfig } = await import('./kubo-commands.ts')
-    let value: unknown = await nodeConfig(this.#rpc, options)
-    for (const name of key.split('/')) {
-      if (typeof value !== 'object' || value === null) throw new ClusterError('ERR_BAD_REQUEST', 'invalid path')
-      if (!Object.hasOwn(value, name)) throw new ClusterError('ERR_BAD_REQUEST', 'key not found in configuration')
-      value = (value as Record<string, unknown>)[name]
-    }
-    return value
   }
 
   /** Returns false if the node has no pin to update. */

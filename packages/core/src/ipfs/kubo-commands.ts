@@ -78,14 +78,6 @@ export async function connectTo(rpc: KuboRpc, address: Multiaddr, options: CallO
   })
 }
 
-export async function nodeConfig(rpc: KuboRpc, options: CallOptions): Promise<object> {
-  return run<object>(rpc, options, {
-    path: 'config/show',
-    withClient: (client, init) => client.config.getAll(init),
-    withRpc: (path) => rpc.json(path, options)
-  })
-}
-
 /** Resolves an IPFS or IPNS path to the CID at its end. */
 export async function resolvePath(rpc: KuboRpc, ipfsPath: string, options: CallOptions): Promise<CID> {
   const path = `resolve?${encodeQuery([['arg', ipfsPath]])}`

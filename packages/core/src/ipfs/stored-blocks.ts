@@ -3,14 +3,11 @@ import { blockKey } from '@ipfs-cluster/dag'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
-import { PARALLEL_CALLS } from './defaults.ts'
+import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import type { KuboRpc } from './kubo-rpc.ts'
 import { dagSize, dagStat } from './dag-size.ts'
 import type { DagSizes, Versions } from './interface.ts'
-
-/** CIDs in one call. With them the URL has 6 KiB, which proxies allow. */
-const BATCH_SIZE = 100
 
 interface RefObject {
   Ref?: string
@@ -23,9 +20,9 @@ export async function hasBlocks(
   cids: readonly CID[],
   { isEmbedded, ...options }: AbortOptions & { isEmbedded: boolean }
 ): Promise<boolean[]> {
-  const starts = Array.from({ length: Math.ceil(cids.length / BATCH_SIZE) }, (_, i) => i * BATCH_SIZE)
+  const starts = Array.from({ length: Math.ceil(cids.length / CIDS_PER_CALL) }, (_, i) => i * CIDS_PER_CALL)
   const ask = (start: number): Promise<boolean[]> =>
-    (isEmbedded ? askEmbedded : askKubo)(rpc, cids.slice(start, start + BATCH_SIZE), options)
+    (isEmbedded ? askEmbedded : askKubo)(rpc, cids.slice(start, start + CIDS_PER_CALL), options)
   return (await pMap(starts, ask, { concurrency: PARALLEL_CALLS })).flat()
 }
 

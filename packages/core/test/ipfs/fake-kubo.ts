@@ -151,12 +151,6 @@ export class FakeKubo {
       if (query.get('arg')?.includes('/tcp/9/')) return fail(response, 'connect failure')
       return json(response, { Strings: ['connect success'] })
     })
-    this.on('config/show', (_, response) =>
-      json(response, {
-        Addresses: { API: '/ip4/127.0.0.1/tcp/5001' },
-        Datastore: { StorageMax: '10GB', Spec: { type: 'mount' } }
-      })
-    )
   }
 
   /** Like a Kubo, ends with an error at the first CID without a pin. */

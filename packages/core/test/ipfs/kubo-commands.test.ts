@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { parseEndpoint } from '../../src/ipfs/endpoint.ts'
 import { canFetch } from '../../src/ipfs/guarded-fetch.ts'
 import { ipfsHttp } from '../../src/ipfs/index.ts'
-import { connectedPeers, connectTo, nodeConfig, removeBlocks, resolvePath } from '../../src/ipfs/kubo-commands.ts'
+import { connectedPeers, connectTo, removeBlocks, resolvePath } from '../../src/ipfs/kubo-commands.ts'
 import { KuboRpc } from '../../src/ipfs/kubo-rpc.ts'
 import { rawBlock } from '../../test-suites/ipfs-connector.ts'
 import { FAKE_ID, fail, FakeKubo, json } from './fake-kubo.ts'
@@ -58,7 +58,6 @@ const commands: [string, Run][] = [
   ['block/rm', (options) => removeBlocks(rpc, [cid], options)],
   ['swarm/peers', (options) => connectedPeers(rpc, options)],
   ['swarm/connect', (options) => connectTo(rpc, ADDRESS, options)],
-  ['config/show', (options) => nodeConfig(rpc, options)],
   ['resolve', (options) => resolvePath(rpc, '/ipns/name', options)]
 ]
 const TRANSPORTS = ['fetch', 'undici']
@@ -75,7 +74,6 @@ it.each(TRANSPORTS)('sends the options of each command by %s', async (transport)
     `block/rm?stream-channels=true&force=true&arg=${text}`,
     'swarm/peers',
     `swarm/connect?arg=${encodeURIComponent(ADDRESS)}`,
-    'config/show',
     'resolve?arg=%2Fipns%2Fname',
     'repo/gc?stream-errors=true'
   ])
@@ -86,24 +84,24 @@ describe.each(TRANSPORTS)('a call by %s', (transport) => {
 
   it('has the credentials', async () => {
     let headers: IncomingHttpHeaders = {}
-    node.on('config/show', (request, response) => {
+    node.on('swarm/peers', (request, response) => {
       headers = request.headers
       json(response, {})
     })
-    await nodeConfig(rpc, {})
+    await connectedPeers(rpc, {})
     expect(headers.authorization).toBe('Bearer secret')
     expect('sec-fetch-mode' in headers).toBe(transport === 'fetch')
   })
 
   it('does not follow a redirect', async () => {
-    node.on('config/show', (_, response) => response.writeHead(307, { location: 'id' }).end())
-    await expect(nodeConfig(rpc, {})).rejects.toThrow('Code 307')
-    expect(node.calls).toEqual(['config/show'])
+    node.on('swarm/peers', (_, response) => response.writeHead(307, { location: 'id' }).end())
+    await expect(connectedPeers(rpc, {})).rejects.toThrow('Code 307')
+    expect(node.calls).toEqual(['swarm/peers'])
   })
 
   it('does not decompress the response', async () => {
-    node.on('config/show', (_, response) => response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync('{}')))
-    await expect(nodeConfig(rpc, {})).rejects.toThrow('invalid response from IPFS (config/show)')
+    node.on('swarm/peers', (_, response) => response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync('{}')))
+    await expect(connectedPeers(rpc, {})).rejects.toThrow('invalid response from IPFS (swarm/peers)')
   })
 
   it('reports the message of an error, denied access and an error in a trailer', async () => {
@@ -119,19 +117,19 @@ describe.each(TRANSPORTS)('a call by %s', (transport) => {
   })
 
   it('does not read an endless error', async () => {
-    node.on('config/show', (_, response) => response.writeHead(500).write('x'.repeat(1 << 20)))
-    await expect(nodeConfig(rpc, {})).rejects.toThrow('Code 500')
+    node.on('swarm/peers', (_, response) => response.writeHead(500).write('x'.repeat(1 << 20)))
+    await expect(connectedPeers(rpc, {})).rejects.toThrow('Code 500')
   })
 
   it('is not affected by the error of a concurrent call', async () => {
-    node.on('config/show', (_, response) => fail(response, 'broken'))
-    const results = await Promise.allSettled([nodeConfig(rpc, {}), connectedPeers(rpc, {})])
+    node.on('swarm/connect', (_, response) => fail(response, 'broken'))
+    const results = await Promise.allSettled([connectTo(rpc, ADDRESS, {}), connectedPeers(rpc, {})])
     expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled'])
   })
 
   it('ends when the client is closed', async () => {
-    node.on('config/show', () => rpc.close())
-    await expect(nodeConfig(rpc, {})).rejects.toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
+    node.on('swarm/peers', () => rpc.close())
+    await expect(connectedPeers(rpc, {})).rejects.toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
   })
 })
 

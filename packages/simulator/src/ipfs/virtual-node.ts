@@ -197,11 +197,6 @@ export class VirtualNode implements IpfsConnector {
     await this.#receive(options)
   }
 
-  async configKey(key: string): Promise<unknown> {
-    if (key === 'Addresses/API') return '/ip4/127.0.0.1/tcp/5001'
-    throw new ClusterError('ERR_IPFS', 'key not found in configuration')
-  }
-
   /** Waits until the node handles a call. */
   async #receive(options: AbortOptions | undefined): Promise<void> {
     await sleep(1 + (this.isUp ? this.slowdown : 0), options)
