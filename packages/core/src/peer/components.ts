@@ -33,6 +33,8 @@ export interface PeerComponents {
   freshness: Freshness
   ipfs: IpfsConnector
   tracker: PinTracker
+  /** Set on a volunteer. */
+  share?: { readonly allocatable: number } | undefined
   workers: WorkerRegistry
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */

@@ -103,6 +103,12 @@ export interface PinTracker extends Startable {
    */
   holdings(options?: AbortOptions & { isNodeNew?: boolean }): Promise<Holdings>
   /**
+   * Checks that garbage collection would keep the content of all pins. Otherwise, queues the pins that the IPFS node lacks.
+   *
+   * @throws ClusterError `ERR_BUSY` if it would not; or the error of the IPFS node
+   */
+  checkCollectable(options?: AbortOptions): Promise<void>
+  /**
    * Unpins retained content without a confirmation by other peers. It may be the last replica.
    *
    * @param cid - undefined for all retained content

@@ -49,6 +49,7 @@ import {
   unpinnedInfo,
   withMissingQueued
 } from './status.ts'
+import { findUnprotected } from './unprotected.ts'
 
 /** Time to read a single pin, as a multiple of its share in a walk through the pinset. */
 const READ_COST = 10
@@ -59,7 +60,7 @@ export interface PinTrackerComponents {
   peerId: PeerId
   peername: string
   state: PinState
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready' | 'stored'>
   checkRelease: ReleaseCheck
   /** Absent: this peer stores all pins that are allocated to every peer. */
   share?: PinShare | undefined
@@ -254,6 +255,18 @@ export class StatelessTracker implements PinTracker {
     const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components, options)) }
     // Any pin may be missing until the pinset has been compared with the IPFS node.
     return wasCatchingUp || this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
+  }
+
+  async checkCollectable(options: AbortOptions = {}): Promise<void> {
+    const { unexpectedly_unpinned: unpinned, pin_queued: queued, pinning } = TrackerStatusBits
+    const cid = await findUnprotected(this.#list(unpinned | queued | pinning, options), this.#components, options)
+    if (cid === undefined) return
+    this.#requeue.schedule()
+    throw new ClusterError(
+      'ERR_BUSY',
+      `garbage collection would delete ${cidToText(cid)}, which the IPFS node stores but has not pinned. ` +
+        'The peer is pinning it. Retry when "ipfs-cluster-ctl status --filter queued,pinning" lists nothing'
+    )
   }
 
   release(cid: CID | undefined): number {

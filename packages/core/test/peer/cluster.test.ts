@@ -772,7 +772,7 @@ describe('the components of a cluster', () => {
     })
     peer.ipfs.down = DOWN
     const { peerMap } = joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc()))
-    expect(peerMap[PEER]).toEqual({ peer: PEER, peername: 'peer0', keys: [], error: DOWN })
+    expect(peerMap[PEER]).toEqual({ peer: PEER, peername: 'peer0', keys: [], error: expect.stringContaining(DOWN) })
     await expect(Array.fromAsync(peer.cluster.local.repoGc())).rejects.toThrow(DOWN)
   })
 })

@@ -111,6 +111,24 @@ it('pins, keeps the pins after a restart, and unpins', async () => {
   expect(keys.map(({ key, error }) => [key?.multihash, error])).toEqual([[cid.multihash, '']])
 })
 
+it('collects no garbage until the pins that the IPFS node has lost are back', async () => {
+  const [output] = await collect(peer.cluster.add(file('hello\n'), defaultAddParams()))
+  const cid = output!.cid!
+  await statusBecomes(cid, 'pinned')
+  // Content that is nowhere must not block the collection.
+  await peer.cluster.pin(ABSENT, defaultPinOptions())
+  const removed = await fetch(`http://127.0.0.1:${api.split('/')[4]}/api/v0/pin/rm?arg=${cid.toString()}`, {
+    method: 'POST'
+  })
+  expect(removed.ok).toBe(true)
+
+  await expect(collect(peer.cluster.local.repoGc())).rejects.toThrow(
+    `garbage collection would delete ${cid.toString()}`
+  )
+  await statusBecomes(cid, 'pinned')
+  expect((await collect(peer.cluster.local.repoGc())).flatMap(({ keys }) => keys)).toEqual([])
+})
+
 it('adds content, and unpins it by path', async () => {
   const [output] = await collect(peer.cluster.add(file('hello\n'), defaultAddParams()))
   const cid = output!.cid!

@@ -183,10 +183,6 @@ export class FakeIpfsNode extends FakeIpfs implements IpfsConnector {
 
   async swarmConnect(): Promise<void> {}
 
-  async configKey(): Promise<unknown> {
-    return undefined
-  }
-
   #throwIfDown(): void {
     if (this.down !== undefined) throw new ClusterError('ERR_IPFS_UNAVAILABLE', this.down)
   }

@@ -1249,3 +1249,22 @@ describe('a backlog', () => {
     expect(checkRelease).toHaveBeenCalledTimes(1)
   })
 })
+
+it('refuses garbage collection while a shard is checked for loss, but not during other pins', async () => {
+  await tracker.stop()
+  const checked = Promise.withResolvers<void>()
+  tracker = newTracker({}, undefined, () => checked.promise)
+  await tracker.start()
+  const startPin = async (n: number, type: Pin['type']): Promise<void> => {
+    pin(n, { type })
+    await until('the pin is running', async () => (await list('pinning'))[n] === 'pinning')
+  }
+  try {
+    await startPin(1, 'pin')
+    await tracker.checkCollectable()
+    await startPin(2, 'shard-pin')
+    await expect(tracker.checkCollectable()).rejects.toThrow(`would delete ${testCid(2).toString()}`)
+  } finally {
+    checked.resolve()
+  }
+})

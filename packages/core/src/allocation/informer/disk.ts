@@ -44,8 +44,11 @@ export function diskInformer(init: DiskInformerInit = {}): (components: DiskInfo
   })
 }
 
-/** Leaves at least one byte, because a volunteer accepts allocations beyond its budget and so is not full. */
-function withinBudget(stat: IpfsRepoStat, allocatable: number | undefined): IpfsRepoStat {
+/**
+ * Caps the free space of a volunteer by its budget. Leaves at least one byte, because a volunteer accepts allocations
+ * beyond its budget and so is not full.
+ */
+export function withinBudget(stat: IpfsRepoStat, allocatable: number | undefined): IpfsRepoStat {
   if (allocatable === undefined) return stat
   const storageMax = stat.repoSize + BigInt(Math.max(1, allocatable))
   return storageMax < stat.storageMax ? { ...stat, storageMax } : stat

@@ -8,7 +8,7 @@
  * const informers = [diskInformer({ metricType: 'freespace' })({ ipfs }), tagsInformer({ tags: { region: 'eu' } })()]
  * for (const { name, value } of await informers[0].read()) console.log(name, value)
  */
-export { diskInformer } from './disk.ts'
+export { diskInformer, withinBudget } from './disk.ts'
 export type { DiskInformerComponents, DiskInformerInit } from './disk.ts'
 export type { Informer, Reading } from './interface.ts'
 export { numpinInformer } from './numpin.ts'

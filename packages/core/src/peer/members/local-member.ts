@@ -17,6 +17,7 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { abortable, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { withinBudget } from '../../allocation/informer/index.ts'
 import { readHistories } from '../../consensus/histories.ts'
 import { lacksChanges } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
@@ -63,6 +64,8 @@ export interface LocalMemberComponents {
   replicas: Pick<LocalReplicas, 'verify'>
   damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
   sampler: Sampler
+  /** Set on a volunteer. */
+  share?: { readonly allocatable: number } | undefined
   localTrash: Pick<LocalTrash, 'usage'>
   removalGate: Pick<RemovalGate, 'obstacle'>
   network: Omit<ClusterNetwork, 'member'>
@@ -239,7 +242,8 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async *repoGc(options?: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {
-    const { peerId, peername, ipfs } = this.#components
+    const { peerId, peername, ipfs, tracker } = this.#components
+    await tracker.checkCollectable(options)
     const keys: IpfsRepoGc[] = []
     for await (const key of ipfs.repoGc(options)) {
       if (keys.length === GC_PART_SIZE) yield { peer: peerId, peername, keys: keys.splice(0), error: '' }
@@ -293,7 +297,7 @@ export class LocalMember implements Member, LocalPeer {
       ...totals,
       ...bucket,
       ipfsAgent,
-      repoStat,
+      repoStat: repoStat && withinBudget(repoStat, this.#components.share?.allocatable),
       height: progress?.highestHeight,
       problems,
       apiUrl: this.#components.apiUrl(),

@@ -11,6 +11,8 @@ export class IpfsGcCommand extends CtlCommand {
 Deletes unpinned blocks from the IPFS node of every peer and lists the
 deleted blocks. With --local, the command affects only the contacted peer.
 
+A peer refuses while its node has content that is waiting to be pinned.
+
 Content in the trash stays pinned. To delete it too, first run "trash empty".
 `
   static override flags = { local: localFlag }

@@ -1,0 +1,40 @@
+import { cidToText } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { IpfsConnector } from '../ipfs/interface.ts'
+import { pinKeyToCid } from '../state/codec/index.ts'
+import type { PinState } from '../state/interface.ts'
+import type { MemberEntry } from './listing/status-entry.ts'
+
+/**
+ * Finds content that garbage collection would delete although the cluster wants it: the IPFS node has its root, but no
+ * pin for it. That is the state of a Kubo repository that has lost its pins.
+ *
+ * Pins that were attempted already do not count. Their blocks are incomplete, and may be what has filled the disk. The
+ * IPFS node protects the content of a running pin, but a shard is checked for loss before the node is asked to pin it.
+ *
+ * @param missing - the pins that are queued, running or unexpectedly unpinned
+ * @throws ClusterError if the IPFS node fails
+ */
+export async function findUnprotected(
+  missing: AsyncIterable<readonly MemberEntry[]>,
+  { ipfs, state }: { ipfs: Pick<IpfsConnector, 'findPins' | 'stored'>; state: Pick<PinState, 'get'> },
+  options: AbortOptions
+): Promise<CID | undefined> {
+  for await (const entries of missing) {
+    const roots: CID[] = []
+    for (const { key, peers } of entries) {
+      const [cid, { info }] = [pinKeyToCid(key), peers[0]]
+      const isFirstRun = info?.status === 'pinning' && info.attemptCount === 1
+      if (!info?.attemptCount || (isFirstRun && (await state.get(cid, options))?.type === 'shard-pin')) roots.push(cid)
+    }
+    const isStored = await ipfs.stored?.has(roots, options)
+    const stored = new Map(roots.filter((_, i) => isStored?.[i] ?? true).map((cid) => [cidToText(cid), cid]))
+    // An upload has a provisional pin while it is queued.
+    for (const type of ['recursive', 'direct'] as const) {
+      if (stored.size > 0) for (const cid of await ipfs.findPins(type, [...stored.keys()], options)) stored.delete(cid)
+    }
+    if (stored.size > 0) return stored.values().next().value
+  }
+  return undefined
+}
