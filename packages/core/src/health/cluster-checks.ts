@@ -77,6 +77,7 @@ const untrusted: ClusterCheck = {
   name: 'untrusted',
   severity: 'warning',
   ok: 'no pin unexpectedly depends on untrusted peers',
+  isDisabled: ({ peers, followers }) => [...peers, ...followers].every(({ trust }) => trust === 'trusted'),
   find({
     pins: {
       untrusted: { only, counted: isConfigured }

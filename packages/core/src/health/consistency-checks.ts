@@ -9,6 +9,7 @@ export const privacyCheck: ClusterCheck = {
   name: 'privacy',
   severity: 'warning',
   ok: 'no public IPFS node exposes the content of private ones',
+  isDisabled: ({ networks, facts }) => !facts.isPrivate && networks.values().every((each) => each === undefined),
   find({ peers, followers, networks, facts }) {
     const up = [...peers, ...followers].filter(({ state }) => state === 'up')
     const on = (network: string | undefined): PeerOverview[] => up.filter(({ id }) => networks.get(id) === network)

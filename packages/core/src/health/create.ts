@@ -34,6 +34,7 @@ export function createHealth(
 ): HealthRegistry {
   const { access, content, controllers } = parts
   const { removalGate } = parts.members
+  const hasNoUsers = (): boolean => !records.hasUsers
   const health = new HealthRegistry()
   health.register(checks.ipfs)
   health.register({ ...checks.consensus, isFailing: () => consensus.stalled?.includes(peerId) === true })
@@ -55,7 +56,7 @@ export function createHealth(
   health.register(checks.sites)
   health.register({ ...checks.sync, isFailing: () => lacksChanges(consensus) })
   health.register({ ...checks.joined, isFailing: async () => (await removalGate.whyNeverSynced()) !== undefined })
-  health.register(checks.history)
+  health.register({ ...checks.history, isDisabled: () => !records.deletesHistory })
   health.register(checks.removals)
   health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })
   health.register({ ...checks.blocks, isFailing: async () => (await content.replicas.damaged()).length > 0 })
@@ -67,13 +68,18 @@ export function createHealth(
     isFailing: () => controllers.webhooks.hasProblems
   })
   health.register(checks.api)
-  health.register({ ...checks.denylist, isFailing: () => access.denials.hasProblem })
+  health.register({
+    ...checks.denylist,
+    isDisabled: () => access.denials.fileRules === 0,
+    isFailing: () => access.denials.hasProblem
+  })
   health.register({
     ...checks.wildcard,
+    isDisabled: hasNoUsers,
     isFailing: () => records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY)
   })
-  health.register({ ...checks.records, isFailing: () => records.isStalled })
-  health.register({ ...checks.tokens, isFailing: () => records.hasLoss() })
+  health.register({ ...checks.records, isDisabled: hasNoUsers, isFailing: () => records.isStalled })
+  health.register({ ...checks.tokens, isDisabled: hasNoUsers, isFailing: () => records.hasLoss() })
   return health
 }
 

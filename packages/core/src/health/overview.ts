@@ -9,7 +9,7 @@ import type { ClusterRepair } from '../controllers/placement/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
 import type { DownMember } from '../members/known-members.ts'
 import type { Member } from '../members/member.ts'
-import { livePeers, pingOf } from '../members/metrics.ts'
+import { livePeers, peernameOf, pingOf } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
@@ -107,7 +107,7 @@ export async function readState(
     .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
-      peername: peer.peername || pingOf(metrics, peer.id).peername,
+      peername: peer.peername || peernameOf(metrics, peer.id, down),
       allocated: allocated.get(peer.id) ?? 0,
       problems: components.health.known(peer.problems),
       trust: trustOf(peer.id),

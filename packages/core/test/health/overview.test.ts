@@ -140,6 +140,13 @@ describe('an overview', () => {
     expect(peers).toMatchObject([{ id: PEER_A, state: 'unreachable', error: 'offline' }, { id: PEER_B }, { id: PEER }])
   })
 
+  it('names a Raft member whose pings have expired', async () => {
+    const components = componentsOf({ [PEER_A]: {} })
+    components.metrics = { ...components.metrics, latest: () => [] }
+    const { peers } = await createOverview(components)
+    expect(peers[0]).toMatchObject({ id: PEER_A, peername: 'a', state: 'unreachable' })
+  })
+
   it('has the problems that peers report, and those that the replies of Go peers show', async () => {
     const since = new Time(1_766_000_000)
     const full = { repoSize: 99n, storageMax: 100n }

@@ -69,6 +69,8 @@ export interface RecordRange extends AbortOptions, Pick<KeyRange, 'prefix' | 'gt
 
 /** This peer's replica of the records. */
 export class Records implements Startable {
+  /** False if all changes are kept. With CRDT consensus, that also applies to the pinset. */
+  readonly deletesHistory: boolean
   readonly index: RecordIndex
   /** `change`: a record was changed, by any peer. */
   readonly events: EventBus<{ change: ValueChange }>
@@ -85,6 +87,7 @@ export class Records implements Startable {
 
   constructor(components: RecordsComponents) {
     const { datastore, peers, history = Infinity } = components
+    this.deletesHistory = history !== Infinity
     const log = components.logger.forComponent('records')
     // Until they are in use, the records hold only sizes, whose replication needs no attention from an operator.
     const at = (level: keyof Logger) => (message: string) => log[this.isInUse ? level : 'debug'](message)
