@@ -9,7 +9,9 @@ const FIRST_PORT = PROGRAM_PORTS.last + 1
 const RANGES = 20
 const RANGE_SIZE = 500
 
-const first = FIRST_PORT + (Number(process.env['JEST_WORKER_ID'] ?? randomInt(RANGES)) % RANGES) * RANGE_SIZE
+// Every run numbers its workers from 1, so the parent's process ID spreads simultaneous runs over the ranges.
+const range = process.ppid + Number(process.env['JEST_WORKER_ID'] ?? randomInt(RANGES))
+const first = FIRST_PORT + (range % RANGES) * RANGE_SIZE
 let turn = randomInt(RANGE_SIZE)
 
 /**

@@ -42,9 +42,11 @@ needs('kubo').describe('pins with two to three replicas on embedded IPFS nodes a
 
   it('have two live replicas again after a peer of either kind was killed with its node', async () => {
     const view = { peers: cluster.peers, asked: at(0) }
+    // Counted in advance, because the repair can start before the second kill has finished.
+    const survivors = { ...view, peers: cluster.peers.slice(0, 3) }
+    const left = await Promise.all(cids.map(async (cid) => replicasOf(cid, survivors)))
+    expect(left.filter(({ live }) => live < 2).length).toBeGreaterThanOrEqual(PINS / 2)
     await Promise.all([at(3), at(4)].map(async (peer) => Promise.all([peer.killWithNode(), kubos.get(peer)?.kill()])))
-    const lost = (await Promise.all(cids.map(async (cid) => replicasOf(cid, view)))).filter(({ live }) => live < 2)
-    expect(lost.length).toBeGreaterThanOrEqual(PINS / 2)
     await everyPin(cids, view, ({ live }) => live >= 2, REPAIR_TIMEOUT)
   })
 

@@ -116,6 +116,8 @@ needs('namespaces').describe('across networks', () => {
         env: { CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `/ip4/${host}/tcp/0` }
       })
     const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]
+    // Only the side with the majority removes obsolete versions.
+    const majority = [first, await start(left, '10.0.0.1')]
     await cluster.settled()
     const original = await deploy(first, 'v1', '--keep', '2')
     await until(async () => (await read(second)) === 'v1')
@@ -123,15 +125,16 @@ needs('namespaces').describe('across networks', () => {
     right.setCable('down')
     right.breakConnections('10.0.0.1')
     left.breakConnections('10.0.0.2')
-    const lost = await deploy(first, 'left', '--local', '--keep', '1')
-    await untilNodesHold([first], [lost])
-    await call(first.ipfsRpc, 'repo/gc')
+    const concurrent = await deploy(first, 'left', '--local', '--keep', '1')
+    await untilNodesHold(majority, [concurrent])
+    for (const { ipfsRpc } of majority) await call(ipfsRpc, 'repo/gc')
     const previous = await deploy(second, 'right', '--local')
     await ctl(second, 'alias', 'rollback', 'www', '--wait')
     right.setCable('up')
 
-    for (const peer of cluster.peers) await untilNodesHold([peer], [original, previous])
-    expect(await Promise.all(cluster.peers.map(read))).toEqual(['v1', 'v1'])
+    // Neither of two concurrent versions supersedes the other, so both stay.
+    for (const peer of cluster.peers) await untilNodesHold([peer], [original, previous, concurrent])
+    expect(await Promise.all(cluster.peers.map(read))).toEqual(['v1', 'v1', 'v1'])
   }, 600_000)
 
   it('follows a DNSLink, and keeps its version while DNS fails or loops', async () => {
