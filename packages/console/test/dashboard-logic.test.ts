@@ -99,7 +99,8 @@ describe('the effect of losing a peer', () => {
 })
 
 it.each([
-  ['localhost', '/ip4/127.0.0.1/tcp/8081', 'http://127.0.0.1:8081'],
+  ['localhost', '/ip4/127.0.0.1/tcp/8081', undefined],
+  ['localhost', '/ip4/0.0.0.0/tcp/8081', undefined],
   ['node1', '/ip4/127.0.0.1/tcp/8080', undefined],
   ['node1', '/ip6/::1/tcp/8080', undefined],
   ['node1', undefined, undefined],
