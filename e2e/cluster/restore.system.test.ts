@@ -39,6 +39,21 @@ it('imports an export on new peers that start sequentially', async () => {
   })
 })
 
+it('stores imported pins that have no allocations, also without repair', async () => {
+  const file = join(directory.path, 'unallocated.json')
+  const factors = [{ replication_factor_min: 2, replication_factor_max: 2 }, {}]
+  writeFileSync(
+    file,
+    CIDS.map((cid, i) => JSON.stringify({ cid, type: 'pin', max_depth: -1, ...factors[i % 2] })).join('\n')
+  )
+  await using cluster = new TestCluster({ env: { ...TWO_REPLICAS, CLUSTER_DISABLEREPINNING: 'true' } })
+  const [first, second] = [await cluster.make(), await cluster.make()]
+  await succeeds(first.service(['state', 'import', '-f', file]))
+  await cluster.join(first)
+  await cluster.join(second)
+  await everyPin(CIDS, { peers: [first, second], asked: second }, ({ live }) => live === 2)
+})
+
 it('restores the content from the follower of a pinning ring', async () => {
   await using stack = new AsyncDisposableStack()
   const env = { CLUSTER_IPFSNODE_PROFILE: 'loopback', CLUSTER_IPFSNODE_SWARMMULTIADDRESS: '/ip4/127.0.0.1/tcp/0' }

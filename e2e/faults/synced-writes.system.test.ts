@@ -285,7 +285,7 @@ needs('strace').describe('a change is synced before its response', () => {
 
     it.each(['cordon', 'maintenance'])('%s of a peer', async (state) => {
       await change(/\.log$/, peer.id, `POST /peers/${peer.id}/${state}`)
-      await change(/\.log$/, peer.id, `DELETE /peers/${peer.id}/scheduling`)
+      await change(/\.log$/, peer.id, `DELETE /peers/${peer.id}/scheduling?kind=${state}`)
     })
   })
 

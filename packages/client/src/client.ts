@@ -67,6 +67,7 @@ import type {
   Redundancy,
   RepoGc,
   RestoreOptions,
+  SchedulingAction,
   StatusFilter,
   TrendRange,
   TrendSample
@@ -778,9 +779,13 @@ export class ClusterClient {
     return (await this.#requester.document('DELETE', path, Released, options)).released
   }
 
-  /** Ends the maintenance or cordon of a peer, or stops its drain. */
-  async peerUncordon(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    await this.#requester.document('DELETE', `${peerPath(peer)}/scheduling`, answers.nothing, options)
+  /**
+   * Ends the maintenance, cordon or drain of a peer. Succeeds if the peer is in no state.
+   *
+   * @throws ApiError with status 409 if the peer is in another state
+   */
+  async peerUncordon(peer: PeerId, kind: SchedulingAction, options: AbortOptions = {}): Promise<void> {
+    await this.#requester.document('DELETE', `${peerPath(peer)}/scheduling?kind=${kind}`, answers.nothing, options)
   }
 
   /** Returns the progress of automatic repair, which replaces the replicas on peers that are down. */

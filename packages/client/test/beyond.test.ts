@@ -137,7 +137,7 @@ describe('the calls of operators', () => {
       { peer: PEER, already_unavailable: 1, possibly_unavailable: 2, pins: { retained: 3, allocated_everywhere: 4 } },
       { alreadyUnavailable: 1, possiblyUnavailable: 2, pins: { retained: 3, allocatedEverywhere: 4 } }
     ],
-    [`DELETE /peers/${PEER}/scheduling`, (c) => c.peerUncordon(PEER), undefined, undefined],
+    [`DELETE /peers/${PEER}/scheduling?kind=drain`, (c) => c.peerUncordon(PEER, 'drain'), undefined, undefined],
     ['GET /repair', (c) => c.repairProgress(), { down: [PEER], placed: 2 }, { down: [PEER], placed: 2, reasons: [] }],
     ['GET /rebalance/plan', (c) => c.rebalancePlan(), plan, planned],
     ['POST /rebalance', (c) => c.rebalance(), progress, progress],

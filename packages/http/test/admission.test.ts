@@ -65,7 +65,7 @@ const REQUESTS: Record<Api, Row[]> = {
     [`POST /peers/${PEER}/maintenance`, 'maintenance'],
     [`POST /peers/${PEER}/cordon`, 'cordon'],
     [`POST /peers/${PEER}/drain`, 'drain'],
-    [`DELETE /peers/${PEER}/scheduling`, 'uncordon'],
+    [`DELETE /peers/${PEER}/scheduling?kind=drain`, 'uncordon'],
     [`DELETE /peers/${PEER}/retained`, 'release'],
     ['POST /sizes', 'measure'],
     [`POST /sizes/${OLD}`, 'measure'],

@@ -270,7 +270,7 @@ async function hasAddress(pod: number): Promise<boolean> {
 
 /** Also works after the deadline. */
 async function uncordon(pod: number, { id }: Peer): Promise<void> {
-  await request(pod, `DELETE /peers/${id}/scheduling`, AbortSignal.timeout(PROBE_TIMEOUT))
+  await request(pod, `DELETE /peers/${id}/scheduling?kind=drain`, AbortSignal.timeout(PROBE_TIMEOUT))
 }
 
 async function get<T>(pod: number, path: string): Promise<T> {

@@ -29,6 +29,10 @@ export const KnownPeerInfo = struct('KnownPeer', {
   pins: field('pins', integer)
 })
 
+/** The scheduling states that an operator can start and end. */
+export const SCHEDULING_ACTIONS = ['maintenance', 'cordon', 'drain'] as const
+export type SchedulingAction = (typeof SCHEDULING_ACTIONS)[number]
+
 /** Human-readable labels of the scheduling states. */
 export const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',

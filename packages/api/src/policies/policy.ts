@@ -89,7 +89,9 @@ export interface VersionedPolicy extends Infer<typeof VersionedPolicy> {}
 export const VersionedPolicy = struct('VersionedPolicy', {
   policy: field('policy', Policy),
   /** Version of the policy, which is also its entity tag for `If-Match`. */
-  version: field('version', text)
+  version: field('version', text),
+  /** True for the default policy of the cluster. */
+  isDefault: field('default', boolean)
 })
 
 /** A policy and its state in the cluster. */

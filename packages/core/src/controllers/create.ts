@@ -111,6 +111,7 @@ export function createControllers(
       runtime,
       consensus,
       writer,
+      withFactors: (pin) => pinning.withFactors(pin),
       ownership,
       allocator,
       policies,

@@ -32,7 +32,7 @@ import { Trash } from './removal/trash.ts'
 import { PinRequests, RecentUploads, Reservations } from './requests/index.ts'
 import { Invitations } from './invitations.ts'
 import type { InvitationsComponents, InvitationsInit } from './invitations.ts'
-import { Holders } from './add/holders.ts'
+import { BlockHolders } from './add/holders.ts'
 
 export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'adder' | 'blockWriter' | 'metrics'> {
   logger: ComponentLogger
@@ -66,7 +66,7 @@ export interface OperationsParts {
   readonly childPins: ChildPins
   readonly pinning: Pinning
   readonly replacements: Replacements
-  readonly holders: Holders
+  readonly holders: BlockHolders
   readonly adder: ClusterAdder
   readonly requests: PinRequests
   readonly reservations: Reservations
@@ -127,7 +127,7 @@ export function createOperations(
     { followerMode, disableRepinning, replicationFactorMin, replicationFactorMax }
   )
   const replacements = new Replacements({ log, consensus, writer, events })
-  const holders = new Holders({ ...peers, denials })
+  const holders = new BlockHolders({ ...peers, denials })
   const adder = new ClusterAdder({
     ...peers,
     holders,

@@ -58,7 +58,12 @@ async function setUp(creator = SELF) {
     policies: new Policies(records, () => new Map()),
     table: new AliasTable(records, events),
     state: { get: pinOf },
-    pinning: { pinRequested: pinOf, resolve: world.resolve, checkWritable: () => {}, checkFactors: () => {} }
+    pinning: {
+      pinRequested: pinOf,
+      resolve: world.resolve,
+      checkWritable: () => {},
+      withFactors: <T>(options: T) => options
+    }
   }
   const requests = new PinRequests(base)
   const confirm = async ({ cid }: { cid: CID }) =>

@@ -19,6 +19,8 @@ export interface Parameter {
   readonly default?: string | number | boolean
   /** Makes generated clients always send the parameter, with this value unless their caller sets another. */
   readonly preset?: boolean
+  /** True if a request without the parameter fails. @default false */
+  readonly isRequired?: boolean
   /** Allowed values. @default any */
   readonly choices?: readonly string[]
   /** True for several values separated by commas. */

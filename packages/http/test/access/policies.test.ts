@@ -22,7 +22,7 @@ it('changes and removes a policy only if its version matches', async () => {
   const tag = (await put('tagged', {}, { 'if-none-match': '*' })).headers.get('etag')!
   const read = await served.root.open('rest', 'GET /policies/tagged')
   expect(read.headers.get('etag')).toBe(tag)
-  expect(await read.json()).toEqual({ policy: { name: 'tagged', replicas }, version: JSON.parse(tag) })
+  expect(await read.json()).toEqual({ policy: { name: 'tagged', replicas }, version: JSON.parse(tag), default: false })
   expect((await put('tagged', {}, { 'if-none-match': '*' })).status).toBe(412)
   expect((await put('tagged', {}, { 'if-match': 'unquoted' })).status).toBe(400)
 

@@ -74,10 +74,6 @@ export class SlowIpfs implements IpfsConnector {
   }
 
   async swarmConnect(): Promise<void> {}
-
-  async configKey(): Promise<unknown> {
-    return undefined
-  }
 }
 
 function unable(): ClusterError {

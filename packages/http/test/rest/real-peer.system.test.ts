@@ -125,7 +125,11 @@ describe('the API of a real peer', () => {
       moving: 0,
       everywhere: COUNT
     })
-    expect((await sendToApi({ method: 'DELETE', path: `/peers/${OTHER}/scheduling` })).status).toBe(204)
+    const end = (kind: string) => sendToApi({ method: 'DELETE', path: `/peers/${OTHER}/scheduling?kind=${kind}` })
+    for (const kind of ['maintenance', 'cordon'])
+      expect(await end(kind)).toMatchObject({ status: 409, body: expect.stringContaining('peers drain --cancel') })
+    expect((await end('')).status).toBe(400)
+    expect((await end('drain')).status).toBe(204)
     expect(await json('/peers/scheduling')).toEqual([])
     expect(await json('/repair')).toMatchObject({ down: [], failed: 0 })
     expect(await json('/rebalance')).toMatchObject({ state: 'idle' })

@@ -34,7 +34,7 @@ describe('scheduling states', () => {
       200,
       { peer: PEER, total: 5, left: 3, moving: 2, everywhere: 1 }
     ])
-    expect(await json(served, 'DELETE', `/peers/${PEER}/scheduling`)).toEqual([204, undefined])
+    expect(await json(served, 'DELETE', `/peers/${PEER}/scheduling?kind=drain`)).toEqual([204, undefined])
     expect((await json(served, 'GET', '/peers/scheduling'))[1]).toEqual([endless])
     const cordon = await json(served, 'POST', `/peers/${PEER}/cordon`)
     expect(cordon).toMatchObject([200, { peer: PEER, kind: 'cordon' }])
@@ -64,7 +64,7 @@ describe('scheduling states', () => {
     ['POST', '/peers/xyz/drain'],
     ['POST', `/peers/${OTHER}/maintenance?for=soon`],
     ['POST', `/peers/${OTHER}/maintenance?for=1ms`],
-    ['DELETE', '/peers/xyz/scheduling']
+    ['DELETE', '/peers/xyz/scheduling?kind=drain']
   ])('%s %s is refused', async (method, path) => {
     await using served = await serve()
     expect((await json(served, method, path))[0]).toBe(400)

@@ -23,7 +23,7 @@ export function Drains({ names, only }: { names: ReadonlyMap<PeerId, string>; on
             {can('cluster:write') && (
               <button
                 type="button"
-                onClick={() => void perform(() => client.value.peerUncordon(peer), 'Drain canceled.')}
+                onClick={() => void perform(() => client.value.peerUncordon(peer, 'drain'), 'Drain canceled.')}
               >
                 Cancel drain
               </button>

@@ -1,4 +1,4 @@
-import { parseDuration } from '@ipfs-cluster/api'
+import { parseDuration, SCHEDULING_ACTIONS } from '@ipfs-cluster/api'
 import type { PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -9,7 +9,7 @@ import { formText } from '../../logic/form-text.ts'
 import { can, client } from '../../state/api.ts'
 import { DrainEffect, LossEffect } from './effects.tsx'
 
-const CHOICES = ['maintenance', 'cordon', 'drain', 'uncordon'] as const
+const CHOICES = [...SCHEDULING_ACTIONS, 'uncordon'] as const
 type Choice = (typeof CHOICES)[number]
 
 const LABELS: Readonly<Record<Choice, readonly [action: string, meaning: string, result: string]>> = {
@@ -60,7 +60,7 @@ function ManagePeer({
       title={`Manage ${peer.peername}`}
       action={action}
       isDangerous={choice === 'drain'}
-      onSubmit={(form) => apply(peer.id, choice, formText(form, 'for').trim())}
+      onSubmit={(form) => apply(peer, choice, formText(form, 'for').trim())}
       done={`${peer.peername} is ${result}.`}
       onClose={onClose}
     >
@@ -85,7 +85,7 @@ function ManagePeer({
   )
 }
 
-async function apply(peer: string, choice: Choice, duration: string): Promise<unknown> {
+async function apply({ id: peer, schedulingState }: PeerOverview, choice: Choice, duration: string): Promise<unknown> {
   const api = client.value
   switch (choice) {
     case 'maintenance':
@@ -95,6 +95,6 @@ async function apply(peer: string, choice: Choice, duration: string): Promise<un
     case 'drain':
       return api.peerDrain(peer)
     case 'uncordon':
-      return api.peerUncordon(peer)
+      return api.peerUncordon(peer, SCHEDULING_ACTIONS.find((each) => each === schedulingState) ?? 'drain')
   }
 }

@@ -8,6 +8,7 @@ import {
   exclusionSummary,
   shortfallOf,
   spreadDeficit,
+  tagOf,
   whyUnsatisfiable
 } from '../policies/index.ts'
 import type { PeerProfiles, Policies } from '../policies/index.ts'
@@ -78,7 +79,8 @@ class PolicyAllocation {
         return { allocations: [] as PeerId[], outcome: 'short', error: err.message } as const
       }
     )
-    const peers = explanation.peers.map((verdict): PeerVerdict => {
+    const peers = explanation.peers.map((ranked): PeerVerdict => {
+      const verdict = { ...ranked, values: this.#withSpreadTag(ranked) }
       const { peer, values } = verdict
       const chosen = result.allocations.includes(peer)
       const setting = exclusionOf(this.#policy, this.#peers.get(peer))
@@ -88,6 +90,15 @@ class PolicyAllocation {
       return chosen === verdict.chosen ? verdict : { peer, values, chosen, reason: 'spread' }
     })
     return { ...explanation, ...result, peers }
+  }
+
+  /** Shows the tag that the policy spreads over instead of those of the allocator, which only break ties. */
+  #withSpreadTag({ peer, values }: PeerVerdict): PeerVerdict['values'] {
+    const tag = this.#policy.spread?.tag
+    if (tag === undefined) return values
+    const value = tagOf(this.#peers.get(peer), tag)
+    const others = Object.entries(values).filter(([name]) => !name.startsWith('tag:'))
+    return { ...(value !== undefined && { [`tag:${tag}`]: value }), ...Object.fromEntries(others) }
   }
 
   /** Prefers a current peer of the pin, which needs no more disk space. */

@@ -191,7 +191,7 @@ export class Policies {
   }
 
   #findReference(name: string): string | undefined {
-    if (name === this.defaultName) return `it is the default. Run "ipfs-cluster-ctl policy set ${name} --no-default"`
+    if (name === this.defaultName) return `it is the default. Run "ipfs-cluster-ctl policy set ${name} --default=false"`
     const other = this.all().find(({ policy, removed }) => !removed && policy.after?.policy === name)
     return other && `the policy ${quote(other.policy.name)} transitions to it. Change that policy first`
   }

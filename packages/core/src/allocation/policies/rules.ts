@@ -194,6 +194,7 @@ function replicationSetting({ replicas, redundancy }: Policy): string {
   return `replicas=${[...new Set([replicas.min, replicas.max])].join('..')}`
 }
 
-function tagOf(peer: PeerProfile | undefined, tag: string): string | undefined {
+/** The value of a tag; undefined if the peer lacks it or is unknown. */
+export function tagOf(peer: PeerProfile | undefined, tag: string): string | undefined {
   return peer !== undefined && Object.hasOwn(peer.tags, tag) ? peer.tags[tag] : undefined
 }

@@ -1,4 +1,14 @@
-import type { BlockingPinInfo, Id, IpfsRepoStat, PeerId, Pin, PinInfo, SizeTotal, Time } from '@ipfs-cluster/api'
+import type {
+  BlockingPinInfo,
+  Id,
+  IpfsRepoStat,
+  PeerId,
+  Pin,
+  PinInfo,
+  SchedulingAction,
+  SizeTotal,
+  Time
+} from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
@@ -75,6 +85,8 @@ export interface RepairComponents extends MemberCalls {
   logger: ComponentLogger
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'isRevoked' | 'leader' | 'fault' | 'quorum'>
   writer: PinWriter
+  /** See `Pinning.withFactors`. */
+  withFactors: (pin: Pin) => Pin
   ownership: Pick<Ownership, 'isOwner' | 'writers' | 'candidates'>
   runtime: Pick<ControllerRuntime, 'add'>
   allocator: Allocator
@@ -205,8 +217,13 @@ export interface ClusterRepair {
   drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<SchedulingState>
   /** Scans the pinset. */
   drainProgress(peer: PeerId, options?: AbortOptions): Promise<DrainProgress>
-  /** Ends maintenance, cordon or drain. Pins that were moved already stay on their new peers. */
-  uncordon(peer: PeerId, options?: AbortOptions): Promise<void>
+  /**
+   * Ends maintenance, cordon or drain. Pins that were moved already stay on their new peers.
+   *
+   * @param options.kind - the state to end. `drain` includes `lost`. Absent: any state
+   * @throws ClusterError `ERR_SCHEDULING_CONFLICT` if the peer is in another state
+   */
+  uncordon(peer: PeerId, options?: AbortOptions & { kind?: SchedulingAction }): Promise<void>
   progress(): RepairProgress
 
   /** Plans moves that correct policy violations, and make the peers equally full. Changes nothing. */

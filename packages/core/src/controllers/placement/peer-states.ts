@@ -35,6 +35,7 @@ export class PeerStates {
   readonly #offline = new Map<PeerId, OfflinePeer>()
   #skewed: ReadonlySet<PeerId> = new Set()
   #hasSeenOthers = false
+  #startedAt: number | undefined
 
   constructor(
     init: PeerStatesInit,
@@ -52,6 +53,7 @@ export class PeerStates {
    * @returns peers that have come back online
    */
   update(self: PeerId, online: readonly PeerId[], now: number, isSelfOnline = true): PeerId[] {
+    this.#startedAt ??= now
     const before = this.#online
     this.#online = new Set([...(isSelfOnline ? [self] : []), ...online])
     this.#hasSeenOthers ||= online.some((peer) => peer !== self)
@@ -68,6 +70,11 @@ export class PeerStates {
   setSkewed(peers: Iterable<PeerId>, now: number): void {
     this.#skewed = new Set(peers)
     for (const [peer, entry] of this.#offline) if (this.#isSkewed(peer)) entry.since = now
+  }
+
+  /** True while peers that are up may not have sent their first ping to this one. */
+  isStarting(now: number): boolean {
+    return now - (this.#startedAt ?? now) < this.#init.lostAfter
   }
 
   /** A drain proceeds in any case. */

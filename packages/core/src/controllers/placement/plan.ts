@@ -1,4 +1,5 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { isPinnedEverywhere } from '../../state/index.ts'
 
 /**
  * State of a peer that a pin is allocated to:
@@ -51,12 +52,14 @@ export interface PlanRules {
 /**
  * Plans the next step for a pin. A pin with too few replicas, or too little spread after a loss, gets its maximum, like
  * a new pin; each leaving peer is replaced by one other, and so is the last trusted one. Peers are removed only in a
- * later step, once there are enough other replicas.
+ * later step, once there are enough other replicas. An imported pin can lack allocations. It gets them even without repair.
  */
 export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const all = pin.allocations ?? []
-  if (min < 1 || max < min || pin.type === 'meta-pin' || all.length === 0) return NONE
+  if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return NONE
+  if (all.length === 0) return { action: 'allocate', needed: min, wanted: max }
+  if (min < 1 || max < min) return NONE
   const allocations = all.filter((peer) => rules.isSupplementary?.(peer) !== true)
   const states = allocations.map((peer) => rules.stateOf(peer))
   const count = (state: PeerState): number => states.filter((each) => each === state).length

@@ -73,13 +73,22 @@ export class Reallocator implements Controller {
     key: string,
     { signal, isUrgent = false }: AbortOptions & { isUrgent?: boolean }
   ): Promise<WorkResult> {
-    const { consensus, rules, finish } = this.#components
+    const { consensus, writer, rules, states, finish, withFactors } = this.#components
     const pin = await consensus.state.get(pinKeyToCid(key), { signal })
     if (pin === undefined || !rules.isOwner(pin)) return
     const plan = rules.plan(pin)
     if (plan.action === 'trim') finish(key)
     if (plan.action !== 'allocate') return
     if (this.#isLeftToGo(pin)) return 'wait'
+    // It would get only the peers that are known so far, and without repair keep them.
+    if (isUnallocated(pin) && states.isStarting(performance.now())) return 'wait'
+    // An imported pin can lack its factors as well. The change queues it again.
+    const complete = isUnallocated(pin) ? withFactors(pin) : pin
+    if (
+      complete.replicationFactorMin !== pin.replicationFactorMin ||
+      complete.replicationFactorMax !== pin.replicationFactorMax
+    )
+      return void (await writer.swap(pin, reallocated(complete, []), 'placement', { signal }))
     const allocate = (): Promise<void> => this.#allocate(pin, undefined, { signal })
     return isUrgent ? allocate() : this.#withinLimits(pin, plan.wanted, allocate, { signal })
   }
@@ -170,6 +179,8 @@ export class Reallocator implements Controller {
       const offered = await finder.find(pin, plan.wanted, staying, options)
       // Such peers would only displace the one that is down, whose return restores the spread.
       const isUseless = plan.isForSpread === true && rules.spreadDeficit(pin, offered) >= rules.spreadDeficit(pin)
+      // Like a new pin, one without allocations waits for its minimum. Without repair, it would never get more peers.
+      if (isUnallocated(pin) && offered.length < plan.needed) throw this.#shortage(pin, plan.needed, offered.length)
       const found = isUseless ? [] : offered
       if (found.length > 0) {
         if (!(await writer.swap(stored, this.#withPeers(pin, staying, found), 'placement', options))) return
@@ -186,7 +197,7 @@ export class Reallocator implements Controller {
     const { rules } = this.#components
     const replaced = (pin.allocations ?? []).filter((peer) => !staying.includes(peer))
     const isDraining = replaced.some((peer) => rules.stateOf(pin, peer) === 'leaving')
-    const isImplied = leavingPeersOf(pin).length > 0 || (rules.repairs(pin) && !isDraining)
+    const isImplied = isUnallocated(pin) || leavingPeersOf(pin).length > 0 || (rules.repairs(pin) && !isDraining)
     return reallocated(pin, [...staying, ...found, ...replaced], isImplied ? {} : { replicas: rules.replicas(pin) })
   }
 
@@ -264,10 +275,17 @@ export class Reallocator implements Controller {
     return leaving.length > 0 && leaving.every(isAllowed)
   }
 
-  /** True if an imported pin is still allocated to peers that have not come online. */
-  #isRestored({ allocations }: Pin): boolean {
-    return (allocations ?? []).some((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
+  /** True if an imported pin has no allocations, or is still allocated to peers that have not come online. */
+  #isRestored(pin: Pin): boolean {
+    return (
+      isUnallocated(pin) ||
+      (pin.allocations ?? []).some((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
+    )
   }
+}
+
+function isUnallocated({ allocations }: Pin): boolean {
+  return (allocations ?? []).length === 0
 }
 
 /** After a restore, pins wait only for a limited time for peers that have not started yet. */

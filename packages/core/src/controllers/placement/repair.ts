@@ -1,5 +1,5 @@
-import { peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
-import type { PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { ClusterError, peerIdToBytes, PinTypeBits, Time } from '@ipfs-cluster/api'
+import type { PeerId, Pin, Policy, SchedulingAction } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -206,8 +206,18 @@ export class Repair implements ClusterRepair {
     checkFault(this.#components.consensus)
   }
 
-  async uncordon(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { schedulingStates, consensus } = this.#components
+  async uncordon(peer: PeerId, { kind, ...options }: AbortOptions & { kind?: SchedulingAction } = {}): Promise<void> {
+    const { schedulingStates, consensus, label } = this.#components
+    const current = schedulingStates.kindOf(peer)
+    // No command starts `lost`. As in a drain, the pins leave the peer.
+    const action = current === 'lost' ? 'drain' : current
+    if (kind !== undefined && action !== 'none' && action !== kind) {
+      const next = `To return it to service, run "ipfs-cluster-ctl peers ${action} --cancel ${peer}"`
+      throw new ClusterError(
+        'ERR_SCHEDULING_CONFLICT',
+        `the state of ${label(peer)} is ${current}, not ${kind}. ${next}`
+      )
+    }
     // A member can have a state that has not reached this peer yet. Other IDs would only fill the table.
     const isMember = async (): Promise<boolean> =>
       this.#components.isKnownMember(peer) ||

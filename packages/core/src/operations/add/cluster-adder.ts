@@ -32,7 +32,7 @@ import type { AddingComponents } from './adding.ts'
 import { convert, openReader } from './converting.ts'
 import { ReservingSink } from './reserving-sink.ts'
 import { checkFits, shardBytes } from './size-hint.ts'
-import type { Holders, SelectOptions } from './holders.ts'
+import type { BlockHolders, SelectOptions } from './holders.ts'
 
 /** First output of an add, which only reports its redundancy. */
 const NO_OUTPUT: AddedOutput = { name: '', cid: null, bytes: 0, size: 0, allocations: [] }
@@ -45,7 +45,7 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   pinning: Pinning
   policies: Policies
   denials: Pick<Denials, 'check'>
-  holders: Holders
+  holders: BlockHolders
   childPins: ChildPins
   finder: ShardFinder
   space: SpaceGuard
@@ -153,7 +153,7 @@ export class ClusterAdder {
   /**
    * Selects the holders of an incremental upload. There are none if the content needs a regular upload.
    *
-   * @param options - `isRequested` is set for the upload of a pin request. For `previous`, see `Holders.select`
+   * @param options - `isRequested` is set for the upload of a pin request. For `previous`, see `BlockHolders.select`
    */
   async selectHolders(
     sample: readonly CID[],

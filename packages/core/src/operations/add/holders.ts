@@ -18,15 +18,18 @@ import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 import { MAX_HOLDERS, PIN_TIME_FACTOR, SAMPLE_SIZE, SAMPLE_TIMEOUT } from './defaults.ts'
 
-export interface HoldersComponents extends Pick<PeerDirectory, 'member' | 'livePeers' | 'isTrusted' | 'isExposed'> {
+export interface BlockHoldersComponents extends Pick<
+  PeerDirectory,
+  'member' | 'livePeers' | 'isTrusted' | 'isExposed'
+> {
   denials: Pick<Denials, 'check'>
 }
 
 /** Asks trusted peers about the blocks in their IPFS nodes. */
-export class Holders {
-  readonly #components: HoldersComponents
+export class BlockHolders {
+  readonly #components: BlockHoldersComponents
 
-  constructor(components: HoldersComponents) {
+  constructor(components: BlockHoldersComponents) {
     this.#components = components
   }
 

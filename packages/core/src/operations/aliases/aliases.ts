@@ -23,7 +23,7 @@ import type { History, Version } from './history.ts'
 import { fullName } from './names.ts'
 import type { AliasName } from './names.ts'
 import { findSiteProblem } from './site-check.ts'
-import type { Holders } from '../add/holders.ts'
+import type { BlockHolders } from '../add/holders.ts'
 import type { Users } from '../../access/users.ts'
 
 /** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
@@ -44,14 +44,14 @@ const CONFIRM_TIMEOUT = 2000
 export interface AliasesComponents {
   peerId: PeerId
   livePeers: () => readonly PeerId[]
-  holders: Pick<Holders, 'measure'>
+  holders: Pick<BlockHolders, 'measure'>
   content: Pick<ClusterContent, 'open'>
   users: Pick<Users, 'get'>
   records: Records
   table: AliasTable
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
   state: Pick<PinState, 'get'>
-  pinning: Pick<Pinning, 'checkWritable' | 'checkFactors'>
+  pinning: Pick<Pinning, 'checkWritable' | 'withFactors'>
   denials: Pick<Denials, 'denies'>
   policies: Pick<Policies, 'select'>
   confirmations: Pick<Confirmations, 'confirm'>
@@ -137,7 +137,7 @@ export class Aliases {
       throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
     const options = inheritPlacement(withoutControl(deployment.options), history.baseline)
     // Pinning ignores the factors if the content is pinned already, but later versions inherit them.
-    if (alias.owner === CLUSTER_OWNER) pinning.checkFactors(await policies.select(options, undefined, abort))
+    if (alias.owner === CLUSTER_OWNER) pinning.withFactors(await policies.select(options, undefined, abort))
     else labelsOf(options)
     return options
   }

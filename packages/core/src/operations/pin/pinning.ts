@@ -385,9 +385,13 @@ export class Pinning {
     return verdict.reason === 'excluded' && cause !== undefined ? { ...verdict, because: cause } : verdict
   }
 
-  /** @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if no pin can have the factors, given the defaults of this peer */
-  checkFactors(options: PinOptions): void {
-    withReplicationFactors(options, this.#init)
+  /**
+   * Replaces each replication factor that is 0 by the default of this peer.
+   *
+   * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if no pin can have the resulting factors
+   */
+  withFactors<T extends PinOptions>(options: T): T {
+    return withReplicationFactors(options, this.#init)
   }
 
   /** @throws ClusterError `ERR_FOLLOWER_MODE` */

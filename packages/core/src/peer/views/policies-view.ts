@@ -33,7 +33,7 @@ export function policiesView(
     async get(name) {
       if (caller.role === 'user') policies.selectFor(await users.get(caller.user ?? ''), name)
       const { policy, version } = policies.describe({ policy: policies.get(name), removed: false })
-      return { policy, version }
+      return { policy, version, isDefault: name === policies.defaultName }
     },
     set: (policy, options) =>
       call({ kind: 'set-policy', policy: policy.name }, options, async () => {

@@ -79,6 +79,12 @@ describe('with policies', () => {
     expect(await health()).toBeUndefined()
   })
 
+  it('explains an allocation by the tag of the spread', async () => {
+    await pin(IN_EU)
+    const { allocation } = await cluster.explain(cidOf(1))
+    expect(Object.keys(allocation?.peers[0]?.values ?? {})).toEqual([`tag:${EU.spread?.tag}`, 'freespace'])
+  })
+
   it('keeps a full peer that has a replica and completes the spread', async () => {
     await pin({ replicationFactorMin: 5, replicationFactorMax: 5 })
     peer.useCases.holdings.fullPeers = () => [BERLIN]

@@ -7,6 +7,13 @@ function createStates(schedulingStates: Record<string, SchedulingKind> = {}): Pe
 }
 
 describe('PeerStates', () => {
+  it('is starting until every peer that is up has had time for a ping', () => {
+    const states = new PeerStates({ after: 0, unseenAfter: 60, lostAfter: 30 }, () => 'none')
+    expect(states.isStarting(500)).toBe(true)
+    for (const now of [1000, 1020]) states.update('self', [], now)
+    expect([1029, 1030].map((now) => states.isStarting(now))).toEqual([true, false])
+  })
+
   it('does not count a peer as down while only clock skew invalidates its pings', () => {
     const states = createStates()
     states.update('me', ['a'], 0)

@@ -33,6 +33,7 @@ describe('planPin', () => {
     const off = { repairs: false }
     expect(planPin(pin('ab'), rules({ a: 'down', b: 'down' }, off))).toEqual({ action: 'none' })
     expect(planPin(pin('ab'), rules({ a: 'leaving' }, off))).toEqual(allocate(1, 1))
+    expect(planPin(pin(''), rules({}, off))).toEqual(allocate(2, 3))
     expect(planPin(pin('bca', 1, 2), rules({ a: 'down' }, off))).toEqual({ action: 'none' })
   })
 

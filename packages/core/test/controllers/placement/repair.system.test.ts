@@ -299,7 +299,10 @@ describe('maintenance', () => {
     await new Promise((resolve) => setTimeout(resolve, 80))
     expect(cluster.writes).toBe(0)
     expect(cluster.of(D).schedulingStates()).toMatchObject([{ peer: A, kind: 'maintenance' }])
-    await cluster.of(D).uncordon(A)
+    await expect(cluster.of(D).uncordon(A, { kind: 'drain' })).rejects.toMatchObject({
+      code: 'ERR_SCHEDULING_CONFLICT'
+    })
+    await cluster.of(D).uncordon(A, { kind: 'maintenance' })
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
   })
 

@@ -313,6 +313,7 @@ export class Simulation {
   componentsOf(peerId: string): Omit<RepairComponents, 'runtime'> {
     return {
       policies: NO_POLICIES,
+      withFactors: (pin) => pin,
       peerId,
       isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,

@@ -227,6 +227,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PolicyUsage.examples": "The first violations, each with its CID and reason.",
   "VersionedPolicy": "A policy and its version.",
   "VersionedPolicy.version": "Version of the policy, which is also its entity tag for `If-Match`.",
+  "VersionedPolicy.default": "True for the default policy of the cluster.",
   "PolicyInfo": "A policy and its state in the cluster.",
   "PolicyInfo.removed": "True if the policy was removed. It still applies to pins that were created during the removal.",
   "PolicyInfo.version": "Version of the policy, which is also its entity tag for `If-Match`.",

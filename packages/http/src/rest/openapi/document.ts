@@ -119,13 +119,24 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
  * A default is only described, because generated clients send the `default` of a schema with every request. That differs
  * from an absent parameter: it would override `cid-version=1` with `raw-leaves=false`, or a policy with `redundancy=none`.
  */
-function parameter({ name, type, doc, choices, list, range, default: absent, preset }: Parameter): JsonObject {
+function parameter({
+  name,
+  type,
+  doc,
+  choices,
+  list,
+  range,
+  default: absent,
+  preset,
+  isRequired
+}: Parameter): JsonObject {
   const limits = range && { minimum: range[0], maximum: range[1] }
   const item = { ...TYPES[type], ...limits, ...(choices !== undefined && { enum: choices }) }
   const schema = list === true ? { type: 'array', items: item } : item
   return {
     name,
     description: absent === undefined ? doc : `${doc}. Default: \`${absent === '' ? '""' : absent}\``,
+    ...(isRequired && { required: true }),
     ...(preset === undefined ? { schema } : { required: true, schema: { ...schema, default: preset } })
   }
 }

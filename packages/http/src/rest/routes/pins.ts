@@ -68,6 +68,14 @@ const UNPIN = {
   errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 409: 'Only users or aliases own the pin', 500: FAILED }
 } as const
 
+const PIN_ERRORS = {
+  400: BAD_ARGUMENT,
+  404: 'The CID in `pin-update` is not in the pinset',
+  409: OWNED,
+  410: DENIED,
+  500: FAILED
+}
+
 /** Routes that change and list pins, and their status on the peers. */
 export const pinRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
@@ -201,13 +209,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: {
-      400: BAD_ARGUMENT,
-      404: 'The CID in `pin-update` is not in the pinset',
-      409: OWNED,
-      410: DENIED,
-      500: FAILED
-    },
+    errors: PIN_ERRORS,
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
   }),
@@ -242,13 +244,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
     responses: [{ status: 200, doc: 'The pin', type: Pin }],
-    errors: {
-      400: BAD_ARGUMENT,
-      404: 'The CID in `pin-update` is not in the pinset',
-      409: OWNED,
-      410: DENIED,
-      500: FAILED
-    },
+    errors: PIN_ERRORS,
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
       const options = { signal, sync: fsync }

@@ -1,5 +1,6 @@
 import {
   ACTIONS,
+  ClusterError,
   DrainProgressInfo,
   KnownPeerInfo,
   SchedulingStateInfo,
@@ -8,15 +9,17 @@ import {
   Released,
   RepairProgressInfo,
   RetainedPinInfo,
+  SCHEDULING_ACTIONS,
   stringify
 } from '@ipfs-cluster/api'
+import type { SchedulingAction } from '@ipfs-cluster/api'
 import type { Cluster, SchedulingState } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readText } from '../../routing/body.ts'
 import { durationParameter } from '../../routing/duration-parameter.ts'
 import { flag, optional } from '../../routing/route.ts'
-import type { Route } from '../../routing/route.ts'
+import type { QueryGroup, Route } from '../../routing/route.ts'
 import { cidParameter, peerParameter } from '../parameters.ts'
 import { aboutPeer, knownPeers, schedulingInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED, UNKNOWN_PEER } from '../route.ts'
@@ -36,6 +39,23 @@ const toMinimumFlag = flag(
   'to-minimum',
   'Allow pins to drop to their minimum number of replicas if there are too few other peers'
 )
+
+const endedState: QueryGroup<SchedulingAction> = {
+  parameters: [
+    {
+      name: 'kind',
+      type: 'string',
+      isRequired: true,
+      choices: SCHEDULING_ACTIONS,
+      doc: 'The state to end. `drain` includes `lost`'
+    }
+  ],
+  read: (query) => {
+    const kind = SCHEDULING_ACTIONS.find((each) => each === query.get('kind'))
+    if (kind !== undefined) return kind
+    throw new ClusterError('ERR_BAD_REQUEST', `parameter kind must be one of ${SCHEDULING_ACTIONS.join(', ')}`)
+  }
+}
 
 const releasedCid = optional(
   'cid',
@@ -159,10 +179,11 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Ends the maintenance, cordon or drain of a peer. Pins that have already moved do not move back',
     params: { peer: peerParameter },
+    query: { kind: endedState },
     responses: [{ status: 204, doc: 'The peer is back in service' }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async ({ repair }, { peer }, { signal }) => {
-      await repair.uncordon(peer, { signal })
+    errors: { 400: BAD_ARGUMENT, 409: 'The peer is in another scheduling state', 500: FAILED },
+    handle: async ({ repair }, { peer, kind }, { signal }) => {
+      await repair.uncordon(peer, { kind, signal })
       return empty()
     }
   }),
