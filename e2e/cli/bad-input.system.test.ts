@@ -234,7 +234,7 @@ describe('a daemon with a port conflict', () => {
     const outcome = await peer.service(['daemon'])
     expect(outcome.code).toBe(1)
     expect(outcome.stderr).toMatch(
-      new RegExp(`error starting the embedded IPFS node: .*/tcp/${port}: address in use.*\\n.*\`ipfs_node\``)
+      new RegExp(`error : starting the embedded IPFS node: .*/tcp/${port}: address in use.*\\n.*\`ipfs_node\``)
     )
     expect(outcome.stderr).not.toContain('RESTAPI (HTTP)')
     expect(processesIn(peer.directory)).toEqual([])

@@ -85,6 +85,9 @@ describe('the names', () => {
     const names = Object.entries(flags).flatMap(([key, flag]) => flagNames(key, flag))
     expect(names.filter((name) => FORBIDDEN_FLAGS.includes(name))).toEqual([])
     expect('wait-timeout' in flags).toBe('wait' in flags)
+    // Work that has a progress has an end to wait for, and can be canceled.
+    if ('status' in flags) expect(names).toEqual(expect.arrayContaining(['wait', 'cancel']))
+    if (id.endsWith(' restore')) expect(names).toContain('dry-run')
     expect(new Set(['replication', 'rmin', 'rmax'].map((name) => names.includes(name))).size).toBe(1)
     for (const [name, { char }] of Object.entries(flags)) {
       if (char !== undefined && !GO_LETTERS.test(`${id} -${char}`)) expect(LETTERS[program.bin]?.[char]).toBe(name)
@@ -169,6 +172,15 @@ describe('our commands', () => {
     expect([status, stderr.split('\n')[0]]).toEqual([1, 'error : unexpected argument "surplus"'])
   })
 
+  it.each(ours)('print the errors of $id in one format', async ({ program, id, node }) => {
+    const { args } = await node.load()
+    const { stderr } = await run(
+      program,
+      `${id} ${Object.keys(args).join(' ')} ${program.bin === ctl.bin ? '--host /bad' : '--config /dev/null/bad'}`
+    )
+    expect(stderr).toMatch(/^(error : .*\n(hint: .*\n)*)?$/)
+  })
+
   it.each(listings)('print a stream of objects for %s, and one line for an error of the peer', async (line) => {
     const { stdout, stderr } = await ask('secret', `--enc json ${line}`)
     expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(/^(\{\n(?! {4}"code")|$)/), stderr: '' })
@@ -191,10 +203,25 @@ describe('the sources', () => {
         [...readFileSync(join(ROOT, file), 'utf8').matchAll(pattern)].map((match) => ({ file, match }))
       )
 
-  it('begin each error with "error ACTION: " or "error : "', () => {
-    const found = matches(/ExitError\(\s*['`](?!error [^:\n]*: |['`$])(.{20})/g, /packages\/(ctl|service|follow|lib)/)
-    // The texts of the Go release.
-    expect(found.map(({ match }) => match[1]).toSorted()).toEqual(['Configuration for th', 'configuration URL no'])
+  it('begin each error with "error : ", except those of the Go release', () => {
+    const found = matches(
+      /ExitError\(\s*['"`](?!error : |['`$])([^:.'"`$]*)/g,
+      /packages\/(ctl|daemon|service|follow|lib)/
+    )
+    expect([...new Set(found.map(({ match }) => match[1]))].toSorted()).toEqual([
+      'Configuration for this cluster already exists',
+      'configuration URL not provided',
+      // `ExitError.during`
+      'error ',
+      'error choosing consensus',
+      'error choosing datastore',
+      'error creating API client',
+      'error decoding allocations',
+      'error parsing filter flag',
+      'error parsing metadata',
+      'error parsing secret',
+      'error waiting for pin status'
+    ])
   })
 
   it('name only commands and flags that exist', () => {

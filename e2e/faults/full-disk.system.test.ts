@@ -78,7 +78,7 @@ needs('root').describe('a peer whose disk fills up', () => {
 
     const started = await peer.service(['daemon'])
     expect(started.code).toBe(1)
-    expect(started.stderr).toMatch(/no space left on device.*\n {2}Free up disk space/i)
+    expect(started.stderr).toMatch(/no space left on device.*\nhint: Free up disk space/i)
 
     disk.free()
     await peer.start()
@@ -98,7 +98,7 @@ needs('root').describe('a peer whose disk fills up', () => {
     disk.fill(IMPORT_HEADROOM)
     const refused = await peer.service(['state', 'import', '-f', file])
     expect(refused.code).toBe(1)
-    expect(refused.stderr).toMatch(/no space left on device[^]*\n {2}Free up disk space/i)
+    expect(refused.stderr).toMatch(/no space left on device[^]*\nhint: Free up disk space/i)
     disk.free()
     expect(cidsOf((await peer.service(['state', 'export'])).stdout)).toEqual(new Set(before))
 

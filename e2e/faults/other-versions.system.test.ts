@@ -40,7 +40,7 @@ describe('a peer with bootstrap problems', () => {
       const outcome = await peer.service(['daemon', '--bootstrap', address])
       expect(outcome).toMatchObject({ code: 1 })
       expect(outcome.stderr).toMatch(
-        /^error parsing bootstrap multiaddress \(.*\): .*\n {2}Use a multiaddress such as/m
+        /^error parsing bootstrap multiaddress \(.*\): .*\nhint: Use a multiaddress such as/m
       )
     }
   )

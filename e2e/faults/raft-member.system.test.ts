@@ -65,7 +65,7 @@ needs('root').it('a Raft peer exits when its disk is full, and keeps its pins', 
   }
   await expect(pinUntilFull()).rejects.not.toThrow('leader')
   expect(await peer.daemon.exited).toBe(1)
-  expect(peer.daemon.stderr).toMatch(/error running the consensus: could not write the log: .*Free disk space/)
+  expect(peer.daemon.stderr).toMatch(/error : running the consensus: could not write the log: .*Free disk space/)
   disk.fill()
   const exported = await peer.service(['state', 'export'])
   expect(exported).toMatchObject({ code: 0 })

@@ -164,19 +164,22 @@ needs('kubo', 'namespaces').describe('imports', () => {
   it.each(IMPORTS)("give Kubo's CID with ctl and on the embedded node: %s", async (row) => {
     const [query = '', input = 'tree'] = row.split(' ')
     const path = join(directory, input)
-    const flags = query
+    // Only the APIs take nanoseconds.
+    const ctlQuery = query.replace('&mtime-nsecs=5', '')
+    const flags = ctlQuery
       .replace('trickle=true', 'layout=trickle')
       .replace(/(?<![\w-])mode=/, 'file-mode=')
       .replace('100&hamt-size-estimation=disabled', '0')
       .split('&')
       .map((flag) => `--${flag}`)
-    const [cid, added] = await Promise.all([kuboCid(query, path), peer.ctl('add', '-Q', '-r', ...flags, path)])
+    const [cid, added] = await Promise.all([kuboCid(ctlQuery, path), peer.ctl('add', '-Q', '-r', ...flags, path)])
     expect(added).toEqual({ code: 0, stdout: `${cid}\n`, stderr: '' })
     if (input === 'tree') {
       const file = `${cid}${query.includes('wrap') ? '/tree' : ''}/many/42`
       expect(await (await fetch(`${peer.gateway}/ipfs/${file}`)).text()).toBe('42')
     }
-    expect(await upload(`${peer.ipfsRpc}/add?${query}`, path)).toContain(cid)
+    const expected = ctlQuery === query ? cid : await kuboCid(query, path)
+    expect(await upload(`${peer.ipfsRpc}/add?${query}`, path)).toContain(expected)
   })
 
   it.each([

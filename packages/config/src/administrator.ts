@@ -24,7 +24,7 @@ export function withAdministrator(text: string, name: string, password: string, 
     const credentials = { [name]: password, ...basicAuthCredentials }
     if (credentials[name] !== password) {
       throw new ConfigError(
-        `${name} already has another password in api.${key}.${KEY}. Use that password, or choose another name`
+        `${name} already has another password in api.${key}.${KEY}. Remove it there, or pass it with --password-file`
       )
     }
     if (basicAuthCredentials?.[name] !== password) document = replaceIn(document, ['api', key, KEY], credentials)

@@ -8,6 +8,8 @@ export interface ConfigFault {
   found?: string
   /** Description of the allowed values. */
   allowed?: string
+  /** The whole hint, for a fault that is not about a value. */
+  advice?: string
 }
 
 /**
@@ -28,7 +30,8 @@ export class ConfigError extends ClusterError {
 
   /** `service.json:14: cluster.secret is "abc"; allowed: ...`; empty if nothing but the message is known. */
   get hint(): string {
-    const { path, found, allowed } = this.fault
+    const { path, found, allowed, advice } = this.fault
+    if (advice !== undefined) return advice
     const place = [this.file, this.line].filter((part) => part !== undefined).join(':')
     const key = path.join('.')
     const what = key === '' ? (found ?? '') : found === undefined ? key : `${key} is ${found}`

@@ -129,7 +129,11 @@ async function readServiceFile(path: string): Promise<string> {
   } catch (err) {
     throw new ConfigError(
       fileFailure('open', path, err),
-      { path: [], allowed: 'a file that `ipfs-cluster-service init` writes' },
+      {
+        path: [],
+        advice:
+          'Check that the peer directory is mounted and readable. To create a new peer, run "ipfs-cluster-service init".'
+      },
       { cause: err }
     )
   }

@@ -19,7 +19,7 @@ export function execNodeForm(env: Readonly<Record<string, string | undefined>>):
   const execve = process.execve?.bind(process)
   if (script === undefined || execve === undefined) {
     throw new ExitError(
-      `error creating API client: libp2p addresses require ${candidates[0]}, which is missing. ` +
+      `error : libp2p addresses require ${candidates[0]}, which is missing. ` +
         'Install ipfs-cluster-ctl with a symbolic link instead of a copy, or use the HTTP address of the peer.'
     )
   }

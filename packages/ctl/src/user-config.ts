@@ -3,8 +3,7 @@ import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { parseSettings } from './connection/session.ts'
-import { explainSystemError } from './system-error.ts'
-import { defaultsFile, openDefaults, readDefaults } from './user-defaults.ts'
+import { defaultsFile, openDefaults, readDefaults, withUserFile } from './user-defaults.ts'
 import type { Defaults } from './user-defaults.ts'
 
 /** Options with credentials. */
@@ -16,7 +15,7 @@ export const SECRETS: readonly string[] = ['basic-auth', 'secret', 'token']
  * @throws ExitError if there is no place for the file, or it cannot be read
  */
 export async function savedDefaults(context: CommandContext<Globals>): Promise<Record<string, string>> {
-  return withFile(context, readDefaults)
+  return withUserFile(defaultsFile(context), readDefaults)
 }
 
 /**
@@ -28,20 +27,7 @@ export async function changeDefaults(
   context: CommandContext<Globals>,
   change: (config: Defaults) => void
 ): Promise<void> {
-  await withFile(context, async (path) => change(await openDefaults(path)))
-}
-
-/** Explains errors of the system. */
-async function withFile<T>(context: CommandContext<Globals>, use: (path: string) => T | Promise<T>): Promise<T> {
-  const path = defaultsFile(context)
-  if (path === undefined)
-    throw new ExitError('error : cannot locate the directory for saved defaults. Set HOME or XDG_CONFIG_HOME.')
-  try {
-    return await use(path)
-  } catch (error) {
-    if (error instanceof ExitError || (error as NodeJS.ErrnoException).code === undefined) throw error
-    throw ExitError.during('', explainSystemError(error, 'open', path))
-  }
+  await withUserFile(defaultsFile(context), async (path) => change(await openDefaults(path)))
 }
 
 /**

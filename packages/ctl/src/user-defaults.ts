@@ -4,6 +4,7 @@ import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+import { explainSystemError } from './system-error.ts'
 
 /** The user's defaults by the first name of the option. */
 export type Defaults<T = string> = Conf<Record<string, T>>
@@ -76,4 +77,20 @@ function parseObject<T>(text: string): Record<string, T> {
   if (typeof document !== 'object' || document === null || Array.isArray(document))
     throw new Error('it is not a JSON object')
   return document as Record<string, T>
+}
+
+/**
+ * Reads or writes a file in the configuration directory of the user.
+ *
+ * @param path - undefined if the directory is unknown
+ * @throws ExitError in that case, and if the file cannot be used
+ */
+export async function withUserFile<T>(path: string | undefined, use: (path: string) => T | Promise<T>): Promise<T> {
+  if (path === undefined)
+    throw new ExitError('error : cannot locate the directory for saved defaults. Set HOME or XDG_CONFIG_HOME.')
+  try {
+    return await use(path)
+  } catch (error) {
+    throw error instanceof ExitError ? error : ExitError.during('', explainSystemError(error, 'open', path))
+  }
 }

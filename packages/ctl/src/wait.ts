@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DrainProgressInfo, GlobalPinInfo, PeerId, Pin } from '@ipfs-cluster/api'
+import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import {
   cidToText,
   ClusterError,
@@ -12,8 +12,8 @@ import {
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { messageOf } from './arguments/parse.ts'
 import { EXIT } from './exit-status.ts'
 
 export type WaitTarget = 'pinned' | 'unpinned'
@@ -145,64 +145,30 @@ async function statusUnlessBusy(client: ClusterClient, cid: CID, isLast: boolean
 }
 
 /**
- * Returns a function that sleeps between two polls, and throws an ExitError once the time is up.
+ * Shows the progress of an operation until it ends.
  *
- * @param interval - milliseconds
- * @param timeout - milliseconds from now; 0: none
- * @param subject - operation that continues without the command
+ * @param subject - name of the operation in the error
+ * @param options - `timeout` (0 for none) and `interval` are in milliseconds
+ * @param describe - returns the text to show, or undefined at the end
+ * @returns the last progress
+ * @throws ExitError at the timeout
  */
-export function pauses(interval: number, timeout: number, subject: string): () => Promise<void> {
+export async function poll<T>(
+  subject: string,
+  { timeout, line, interval = 1000 }: { timeout: number; line: LiveLine; interval?: number },
+  read: () => Promise<T>,
+  describe: (progress: T) => string | undefined
+): Promise<T> {
   const deadline = performance.now() + (timeout > 0 ? timeout : Infinity)
-  return async () => {
-    const left = deadline - performance.now()
-    if (left <= 0) throw new ExitError(`error : --wait-timeout has passed, but ${subject} continues`, EXIT.timedOut)
-    await sleep(Math.min(interval, left))
-  }
-}
-
-const DRAIN_POLL_INTERVAL = 1000
-
-/** Milliseconds without a moved pin after which the pins that block a drain are named. */
-const DRAIN_STALL_TIME = 10_000
-
-/** Output for the progress of a drain. */
-export interface DrainWatch {
-  /** Time limit in milliseconds; 0: none. */
-  readonly timeout: number
-  readonly line: LiveLine
-  readonly text: (progress: DrainProgressInfo) => string
-  /** Called once with each reason for a delay. */
-  readonly onDelay: (reason: string) => void
-}
-
-/** Waits until no pins are left on the drained peer. */
-export async function waitForDrain(
-  client: ClusterClient,
-  peer: PeerId,
-  { timeout, line, text, onDelay }: DrainWatch
-): Promise<DrainProgressInfo> {
-  const reported = new Set<string>()
-  const pause = pauses(DRAIN_POLL_INTERVAL, timeout, 'the drain')
-  let last = { left: Infinity, at: 0 }
   try {
     for (;;) {
-      const progress = await client.peerDrainProgress(peer)
-      if (progress.left === 0) return progress
-      for (const reason of progress.reasons.filter((each) => !reported.has(each))) {
-        line.clear()
-        onDelay(reason)
-        reported.add(reason)
-      }
-      if (progress.left !== last.left) last = { left: progress.left, at: performance.now() }
-      for (const { cid, reason } of performance.now() - last.at < DRAIN_STALL_TIME ? [] : progress.blocking) {
-        // Each pin is named once, since its reason contains times.
-        if ([...reported].some((each) => each.startsWith(cidToText(cid)))) continue
-        line.clear()
-        onDelay(`${cidToText(cid)}: ${reason}`)
-        reported.add(cidToText(cid))
-      }
-      line.show(() => text(progress))
-      await pause()
+      const progress = await read()
+      const text = describe(progress)
+      if (text === undefined) return progress
+      line.show(() => text)
+      const left = deadline - performance.now()
+      if (left <= 0) throw new ExitError(`error : --wait-timeout has passed, but ${subject} continues`, EXIT.timedOut)
+      await sleep(Math.min(interval, left))
     }
   } finally {
     line.clear()

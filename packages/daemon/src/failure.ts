@@ -3,7 +3,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import { ConfigError } from '@ipfs-cluster/config'
 import { describeHolder, portHolder } from './port-holder.ts'
 
-/** Runs a step. If it fails, throws an ExitError with the message `error STEP: REASON` and what to do about it. */
+/** Runs a step. If it fails, throws an ExitError with the step, the reason and what to do about it. */
 export async function during<T>(step: string, work: () => Promise<T> | T): Promise<T> {
   try {
     return await work()
@@ -14,10 +14,12 @@ export async function during<T>(step: string, work: () => Promise<T> | T): Promi
 
 /** The error that ends the program because a step failed. */
 export function failure(step: string, err: unknown): ExitError {
-  if (err instanceof ExitError) return err
-  const error = ExitError.during(step, err)
-  const advice = adviceFor(err)
-  return advice === '' ? error : new ExitError(`${error.message}\n  ${advice}`, error.exitCode, { cause: err })
+  return err instanceof ExitError ? err : ExitError.during(step, err, hintsFor(err))
+}
+
+/** The lines of {@link adviceFor}. */
+export function hintsFor(err: unknown): string[] {
+  return adviceFor(err).match(/.+/g) ?? []
 }
 
 /** What to do about an error; empty if unknown. */

@@ -2,7 +2,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Metrics, Startable } from '@ipfs-cluster/runtime'
-import { adviceFor } from './failure.ts'
+import { hintsFor } from './failure.ts'
 
 /** The metrics of a peer. */
 interface PeerMetrics {
@@ -33,8 +33,7 @@ async function startEndpoint(endpoint: Startable): Promise<void> {
   try {
     await endpoint.start?.()
   } catch (cause) {
-    const advice = adviceFor(cause)
     const message = `Failed to run Prometheus /metrics endpoint: ${messageOf(cause)}`
-    throw new ExitError(advice === '' ? message : `${message}\n  ${advice}`, 1, { cause })
+    throw new ExitError(message, 1, { cause, hints: hintsFor(cause) })
   }
 }

@@ -32,13 +32,13 @@ export function describeHolder({ pid, command: [program = ''], directory }: Port
 
 /** True if a process was started with an environment variable, given as `NAME=VALUE`. */
 export function hasVariable(pid: number, variable: string): boolean {
-  const environment = attempt(() => readFileSync(`/proc/${pid}/environ`, 'utf8'), '')
+  const environment = readSystemFile(`/proc/${pid}/environ`)
   return environment.split('\0').includes(variable)
 }
 
 /** Sockets that listen on the port, in the form of the links in `/proc/PID/fd`. */
 function socketsIn(table: string, port: number): string[] {
-  return attempt(() => readFileSync(table, 'utf8'), '')
+  return readSystemFile(table)
     .split('\n')
     .flatMap((line) => {
       const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/)
@@ -53,7 +53,7 @@ function hasAny(pid: string, sockets: ReadonlySet<string>): boolean {
 }
 
 function commandOf(pid: string): Pick<PortHolder, 'command' | 'directory'> {
-  const words = attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'), '').split('\0')
+  const words = readSystemFile(`/proc/${pid}/cmdline`).split('\0')
   // With -e, the next argument is code.
   const isNode = basename(words[0] ?? '') === 'node' && !words.includes('-e')
   const script = isNode ? words.findIndex((word, i) => i > 0 && word !== '' && !word.startsWith('-')) : 0
@@ -62,6 +62,11 @@ function commandOf(pid: string): Pick<PortHolder, 'command' | 'directory'> {
 
 function entriesOf(directory: string): string[] {
   return attempt(() => readdirSync(directory), [])
+}
+
+/** Reads a file of /proc or /sys. Empty on other systems than Linux, or if a sandbox hides the file. */
+export function readSystemFile(path: string): string {
+  return attempt(() => readFileSync(path, 'utf8'), '')
 }
 
 /** Ignores errors: processes may end meanwhile, and those of other users are not readable. */

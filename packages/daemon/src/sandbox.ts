@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { proxyFor } from '@ipfs-cluster/runtime/proxy'
+import { readSystemFile } from './port-holder.ts'
 
 /** Threads of a peer and its embedded node, with a reserve. Node hangs without a message if it cannot create one. */
 const MIN_TASKS = 64
@@ -19,16 +19,13 @@ export function checkSandbox(env: Io['env'], log: Logger): void {
   try {
     networkInterfaces()
   } catch (cause) {
-    throw new ExitError(
-      `error listing the network interfaces: ${messageOf(cause)}\n` +
-        '  The peer needs netlink sockets. In its systemd unit, add AF_NETLINK to RestrictAddressFamilies=.',
-      1,
-      { cause }
-    )
+    throw ExitError.during('listing the network interfaces', cause, [
+      'The peer needs netlink sockets. In its systemd unit, add AF_NETLINK to RestrictAddressFamilies=.'
+    ])
   }
   const limits = {
-    TasksMax: read(`/sys/fs/cgroup${ownControlGroup()}/pids.max`),
-    LimitNPROC: /^Max processes\s+(\d+)/m.exec(read('/proc/self/limits'))?.[1] ?? ''
+    TasksMax: readSystemFile(`/sys/fs/cgroup${ownControlGroup()}/pids.max`),
+    LimitNPROC: /^Max processes\s+(\d+)/m.exec(readSystemFile('/proc/self/limits'))?.[1] ?? ''
   }
   for (const [setting, text] of Object.entries(limits)) {
     const limit = Number.parseInt(text)
@@ -42,7 +39,7 @@ export function checkSandbox(env: Io['env'], log: Logger): void {
 
 /** Path of the control group of this process, such as `/system.slice/ipfs-cluster.service`; empty if unknown. */
 export function ownControlGroup(): string {
-  return /^0::(.*)$/m.exec(read('/proc/self/cgroup'))?.[1] ?? ''
+  return /^0::(.*)$/m.exec(readSystemFile('/proc/self/cgroup'))?.[1] ?? ''
 }
 
 function logProxy(scheme: string, env: Io['env'], log: Logger): void {
@@ -55,14 +52,5 @@ function logProxy(scheme: string, env: Io['env'], log: Logger): void {
   } catch (err) {
     // Only the requests that need the proxy fail, and many peers send none.
     log.warn(messageOf(err))
-  }
-}
-
-/** Empty on other systems than Linux, or if the sandbox hides the file. */
-function read(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
   }
 }

@@ -20,7 +20,7 @@ export async function clearSocket({ socket }: FollowerDirectory, env: Environmen
   if (length > MAX_PATH) {
     throw new ExitError(
       `error : the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_PATH}): choose a shorter ` +
-        'directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS\ncreating REST API component'
+        'directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'
     )
   }
   if ((await exists(socket)) && !(await isServed(socket))) await rm(socket, { force: true })

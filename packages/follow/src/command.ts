@@ -1,6 +1,5 @@
 import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
-import { ConfigError, lockDirectory } from '@ipfs-cluster/config'
-import type { DirectoryLock } from '@ipfs-cluster/config'
+import { ConfigError } from '@ipfs-cluster/config'
 import { adviceFor } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
@@ -39,15 +38,6 @@ export abstract class FollowCommand extends GoCommand<Globals> {
   protected async reading<T>(work: () => Promise<T> | T): Promise<T> {
     const correct = `If the URL is wrong, correct it with "${PROGRAM} ${this.cluster} run --init URL".`
     return doing(`reading the configurations in ${this.directory.path}`, work, (err) => (isFetched(err) ? correct : ''))
-  }
-
-  /**
-   * Locks the directory against other peers and commands.
-   *
-   * @param step - last line of the error message if the directory is in use
-   */
-  protected async lock(step: string): Promise<DirectoryLock> {
-    return doing(step, () => lockDirectory(this.directory, PROGRAM))
   }
 
   /** Prints a notice if an earlier copy of the configuration is used. */

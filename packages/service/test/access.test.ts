@@ -37,22 +37,21 @@ it('closes all three APIs, enables the audit log, and can be repeated', async ()
 
 it('reads the password of another peer, and keeps existing passwords', async () => {
   await service('init', { CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS: 'kubo:old' })
-  expect(await service('access init --user root --password-file -', {}, 'a:b\n')).toMatchObject({
+  expect(await service('access init --password-file -', {}, 'a:b\n')).toMatchObject({
     status: 0,
     stdout: ''
   })
-  expect(await credentials()).toEqual([{ root: 'a:b' }, { root: 'a:b', kubo: 'old' }, { root: 'a:b' }])
+  expect(await credentials()).toEqual([{ admin: 'a:b' }, { admin: 'a:b', kubo: 'old' }, { admin: 'a:b' }])
 })
 
 it.each([
-  ['--user kubo', {}, 'already has another password'],
-  ['--user a:b', {}, 'invalid user name'],
+  ['', {}, 'already has another password'],
   ['--password-file -', {}, 'single line'],
-  ['--user root', { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'a:b' }, 'would override']
+  ['', { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'a:b' }, 'would override']
 ])('changes nothing for %s with the environment %j', async (flags, env, message) => {
-  await service('init', { CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS: 'kubo:old' })
+  await service('init', { CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS: 'admin:old' })
   const before = await configText()
-  expect(await service(`access init ${flags}`, env)).toEqual({
+  expect(await service(`access init ${flags}`.trim(), env)).toEqual({
     status: 1,
     stdout: '',
     stderr: expect.stringContaining(message)

@@ -105,7 +105,7 @@ describe('a daemon that cannot start', () => {
     const { stderr } = await runHere(['-c', directory, 'daemon'], { HOME: root })
     expect(stderr).toContain(
       'error loading configurations: error parsing cluster.state_sync_interval: time: invalid duration "often"\n' +
-        `  ${directory}/service.json:32: cluster.state_sync_interval is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0\n`
+        `hint: ${directory}/service.json:32: cluster.state_sync_interval is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0\n`
     )
   })
 

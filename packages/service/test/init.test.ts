@@ -145,7 +145,7 @@ describe('init', () => {
   })
 
   it.each([
-    [['plenty'], 'error parsing --storage: "plenty" is not a size such as 500GB or 2TiB'],
+    [['plenty'], 'error : --storage "plenty" is not a size such as 500GB or 2TiB'],
     [['1GB', 'http://127.0.0.1:1/service.json'], 'Set CLUSTER_LIMITS_STORAGE when you start the daemon']
   ])('refuses --storage %j, and creates nothing', async (words, message) => {
     const directory = join(root, 'refused')
@@ -202,7 +202,7 @@ describe('init', () => {
     expect(run).toMatchObject({ status: 1, stdout: '' })
     expect(run.stderr).toBe(
       'error applying environment variables to configuration: error parsing cluster.state_sync_interval: time: invalid duration "often"\n' +
-        '  CLUSTER_STATESYNCINTERVAL is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0\n'
+        'hint: CLUSTER_STATESYNCINTERVAL is "often"; allowed: a duration such as "1h30m", "5s" or "200ms", greater than 0\n'
     )
     expect(existsSync(join(root, 'bad'))).toBe(false)
   })

@@ -46,8 +46,7 @@ export const importFlags = {
   'preserve-mode': bool({ summary: 'store the permissions of each entry. Disables raw leaves' }),
   'preserve-mtime': bool({ summary: 'store the modification time of each entry. Disables raw leaves' }),
   'file-mode': int({ summary: 'permissions to store for all entries, such as 0644. Disables raw leaves' }),
-  mtime: int({ summary: 'modification time to store for all entries, in Unix seconds. Disables raw leaves' }),
-  'mtime-nsecs': int({ summary: 'nanoseconds to add to --mtime' })
+  mtime: int({ summary: 'modification time to store for all entries, in Unix seconds. Disables raw leaves' })
 }
 
 type Values = FlagValues<typeof importFlags>
@@ -73,7 +72,7 @@ export function readImportFlags(flags: Values, given: ReadonlySet<string>): Part
     preserveMtime: values['preserve-mtime'],
     fileMode: values['file-mode'],
     mtime: values.mtime,
-    mtimeNsecs: values['mtime-nsecs']
+    mtimeNsecs: DEFAULTS.mtimeNsecs
   }
   const { chunker, hash, nocopy: noCopy } = values
   const cidVersion = hash === DEFAULT_HASH ? values['cid-version'] : 1

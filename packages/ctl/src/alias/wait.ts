@@ -4,8 +4,8 @@ import type { Alias } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { messageOf } from '../arguments/parse.ts'
 import { EXIT } from '../exit-status.ts'
 
 /** Milliseconds between two requests. */
@@ -48,7 +48,10 @@ export async function waitForAlias(
   } catch (error) {
     const isTimeout = signal?.aborted === true
     const reason = isTimeout ? `timed out: ${lastReason}. ${STILL_PENDING}` : messageOf(error)
-    throw ExitError.during('waiting for the alias', escapeControls(reason), isTimeout ? EXIT.timedOut : EXIT.failed)
+    throw new ExitError(
+      `error : waiting for the alias: ${escapeControls(reason)}`,
+      isTimeout ? EXIT.timedOut : EXIT.failed
+    )
   } finally {
     line.clear()
   }

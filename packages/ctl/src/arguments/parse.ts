@@ -86,9 +86,7 @@ function attempt<T>(action: string, read: () => T, hints?: () => string[]): T {
   try {
     return read()
   } catch (error) {
-    const failure = ExitError.during(action, error)
-    if (hints === undefined) throw failure
-    throw new ExitError(failure.message, failure.exitCode, { cause: error, hints: hints() })
+    throw ExitError.during(action, error, hints?.())
   }
 }
 
@@ -97,9 +95,4 @@ export function parseRedundancy(text: string): Redundancy {
   const level = REDUNDANCIES.find((each) => each === text)
   if (level !== undefined) return level
   throw new ExitError(`error : --redundancy must be one of ${REDUNDANCIES.join(', ')}, not ${JSON.stringify(text)}`)
-}
-
-/** Message of any thrown value. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -1,12 +1,16 @@
-import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
+import { refuseTogether, waitFlags } from '../arguments/flags.ts'
 import { CtlCommand } from '../command.ts'
+import { EXIT } from '../exit-status.ts'
 import { planPrinter, rebalancePrinter } from '../output/rebalance.ts'
 import { namesFor } from '../peer-names.ts'
+import { poll } from '../wait.ts'
 
 const flags = {
   'dry-run': bool({ summary: 'show the moves without starting them' }),
   status: bool({ summary: 'show the progress without starting to rebalance' }),
-  cancel: bool({ summary: 'stop the plan of this peer, and revert its unfinished moves' })
+  cancel: bool({ summary: 'stop the plan of this peer, and revert its unfinished moves' }),
+  ...waitFlags('all moves have ended')
 }
 
 export class RebalanceCommand extends CtlCommand {
@@ -16,23 +20,31 @@ Moves pins that violate their placement policy to eligible peers. Then moves
 pins from peers with high storage usage to peers with more free space.
 A peer removes its replica only after the new peer has fetched the content.
 
-The moves continue after the command exits.
+The moves continue after the command exits. With --wait, the exit status is 2
+if a move has failed or was canceled.
 `
   static override flags = flags
 
   async run(): Promise<number> {
-    const { flags } = this.input(RebalanceCommand)
-    if (Object.values(flags).filter((isGiven) => isGiven).length > 1) {
-      throw new ExitError('error : specify only one of --dry-run, --status and --cancel')
-    }
+    const { flags, given } = this.input(RebalanceCommand)
+    refuseTogether(given, 'dry-run', ['status', 'cancel', 'wait'])
+    refuseTogether(given, 'cancel', ['status', 'wait'])
     return this.ask(async (client, output) => {
       if (flags['dry-run']) {
         const plan = await client.rebalancePlan()
         return output.print(planPrinter(await namesFor(client, output)), plan)
       }
-      if (flags.status) return output.print(rebalancePrinter, await client.rebalanceProgress())
       if (flags.cancel) return output.print(rebalancePrinter, await client.rebalanceStop())
-      output.print(rebalancePrinter, await client.rebalance())
+      const first = await (flags.status ? client.rebalanceProgress() : client.rebalance())
+      if (!flags.wait) return output.print(rebalancePrinter, first)
+      const last = await poll(
+        'rebalancing',
+        { timeout: flags['wait-timeout'], line: new LiveLine(this.context.stderr) },
+        () => client.rebalanceProgress(),
+        ({ state, done, total }) => (state === 'idle' ? undefined : `waiting: ${done} of ${total} moves done`)
+      )
+      output.print(rebalancePrinter, last)
+      return last.done < last.total ? EXIT.refused : 0
     })
   }
 }

@@ -1,13 +1,18 @@
 import { cidToText, escapeControls, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { pMapIterable } from 'p-map'
 import { CtlCommand } from '../command.ts'
 import { localFlag, selectionFlags } from '../arguments/flags.ts'
 import type { Printer } from '../output/printer.ts'
 import { countsPrinter, missingPeers, statusPrinter } from '../output/status.ts'
 import { namesFor } from '../peer-names.ts'
+import { withOwnerName } from '../pin/owner-names.ts'
 import { readCid } from '../arguments/parse.ts'
 import { countStatuses, refuseSelection, selectStatuses } from '../arguments/selection.ts'
+
+/** Parallel requests for the names in a table. */
+const CONCURRENCY = 16
 
 const flags = {
   local: localFlag,
@@ -57,6 +62,10 @@ ${[...STATUS_FILTER_WORDS]
         local
           ? statusPrinter(undefined, 'local')
           : statusPrinter(await namesFor(client, output), isFiltered ? 'filtered' : 'all')
+      const named = (infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<GlobalPinInfo> =>
+        output.isTable
+          ? pMapIterable(infos, (info) => withOwnerName(client, info), { concurrency: CONCURRENCY })
+          : infos
       if (flags.watch) {
         const { watchAll, watchItems } = await import('../watch.ts')
         const filter = this.#readFilter(flags.filter)
@@ -67,22 +76,25 @@ ${[...STATUS_FILTER_WORDS]
         }
         const infos =
           first === undefined ? watchAll(client, filter, { local, onMissed }) : watchItems(client, cids, { local })
-        await output.printLive(await printer(first === undefined), infos)
+        await output.printLive(await printer(first === undefined), named(infos))
       } else if (flags.count) {
         output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags.name))
       } else if (first === undefined) {
         const filter = this.#readFilter(flags.filter)
-        await output.printEach(await printer(filter !== 0), selectStatuses(client, filter, { local, name: flags.name }))
+        await output.printEach(
+          await printer(filter !== 0),
+          named(selectStatuses(client, filter, { local, name: flags.name }))
+        )
       } else if (why) {
         const { explainPrinter } = await import('../output/explain.ts')
         output.print(explainPrinter, await client.explain(first))
       } else if (cids.length === 1) {
         const info = await client.status(first, { local })
-        output.print(await printer(), info)
+        output.print(await printer(), output.isTable ? await withOwnerName(client, info) : info)
         output.end()
         if (!local) this.context.stderr.write(missingHint(info))
       } else {
-        await output.printEach(await printer(), client.statusOf(cids, { local }))
+        await output.printEach(await printer(), named(client.statusOf(cids, { local })))
       }
     })
   }

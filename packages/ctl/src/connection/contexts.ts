@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { explainSystemError } from '../system-error.ts'
-import { openDefaults, userFile } from '../user-defaults.ts'
+import { openDefaults, userFile, withUserFile } from '../user-defaults.ts'
 import type { Defaults } from '../user-defaults.ts'
 
 /** How to reach one cluster. */
@@ -45,12 +44,6 @@ export class SavedContexts {
   }
 
   async #use<T>(action: (contexts: Defaults<SavedContext>) => T): Promise<T> {
-    if (this.#path === undefined)
-      throw new ExitError('error : cannot locate the directory for saved contexts. Set HOME or XDG_CONFIG_HOME.')
-    try {
-      return action(await openDefaults<SavedContext>(this.#path))
-    } catch (error) {
-      throw error instanceof ExitError ? error : ExitError.during('', explainSystemError(error, 'open', this.#path))
-    }
+    return withUserFile(this.#path, async (path) => action(await openDefaults<SavedContext>(path)))
   }
 }

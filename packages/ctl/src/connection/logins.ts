@@ -1,10 +1,8 @@
 import { dirname, join } from 'node:path'
-import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { originOf } from '@ipfs-cluster/client'
 import type { Endpoint } from '@ipfs-cluster/client'
-import { explainSystemError } from '../system-error.ts'
-import { defaultsFile, openDefaults, readDefaults } from '../user-defaults.ts'
+import { defaultsFile, openDefaults, readDefaults, withUserFile } from '../user-defaults.ts'
 
 /** The token that `login` saves for a list of hosts. The methods throw ExitError if they cannot use the file. */
 export class SavedLogin {
@@ -21,32 +19,21 @@ export class SavedLogin {
   /** Returns undefined unless all hosts have the same token, because a failover sends it to each of them. */
   async read(): Promise<{ token: string } | undefined> {
     if (this.#path === undefined) return undefined
-    const saved = await this.#use(readDefaults)
+    const saved = await withUserFile(this.#path, readDefaults)
     const [token, ...others] = this.#keys.map((key) => saved[key])
     return token !== undefined && others.every((other) => other === token) ? { token } : undefined
   }
 
   async save(token: string): Promise<void> {
     const entries = Object.fromEntries(this.#keys.map((key) => [key, token]))
-    await this.#use(async (path) => (await openDefaults(path)).set(entries))
+    await withUserFile(this.#path, async (path) => (await openDefaults(path)).set(entries))
   }
 
   /** Removes a token from every host that has it. */
   async remove(token: string): Promise<void> {
-    await this.#use(async (path) => {
+    await withUserFile(this.#path, async (path) => {
       const logins = await openDefaults(path)
       for (const [key, each] of logins) if (each === token) logins.delete(key)
     })
-  }
-
-  async #use<T>(action: (path: string) => Promise<T>): Promise<T> {
-    if (this.#path === undefined) {
-      throw new ExitError('error : cannot locate the directory for saved logins. Set HOME or XDG_CONFIG_HOME.')
-    }
-    try {
-      return await action(this.#path)
-    } catch (error) {
-      throw error instanceof ExitError ? error : ExitError.during('', explainSystemError(error, 'open', this.#path))
-    }
   }
 }

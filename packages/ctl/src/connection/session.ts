@@ -94,7 +94,7 @@ export function parseSettings(globals: CommandContext<Globals>['globals']): Sett
   const auth = parseToken(globals.token) ?? basic
   // The error for a malformed address would quote the password.
   if (/(^|,)[^/,]*(:\/\/.*)?@/.test(globals.host)) {
-    throw new ExitError('error parsing host multiaddress: --host does not accept credentials; use --basic-auth')
+    throw new ExitError('error : --host does not accept credentials; use --basic-auth')
   }
   const encoding = parseEncoding(globals.encoding)
   const parseHosts = (tls: boolean): Host[] =>
@@ -126,7 +126,7 @@ export async function openClient(settings: Settings, context: CommandContext<Glo
   const authorities = settings.ca === undefined ? await trustedAuthorities(hosts, context) : { extraCa: settings.ca }
   const tls = { rejectUnauthorized: settings.rejectUnauthorized, ...authorities }
   const [first, ...others] = await openTransports(settings, { tls, log, env: context.env })
-  if (first === undefined) throw new ExitError('error creating API client: no host is specified')
+  if (first === undefined) throw new ExitError('error : no host is specified')
   const init = {
     timeout,
     onRequest: (method: string, url: string) => log(`${method}: ${url}`),

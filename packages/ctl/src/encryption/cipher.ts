@@ -57,13 +57,13 @@ export async function* decrypt(ciphertext: AsyncIterable<Uint8Array>, keyFile: K
 }
 
 function wrongKey({ path }: KeyFile): ExitError {
-  return new ExitError(`error decrypting: the content is not encrypted for any key in ${path}`, 1, {
+  return new ExitError(`error : the content is not encrypted for any key in ${path}`, 1, {
     hints: ['Select another key with --key-file, or save the encrypted file with --no-decrypt.']
   })
 }
 
 function corrupt(reason: string): ExitError {
-  return new ExitError(`error decrypting: the content is truncated or corrupt: ${reason}`, 1, {
+  return new ExitError(`error : the content is truncated or corrupt: ${reason}`, 1, {
     hints: ['Try another peer with --host, or save the encrypted file with --no-decrypt.']
   })
 }

@@ -30,7 +30,7 @@ export async function createKeyFile(io: Io, flag: string): Promise<KeyFile> {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
     await writeFile(path, `# public key: ${publicKey}\n${privateKey}\n`, { flag: 'wx', mode: 0o600, flush: true })
   } catch (error) {
-    throw new ExitError(`error creating the key file: ${explainSystemError(error, 'open', path).message}`, 1, {
+    throw new ExitError(`error : cannot create the key file: ${explainSystemError(error, 'open', path).message}`, 1, {
       hints: ['Choose another path with --key-file. An existing key file is never overwritten.']
     })
   }
@@ -86,7 +86,7 @@ function pathOf(io: Io, flag: string): string {
 }
 
 function unreadable(reason: string): ExitError {
-  return new ExitError(`error reading the key file: ${reason}`, 1, {
+  return new ExitError(`error : cannot read the key file: ${reason}`, 1, {
     hints: ['Select a key with --key-file, or create one with "ipfs-cluster-ctl key add".']
   })
 }

@@ -131,9 +131,7 @@ export class EncryptedPath {
       yield chunk
     }
     if (digest.sha256 !== content.sha256)
-      throw new ExitError(
-        `error decrypting: ${JSON.stringify(path)} does not match the manifest. Try an earlier version.`
-      )
+      throw new ExitError(`error : ${JSON.stringify(path)} does not match the manifest. Try an earlier version.`)
   }
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Pin, stringify } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { parseNdjson } from '@ipfs-cluster/client'
-import { messageOf } from '../arguments/parse.ts'
+import { messageOf } from '@ipfs-cluster/runtime'
 
 const CHUNK = 256 * 1024
 

@@ -48,5 +48,5 @@ function nextStep({ peer, left, reasons, blocking }: DrainProgressInfo, nameOf: 
     return `If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${name}". ${wait}`
   }
   if (left > 0) return wait
-  return `The drain is complete. You can now stop ${name}. It disappears from the peer list an hour after it stops.`
+  return `The drain is complete. You can now stop ${name}. Then run "ipfs-cluster-ctl peers rm ${name}".`
 }

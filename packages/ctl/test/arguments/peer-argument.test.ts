@@ -53,7 +53,6 @@ function answers(isOurs: boolean): (request: string) => CannedResponse {
   return (request) => {
     if (request === 'GET /peers/known' && isOurs) return { document: PEERS }
     if (request === 'GET /peers/known') return { status: 404, document: { code: 404, message: 'not found' } }
-    if (request === 'GET /peers/scheduling') return { document: [] }
     if (request === 'GET /peers') return { stream: PEERS }
     return request.startsWith('DELETE') ? (_, response) => response.writeHead(204).end() : { document: { cid: CID } }
   }
@@ -84,13 +83,13 @@ describe('commands with a peer as argument', () => {
   ])('%s accepts an abbreviated ID', async (...words) => {
     await using peer = await cannedPeer(answers(true))
     expect(await run(['--host', peer.host, 'peers', ...words, '12D3KooWHV'])).toMatchObject({ status: 0 })
-    expect(peer.requests).toEqual(['GET /peers/known', 'GET /peers/scheduling', `DELETE /peers/${B}/scheduling`])
+    expect(peer.requests).toEqual(['GET /peers/known', `DELETE /peers/${B}/scheduling?kind=${words[0]}`])
   })
 
   it('do not look up a complete ID', async () => {
     await using peer = await cannedPeer(answers(true))
     await run(['--host', peer.host, 'peers', 'cordon', '--cancel', A])
-    expect(peer.requests).toEqual(['GET /peers/scheduling', `DELETE /peers/${A}/scheduling`])
+    expect(peer.requests).toEqual([`DELETE /peers/${A}/scheduling?kind=cordon`])
   })
 
   it('print the error of the Go release first', async () => {

@@ -98,6 +98,7 @@ it.each([
   ['user add bob --max-bytes much', 'invalid size'],
   ['user set bob', 'specify --role'],
   ['token add bob', 'unexpected argument'],
+  ['token add user', 'unexpected argument "user". Use --user'],
   ['token add --user=', 'specify the name'],
   ['token rm', 'specify a token ID'],
   ['backup restore /absent', 'no such file'],

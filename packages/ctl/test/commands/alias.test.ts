@@ -44,12 +44,20 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
   expect(await read('www')).toBe('three')
   expect((await served.root.rest(`GET /allocations/${cid}`)).lines).toMatchObject([{ replication_factor_max: 3 }])
   expect((await served.root.open('rest', 'HEAD /content/@www')).headers.get('cache-control')).toBe('no-cache')
+  expect(await outputOf('--enc table status')).toMatch(/ second$/m)
+  expect(await outputOf(`--enc table status ${cid}`)).toMatch(/ alias www$/m)
   await outputOf('alias rollback --wait www')
   expect(await read('www')).toBe('two')
   expect(await outputOf('alias show www')).toMatch(/\n4-\w+ +current .* second.*\n3-\w+ +previous/)
   expect(await ctl('alias rollback www 1')).toEqual(failure(2, 'no replicated version "1"'))
   await outputOf('alias rm www')
   expect(await ctl('get -o - @www')).toEqual(failure(2, 'does not exist'))
+})
+
+it('does not list the checks of features that are not in use', async () => {
+  const { text } = await ctl('health checks --all')
+  expect(text).toMatch(/^ok +disk /m)
+  expect(text).not.toMatch(/^ok +(denylist|history|tokens|untrusted|wildcard) /m)
 })
 
 it('keeps the current version while a new one is unavailable, and cancels that by a rollback', async () => {

@@ -48,7 +48,7 @@ describe('defaults of the global options', () => {
   it.each([
     [['set', 'nope', 'x'], /^error : unknown option "nope"\. Valid options: host, context, secret, /],
     [['set', 'host'], /^error : specify an option and its value\n/],
-    [['set', 'host', 'node1'], /^error parsing host multiaddress: /],
+    [['set', 'host', 'node1'], /^error : parsing host multiaddress: /],
     [['set', 'encoding', 'yaml'], /^error : unsupported encoding\n/],
     [['set', 'timeout', 'soon'], /^error : invalid value "soon" for flag -timeout: parse error\n/]
   ])('refuses %j', async (words, message) => {
@@ -79,7 +79,7 @@ describe('defaults of the global options', () => {
     writeFileSync(join(HOME, '.config/ipfs-cluster-ctl/config.json'), text)
     const { status, stderr } = await run(['version'], { HOME })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error reading .*config\.json: it is not a JSON object\. Correct or remove the file\.\n$/)
+    expect(stderr).toMatch(/^error : reading .*config\.json: it is not a JSON object\. Correct or remove the file\.\n$/)
   })
 
   it('refuses a file that is not JSON', async () => {
@@ -88,7 +88,7 @@ describe('defaults of the global options', () => {
     writeFileSync(file, '{')
     const { status, stderr } = await run(['version'], { HOME })
     expect(status).toBe(1)
-    expect(stderr).toMatch(/^error reading .*config\.json: .*\. Correct or remove the file/)
+    expect(stderr).toMatch(/^error : reading .*config\.json: .*\. Correct or remove the file/)
   })
 
   it('need a home directory', async () => {

@@ -17,28 +17,6 @@ function named(answer: (request: string) => CannedResponse): (request: string) =
   return (request) => (request === 'GET /peers/known' ? { document: peers } : answer(request))
 }
 
-describe.each(['maintenance', 'cordon', 'drain'])('peers %s --cancel', (command) => {
-  it.each([
-    ['maintenance', 'maintenance'],
-    ['cordon', 'cordon'],
-    ['drain', 'drain'],
-    ['lost', 'drain']
-  ])('ends the state %s only if it is the command %s', async (kind, owner) => {
-    const document = [
-      { peer: OTHER, kind: command },
-      { peer: PEER, kind }
-    ]
-    await using peer = await cannedPeer(
-      named((request) => (request.startsWith('GET') ? { document } : (_, response) => response.writeHead(204).end()))
-    )
-    const refusal = expect.stringMatching(`^error : node2 is .*\nhint: .*peers ${owner} --cancel node2"`)
-    expect(await run(['--host', peer.host, 'peers', command, '--cancel', 'node2'])).toMatchObject(
-      command === owner ? { status: 0, stdout: '', stderr: '' } : { status: 2, stdout: '', stderr: refusal }
-    )
-    expect(peer.requests.includes(`DELETE /peers/${PEER}/scheduling`)).toBe(command === owner)
-  })
-})
-
 describe('peers drain', () => {
   it('starts, and prints the progress, the reasons for delays and the next step', async () => {
     const reasons = [`${CID}: not enough peers: 1 more needed, 0 available`]
@@ -88,7 +66,7 @@ describe('peers drain', () => {
     const words = ['--host', peer.host, 'peers', 'drain', '--status', '--wait', PEER]
     const { stdout, stderr } = await run(words, {}, { isTTY: true, columns: 120 })
     expect(stdout).toBe(
-      'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. It disappears from the peer list an hour after it stops.\n'
+      'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. Then run "ipfs-cluster-ctl peers rm node2".\n'
     )
     expect(stderr).toContain('node2: 0 of 2 pins moved')
     expect(peer.requests.slice(1)).toEqual(new Array(3).fill(`GET /peers/${PEER}/drain`))
@@ -104,7 +82,7 @@ describe('peers drain', () => {
     const { stdout, stderr } = await run([...words, '--wait', PEER])
     expect({ stdout, stderr }).toEqual({
       stdout:
-        'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. It disappears from the peer list an hour after it stops.\n',
+        'node2: 0 of 0 pins moved\nThe drain is complete. You can now stop node2. Then run "ipfs-cluster-ctl peers rm node2".\n',
       stderr: `delayed: ${reason}\n`
     })
     left = 3
@@ -223,8 +201,7 @@ describe('scheduling states', () => {
       `GET /safety?without=${PEER}`,
       `POST /peers/${PEER}/maintenance?for=2h0m0s`,
       'GET /peers/scheduling',
-      'GET /peers/scheduling',
-      `DELETE /peers/${PEER}/scheduling`
+      `DELETE /peers/${PEER}/scheduling?kind=maintenance`
     ])
   })
 
@@ -361,6 +338,17 @@ describe('rebalance', () => {
       stdout: 'STATE    TOTAL  DONE  MOVING  FAILED\nrunning  5      2     1       1\n-  no way\n'
     })
     expect(peer.requests).toEqual([request])
+  })
+
+  it.each([
+    [{ state: 'idle', done: 5, failed: 0 }, '0s', 0],
+    [{ state: 'idle', done: 4 }, '0s', 2],
+    [{}, '1ms', 62]
+  ])('--wait with the result %j and the timeout %s exits with %d', async (result, timeout, status) => {
+    await using peer = await cannedPeer((request) => ({
+      document: { ...progress, ...(request.startsWith('GET') && result) }
+    }))
+    expect(await run(['--host', peer.host, 'rebalance', '--wait', '--wait-timeout', timeout])).toMatchObject({ status })
   })
 
   it('prints the summary of a plan before its moves', async () => {

@@ -73,11 +73,11 @@ it('makes a policy the default, except in a dry run', async () => {
   await outputOf('policy add usual -r 1 --default')
   await outputOf('policy add other -r 1')
   expect(rowsOf(await outputOf('policy set other --default --dry-run'))).toContain('Default | yes (was: not set)')
-  await outputOf('policy set other --no-default')
+  await outputOf('policy set other --default=false')
   expect(rowsOf(await outputOf('policy show usual'))).toContain('Default | yes')
   expect(await outputOf('policy show other')).not.toContain('Default')
   expect(await outputOf('policy ls')).toMatch(/usual \(default\) +1 replica /)
-  await outputOf('policy set usual --no-default')
+  await outputOf('policy set usual --default=false')
   await outputOf('policy rm usual')
 })
 

@@ -149,6 +149,11 @@ describe('trash', () => {
     expect(await ctl('trash empty')).toMatchObject(outcome(1, 'add --force'))
     expect((await served.root.rest('DELETE /trash')).status).toBe(400)
     expect((await ctl(`trash empty --force ${purged}`)).stdout).toMatch(/peer0 +1 /)
+    expect(await ctl(`trash restore --dry-run ${purged} ${kept}`)).toMatchObject({
+      ...outcome(2, `error : ${purged}: not in the trash\nWould restore 1 pin.`),
+      stdout: expect.stringContaining('report')
+    })
+    expect(await isPinned(kept)).toBe(false)
     expect(await ctl(`trash restore ${purged} ${kept}`)).toMatchObject({
       ...outcome(2, `error : ${purged}: `),
       stdout: expect.stringContaining('report')

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises'
 import type { Pin } from '@ipfs-cluster/api'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
-import { loadIdentity } from '@ipfs-cluster/config'
+import { loadIdentity, lockDirectory } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import { isRemotePin } from '@ipfs-cluster/core/pintracker'
-import { StopSignals } from '@ipfs-cluster/daemon'
-import { doing, FollowCommand } from '../command.ts'
+import { during, StopSignals } from '@ipfs-cluster/daemon'
+import { FollowCommand } from '../command.ts'
 import { PROGRAM } from '../globals.ts'
 import { findStore, storedPinset } from '../pinset/stored.ts'
 import { baseConfig, readSettings } from '../settings.ts'
@@ -44,10 +44,12 @@ storage budget removes only the pins that it has created under that budget.
       )
     }
     using stop = new StopSignals(this.context.stderr)
-    const lock = await this.lock(`the peer must be stopped before it can leave "${this.cluster}"`)
+    const lock = await during(`the peer must be stopped before it can leave "${this.cluster}"`, () =>
+      lockDirectory(this.directory, PROGRAM)
+    )
     try {
       if (flags.unpin) await this.#unpin(stop.signal)
-      await doing(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
+      await during(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
       this.print(`Stopped following cluster "${this.cluster}" and deleted ${path}.`)
       return 0
     } finally {
@@ -71,7 +73,7 @@ storage budget removes only the pins that it has created under that budget.
     const peerId = (await this.reading(() => loadIdentity(directory.identity)))?.id ?? ''
     const ipfs = ipfsHttp(ipfshttp)({})
     try {
-      const unpinned = await doing('unpinning; nothing was deleted', () =>
+      const unpinned = await during('unpinning failed, so nothing was deleted', () =>
         budget === undefined
           ? unpinAll(pinsOf(peerId, storedPinset(location, peerId)), ipfs, { signal })
           : unpinShare(location, peerId, ipfs, { signal })
@@ -91,6 +93,6 @@ async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator
 function notCopied(location: string): ExitError {
   return new ExitError(
     `error : ${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` +
-      '"run" to migrate it, or omit --unpin\nunpinning; nothing was deleted'
+      '"run" to migrate it, or omit --unpin. Nothing was deleted'
   )
 }

@@ -1,7 +1,7 @@
 import { formatByteSize, redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
+import { ConfigError, loadIdentity, lockDirectory, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/volunteer'
@@ -11,7 +11,7 @@ import { withTimeout } from '@ipfs-cluster/runtime'
 import { clearSocket } from '../api-socket.ts'
 import { followerClient } from '../api.ts'
 import { ALLOWED_BUDGET, parseBudget, volunteerInit } from '../budget.ts'
-import { FollowCommand } from '../command.ts'
+import { doing, FollowCommand } from '../command.ts'
 import { correctSource } from '../correct-source.ts'
 import { PROGRAM } from '../globals.ts'
 import { initialize, isInitialized, nextStep } from '../initialize.ts'
@@ -88,7 +88,7 @@ your own.
     const { flags } = this.input(Run)
     const newBudget = parseBudget(flags.storage)
     if (flags.storage !== '' && newBudget === undefined)
-      throw new ExitError(`error parsing --storage: ${JSON.stringify(flags.storage)} is not ${ALLOWED_BUDGET}`)
+      throw new ExitError(`error : --storage ${JSON.stringify(flags.storage)} is not ${ALLOWED_BUDGET}`)
     using stop = new StopSignals(this.context.stderr)
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const isNew = flags.init !== '' && (await this.#initialize(flags.init, flags.gateway))
@@ -103,7 +103,7 @@ your own.
     if (isNew && choice.kind === 'kubo') this.print(nextStep(this.cluster))
     this.print(`Starting the IPFS Cluster follower peer for "${this.cluster}".\nCTRL-C to stop it.`)
     if (choice.kind === 'kubo') await this.#waitFor(choice.address, stop)
-    await using _lock = await this.lock('creating datastore')
+    await using _lock = await doing('creating datastore', () => lockDirectory(this.directory, PROGRAM))
     if (budget !== settings.budget) await writeSettings(this.directory, { budget })
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
     const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)

@@ -71,7 +71,8 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     const surplus = this.#input.argv[Object.keys(declared.args).length]
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
     if (surplus === undefined || !declared.strict || !this.isAddition) return
-    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`)
+    const advice = Object.hasOwn(declared.flags ?? {}, surplus) ? `. Use --${surplus}` : ''
+    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}${advice}`)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */

@@ -35,11 +35,22 @@ export class HelpRequest extends Error {
   override name = 'HelpRequest'
 }
 
+/** The steps that the Go programs name in their errors. Scripts match that text. */
+const GO_STEPS = [
+  /^applying environment variables to (configuration|the identity)$/,
+  /^creating (.* component|API client|configs|datastore|output file|state manager)$/,
+  /^parsing (cid|expire-in|from Cid|peer ID|user-provided secret|(bootstrap|host|peer) multiaddress.*)$/s,
+  /^saving (default configuration|identity\.json|peers to peerstore)$/,
+  /^(cleaning|exporting|importing) state$/,
+  /^(generating graph|getting AddrInfos from peer multiaddresses|loading configurations|obtaining execution lock)$/,
+  /^(randomizing ports|reading import file|setting up Tracing|starting cluster)$/
+]
+
 /**
  * Ends the program: prints the message to standard error, unless it is empty, and exits with the code.
  *
  * @example
- * throw new ExitError('error parsing cid: invalid cid', 1)
+ * throw new ExitError('error : --since needs --all', 1)
  */
 export class ExitError extends Error {
   override name = 'ExitError'
@@ -53,9 +64,14 @@ export class ExitError extends Error {
     this.hints = options?.hints ?? []
   }
 
-  /** The error of a failed step, in the form of the Go programs: `error STEP: MESSAGE`. */
-  static during(step: string, cause: unknown, exitCode = 1): ExitError {
+  /**
+   * The error of a failed step: `error : STEP: MESSAGE`, or `error STEP: MESSAGE` for a step of the Go programs.
+   *
+   * @param step - such as `reading the archive`; empty if the message is sufficient
+   */
+  static during(step: string, cause: unknown, hints: readonly string[] = []): ExitError {
     const message = cause instanceof Error ? cause.message : String(cause)
-    return new ExitError(`error ${step}: ${message}`, exitCode, { cause })
+    const isGo = step === '' || GO_STEPS.some((pattern) => pattern.test(step))
+    return new ExitError(`error ${isGo ? '' : ': '}${step}: ${message}`, 1, { cause, hints })
   }
 }

@@ -24,11 +24,11 @@ const VERBS: readonly { readonly words: readonly string[]; readonly names: reado
   { words: ['export'], names: ['export'] }
 ]
 
-const GUESS = 'did you mean'
-
-/** True if a hint names what the user probably meant, so that the help is not needed. */
-export function isGuess(hint: string | undefined): boolean {
-  return hint?.startsWith(GUESS) === true
+/** Help for an unknown word. */
+export interface Hint {
+  readonly text: string
+  /** True if the text names what the user probably meant, so that the help is not needed. */
+  readonly isGuess: boolean
 }
 
 /**
@@ -41,7 +41,7 @@ export async function commandHint<G extends FlagMap>(
   word: string,
   commands: readonly CommandNode<G>[],
   group?: string
-): Promise<string | undefined> {
+): Promise<Hint | undefined> {
   const visible: [id: string, name: string][] = []
   for (const [id, node] of walk(commands, group)) {
     const command = isGroup(node) ? undefined : await node.load()
@@ -53,11 +53,12 @@ export async function commandHint<G extends FlagMap>(
   const verb = VERBS.find(({ words }) => words.includes(word.toLowerCase()))
   const best = verb?.names.find((name) => visible.some(([, each]) => each === name))
   const near = verb ? guess(visible.flatMap(([id, name]) => (name === best ? [id] : []))) : suggestion(word, visible)
-  return near ?? (group && `the commands of '${group}' are: ${listed}`)
+  if (near !== undefined || group === undefined) return near
+  return { text: `the commands of '${group}' are: ${listed}`, isGuess: false }
 }
 
 /** Suggests flags that are similar to an unknown one. If there are none, lists those of a command that has only a few. */
-export function flagHint(word: string, own: FlagMap, globals: FlagMap): string | undefined {
+export function flagHint(word: string, own: FlagMap, globals: FlagMap): Hint | undefined {
   const visible = (flags: FlagMap) => Object.entries(flags).filter(([, { hidden }]) => hidden !== true)
   const names = [...visible(own), ...visible(globals)].flatMap(([key, flag]) => flagNames(key, flag))
   // One wrong letter is equally near to all other letters.
@@ -65,11 +66,11 @@ export function flagHint(word: string, own: FlagMap, globals: FlagMap): string |
   const near = suggestion(word, word.length > 1 ? candidates.map((name) => [`--${name}`, name]) : [])
   const listed = visible(own).map(([key]) => `--${key}`)
   if (near !== undefined || listed.length === 0 || listed.length > MAX_LISTED_FLAGS) return near
-  return `the flags of this command are: ${listed.join(', ')}`
+  return { text: `the flags of this command are: ${listed.join(', ')}`, isGuess: false }
 }
 
 /** Allows one typing error per three letters. Never suggests `trust` for `untrust`, or `--wait` for `--no-wait`. */
-function suggestion(word: string, candidates: readonly (readonly [shown: string, name: string])[]): string | undefined {
+function suggestion(word: string, candidates: readonly (readonly [shown: string, name: string])[]): Hint | undefined {
   const limit = Math.max(1, word.length / 3)
   const near = candidates
     .filter(([, name]) => !negates(word, name) && !negates(name, word))
@@ -79,9 +80,9 @@ function suggestion(word: string, candidates: readonly (readonly [shown: string,
   return guess(near.flatMap(({ shown, distance }) => (distance === least ? [shown] : [])))
 }
 
-function guess(names: readonly string[]): string | undefined {
+function guess(names: readonly string[]): Hint | undefined {
   const quoted = names.slice(0, MAX_SUGGESTIONS).map((name) => `'${name}'`)
-  return quoted.length === 0 ? undefined : `${GUESS} ${quoted.join(' or ')}?`
+  return quoted.length === 0 ? undefined : { text: `did you mean ${quoted.join(' or ')}?`, isGuess: true }
 }
 
 function negates(word: string, other: string): boolean {

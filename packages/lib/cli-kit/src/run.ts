@@ -8,6 +8,7 @@ import { splitGlobals } from './split-globals.ts'
 import { sanitize, sanitizeForTerminal } from './terminal.ts'
 import type { Io } from './io.ts'
 import type { FlagMap } from './flags.ts'
+import type { Hint } from './nearest.ts'
 import type { CommandContext, CommandNode, Group, Leaf, Program } from './program.ts'
 
 const UNKNOWN_TOPIC = 3
@@ -48,7 +49,9 @@ export async function runProgram<G extends FlagMap>(
     // A failure with a code is no bug, so it needs no stack trace.
     const err = cause instanceof ClusterError ? new ExitError(`error : ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
-    const message = program.hasOneLineErrors === true ? escapeControls(err.message) : sanitize(err.message)
+    // Our commands share steps with those of the Go release, but no script expects Go's format from them.
+    const text = run.isAddition ? err.message.replace(/^error (?!:)/, 'error : ') : err.message
+    const message = program.hasOneLineErrors === true ? escapeControls(text) : sanitize(text)
     if (message !== '') io.stderr.write(`${message}\n`)
     for (const hint of err.hints) io.stderr.write(`hint: ${escapeControls(hint)}\n`)
     return err.exitCode
@@ -56,6 +59,8 @@ export async function runProgram<G extends FlagMap>(
 }
 
 class Run<G extends FlagMap> {
+  /** True once the command line is known to name a command that the Go release lacks. */
+  isAddition = false
   readonly #program: Program<G>
   readonly #io: Io
 
@@ -68,6 +73,7 @@ class Run<G extends FlagMap> {
     const { bin, version, globals, commands, exits } = this.#program
     const defaults = await this.#program.defaults?.(this.#io)
     const line = await splitGlobals(this.#program, argv)
+    this.isAddition = namesAddition(commands, line.words)
     let parsed
     try {
       parsed = await parseGo(
@@ -150,15 +156,15 @@ class Run<G extends FlagMap> {
     if (err instanceof HelpRequest) return this.#help(0, place)
     if (!(err instanceof UsageError)) throw err
     const isUnknown = err instanceof UnknownFlagError
-    const hints = [(isUnknown ? await this.#flagHint(err.flag, place) : undefined) ?? this.#helpHint(place)]
+    const hint = isUnknown ? await this.#flagHint(err.flag, place) : undefined
+    const hints = [hint?.text ?? this.#helpHint(place)]
     if (isUnknown && err.followsArgument) hints.push('Put "--" before an argument that starts with a dash.')
     if (place?.node.isAddition === true || (isUnknown && err.followsArgument))
       throw new ExitError(`error : ${escapeControls(err.message)}`, INVALID_USAGE, { hints })
     const bare = err.twoForms && heading.endsWith('. ')
     const message = escapeControls(err.message)
     this.#io.stdout.write(bare ? `${message}\n` : `${heading}${message}\n`)
-    const { isGuess } = await import('./nearest.ts')
-    if (!isGuess(hints[0])) {
+    if (hint?.isGuess !== true) {
       if (!bare) this.#io.stdout.write('\n')
       await this.#help(INVALID_USAGE, place)
     }
@@ -166,7 +172,7 @@ class Run<G extends FlagMap> {
     throw new ExitError(`error : ${message}`, INVALID_USAGE, { hints })
   }
 
-  async #flagHint(flag: string, place: Place<G> | undefined): Promise<string | undefined> {
+  async #flagHint(flag: string, place: Place<G> | undefined): Promise<Hint | undefined> {
     const { flagHint } = await import('./nearest.ts')
     const { globals } = this.#program
     if (place === undefined) return flagHint(flag, {}, { ...globals, ...VERSION_FLAG })
@@ -185,14 +191,14 @@ class Run<G extends FlagMap> {
   }
 
   async #unknownTopic(name: string, place?: Place<G>, status = UNKNOWN_TOPIC): Promise<never> {
-    const { commandHint, isGuess } = await import('./nearest.ts')
-    const hint = (await commandHint(name, this.#commandsIn(place), place?.id)) ?? this.#helpHint(place)
+    const { commandHint } = await import('./nearest.ts')
+    const hint = await commandHint(name, this.#commandsIn(place), place?.id)
     // With another status, the Go release prints the help instead of a message.
-    if (status !== UNKNOWN_TOPIC && !isGuess(hint)) await this.#help(status)
+    if (status !== UNKNOWN_TOPIC && hint?.isGuess !== true) await this.#help(status)
     const hasGoMessage = place?.node.isAddition !== true && status === UNKNOWN_TOPIC
     const word = escapeControls(name)
     throw new ExitError(hasGoMessage ? `No help topic for '${word}'` : `error : unknown command '${word}'`, status, {
-      hints: [hint]
+      hints: [hint?.text ?? this.#helpHint(place)]
     })
   }
 
@@ -205,6 +211,14 @@ class Run<G extends FlagMap> {
 function find<G extends FlagMap>(nodes: readonly CommandNode<G>[], name: string, group?: string): Place<G> | undefined {
   const node = findNode(nodes, name)
   return node && { id: idOf(node, group), node }
+}
+
+function namesAddition<G extends FlagMap>(
+  nodes: readonly CommandNode<G>[],
+  [name = '', ...rest]: readonly string[]
+): boolean {
+  const node = findNode(nodes, name)
+  return node !== undefined && (node.isAddition === true || (isGroup(node) && namesAddition(node.commands, rest)))
 }
 
 function isHelp(name: string): boolean {

@@ -27,11 +27,14 @@ describe('commandHint', () => {
     ['', []],
     ['x', []]
   ])('%j: %j', async (word, expected) => {
-    const hint = (await commandHint(word, commands)) ?? ''
+    const hint = (await commandHint(word, commands))?.text ?? ''
     expect([...hint.matchAll(/'(.+?)'/g)].map(([, name]) => name)).toEqual(expected)
   })
 
   it('searches within a group, and returns the full command', async () => {
-    expect(await commandHint('list', [leaf('add'), leaf('ls')], 'pin')).toBe("did you mean 'pin ls'?")
+    expect(await commandHint('list', [leaf('add'), leaf('ls')], 'pin')).toEqual({
+      text: "did you mean 'pin ls'?",
+      isGuess: true
+    })
   })
 })

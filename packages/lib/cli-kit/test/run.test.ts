@@ -31,7 +31,7 @@ class Fail extends GoCommand<Globals> {
   static override hidden = true
 
   async run(): Promise<void> {
-    throw ExitError.during('doing it', new Error('no'), 7)
+    throw new ExitError('error doing it: no', 7)
   }
 }
 

@@ -1,5 +1,5 @@
-import { ClusterError, DEFAULT_IMPORT_OPTIONS, storesMetadata } from '@ipfs-cluster/api'
-import { parseChunker } from './chunkers/parse.ts'
+import { DEFAULT_IMPORT_OPTIONS, storesMetadata } from '@ipfs-cluster/api'
+import { badOption, parseChunker } from './chunkers/parse.ts'
 import { MAX_DIGEST_BYTES } from './defaults.ts'
 import { hasherOf } from './hashers.ts'
 import type { AddParams, ImportOptions } from '@ipfs-cluster/api'
@@ -88,8 +88,4 @@ function fixedMetadata(params: AddParams): FileMetadata {
   if (mtime !== 0) return { mode, mtime: { secs: BigInt(mtime), ...(nsecs > 0 && { nsecs }) } }
   if (nsecs !== 0) throw badOption('option "mtime-nsecs" requires "mtime" to be provided as well')
   return { mode }
-}
-
-function badOption(message: string): ClusterError {
-  return new ClusterError('ERR_ADD_OPTION', message)
 }

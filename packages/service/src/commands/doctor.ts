@@ -18,8 +18,7 @@ The exit status is 1 if a check fails.
 
   async run(): Promise<number> {
     const { flags } = this.input(Doctor)
-    if (flags.enc !== 'text' && flags.enc !== 'json')
-      throw new ExitError('error reading --enc: the value must be "text" or "json"')
+    if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error : --enc must be one of text, json')
     // Loads libp2p, which the help of the program does not need.
     const { runChecks } = await import('../doctor/run-checks.ts')
     const findings: Finding[] = []

@@ -54,18 +54,17 @@ export async function configureMachine(
 function setProfile({ ipfsNode }: ServiceConfig, text: string): void {
   const profile = IPFS_NODE_PROFILES.find((word) => word === text)
   if (profile === undefined)
-    throw new ExitError(`error choosing --ipfs-profile: use one of ${IPFS_NODE_PROFILES.join(', ')}`)
+    throw new ExitError(`error : --ipfs-profile must be one of ${IPFS_NODE_PROFILES.join(', ')}`)
   if (ipfsNode === undefined) throw new ExitError('error : --ipfs-profile requires --embedded-ipfs')
   ipfsNode.profile = profile
 }
 
 function readStorage(text: string): number {
-  if (/^\s*[1-9]\d{0,5}\s*$/.test(text))
-    throw new ExitError(`error parsing --storage: add a unit, as in ${text.trim()}GB`)
+  if (/^\s*[1-9]\d{0,5}\s*$/.test(text)) throw new ExitError(`error : --storage needs a unit, as in ${text.trim()}GB`)
   try {
     return parseByteSize(text)
   } catch {
-    throw new ExitError(`error parsing --storage: ${JSON.stringify(text)} is not a size such as 500GB or 2TiB`)
+    throw new ExitError(`error : --storage ${JSON.stringify(text)} is not a size such as 500GB or 2TiB`)
   }
 }
 
@@ -74,7 +73,7 @@ function readAddress(text: string): Multiaddr {
   const [, ip4, ip6, port] = /^(?:([\d.]+)|\[([\da-f:]+)\]):(\d+)$/i.exec(text) ?? []
   const address = port === undefined ? text : `/${ip4 === undefined ? `ip6/${ip6}` : `ip4/${ip4}`}/tcp/${port}`
   if (tcpAddress(address) !== undefined) return address
-  throw new ExitError(`error parsing --api-address: ${JSON.stringify(text)} is not an address such as 0.0.0.0:9094`)
+  throw new ExitError(`error : --api-address ${JSON.stringify(text)} is not an address such as 0.0.0.0:9094`)
 }
 
 async function checkedTlsFiles(flags: MachineFlags): Promise<{ sslCertFile: string; sslKeyFile: string }> {

@@ -8,7 +8,7 @@ import { readCid } from '../../arguments/parse.ts'
 import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { repairTotals, shardRepairPrinter } from '../../output/erasure.ts'
-import { pauses } from '../../wait.ts'
+import { poll } from '../../wait.ts'
 
 /** Milliseconds between two status requests. */
 const POLL_INTERVAL = 2000
@@ -61,28 +61,15 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
       if (plan === undefined) stderr.write(`${summary}\n`)
       else output.raw(`Plan: ${summary}\n`)
       for (const repair of plan ?? []) output.print(shardRepairPrinter, repair)
-      if (flags.wait && !dryRun) await waitForRepair(client, cid, new LiveLine(stderr), flags['wait-timeout'])
+      if (flags.wait && !dryRun)
+        await poll(
+          'the repair',
+          { timeout: flags['wait-timeout'], line: new LiveLine(stderr), interval: POLL_INTERVAL },
+          () => (cid === undefined ? countItems(client) : countShards(client, cid)),
+          (left) => (left === 0 ? undefined : `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
+        )
       return failed > 0 ? EXIT.refused : 0
     })
-  }
-}
-
-async function waitForRepair(
-  client: ClusterClient,
-  cid: CID | undefined,
-  line: LiveLine,
-  timeout: number
-): Promise<void> {
-  const pause = pauses(POLL_INTERVAL, timeout, 'the repair')
-  try {
-    for (;;) {
-      const left = cid === undefined ? await countItems(client) : await countShards(client, cid)
-      if (left === 0) return
-      line.show(() => `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
-      await pause()
-    }
-  } finally {
-    line.clear()
   }
 }
 

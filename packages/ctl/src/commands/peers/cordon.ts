@@ -4,7 +4,6 @@ import { peerArg } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
-import { cancelState } from '../../scheduling.ts'
 
 export class PeersCordonCommand extends CtlCommand {
   static override summary = 'Stop allocating new pins to a peer'
@@ -22,7 +21,7 @@ allocations.
     const { args, flags } = this.input(PeersCordonCommand)
     return this.ask(async (client, output) => {
       const peer = await resolvePeer(client, args.peer)
-      if (flags.cancel) return cancelState(client, 'cordon', peer, args.peer)
+      if (flags.cancel) return client.peerUncordon(peer, 'cordon')
       const schedulingState = await client.peerCordon(peer)
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)
     })

@@ -1,13 +1,17 @@
-import { escapeControls } from '@ipfs-cluster/api'
-import type { DrainProgressInfo } from '@ipfs-cluster/api'
+import { cidToText, escapeControls } from '@ipfs-cluster/api'
+import type { DrainProgressInfo, PeerId } from '@ipfs-cluster/api'
 import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { peerArg, refuseTogether, waitFlags } from '../../arguments/flags.ts'
 import { drainPrinter, drainText } from '../../output/drain.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
-import { cancelState } from '../../scheduling.ts'
-import { waitForDrain } from '../../wait.ts'
+import type { NameOf } from '../../peer-names.ts'
+import { poll } from '../../wait.ts'
+
+/** Milliseconds without a moved pin after which the pins that block a drain are named. */
+const STALL_TIME = 10_000
 
 export class PeersDrainCommand extends CtlCommand {
   static override summary = 'Move all pins from a peer to other peers'
@@ -20,8 +24,8 @@ The command starts the drain, prints its progress, and explains why any pins
 cannot move. The drain continues after the command exits. If you cancel it,
 pins that have already moved stay on their new peers.
 
-When the drain is complete, stop the peer. It disappears from the peer list
-an hour later.
+When the drain is complete, stop the peer and remove it with "peers rm". With
+Raft, it counts toward the quorum until you remove it.
 `
   static override usage = '<peer>'
   static override flags = {
@@ -38,17 +42,38 @@ an hour later.
     refuseTogether(given, 'status', ['to-minimum'])
     return this.ask(async (client, output) => {
       const peer = await resolvePeer(client, args.peer)
-      if (flags.cancel) return cancelState(client, 'drain', peer, args.peer)
+      if (flags.cancel) return client.peerUncordon(peer, 'drain')
       if (!flags.status) await client.peerDrain(peer, { toMinimum: flags['to-minimum'] })
       const nameOf = await namesFor(client, output)
-      const watch = {
-        timeout: flags['wait-timeout'],
-        line: new LiveLine(this.context.stderr),
-        text: (each: DrainProgressInfo) => drainText(each, nameOf),
-        onDelay: (reason: string) => void this.context.stderr.write(`delayed: ${escapeControls(reason)}\n`)
-      }
-      const progress = flags.wait ? await waitForDrain(client, peer, watch) : await client.peerDrainProgress(peer)
-      output.print(drainPrinter(nameOf), progress)
+      const waited = flags.wait ? this.#wait(client, peer, nameOf, flags['wait-timeout']) : undefined
+      output.print(drainPrinter(nameOf), await (waited ?? client.peerDrainProgress(peer)))
     })
+  }
+
+  /** Waits until no pins are left on the peer, and prints each reason for a delay once. */
+  async #wait(client: ClusterClient, peer: PeerId, nameOf: NameOf, timeout: number): Promise<DrainProgressInfo> {
+    const line = new LiveLine(this.context.stderr)
+    const reported: string[] = []
+    const report = (reason: string, key = reason): void => {
+      if (reported.some((each) => each.startsWith(key))) return
+      line.clear()
+      this.context.stderr.write(`delayed: ${escapeControls(reason)}\n`)
+      reported.push(key)
+    }
+    let last = { left: Infinity, at: 0 }
+    return poll(
+      'the drain',
+      { timeout, line },
+      () => client.peerDrainProgress(peer),
+      (progress) => {
+        if (progress.left === 0) return undefined
+        for (const reason of progress.reasons) report(reason)
+        if (progress.left !== last.left) last = { left: progress.left, at: performance.now() }
+        // Each pin is named once, since its reason contains times.
+        if (performance.now() - last.at >= STALL_TIME)
+          for (const { cid, reason } of progress.blocking) report(`${cidToText(cid)}: ${reason}`, cidToText(cid))
+        return drainText(progress, nameOf)
+      }
+    )
   }
 }

@@ -4,7 +4,6 @@ import { optionalPeerArg, refuseTogether } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
-import { cancelState } from '../../scheduling.ts'
 import { warnOfOutage } from '../../output/safety.ts'
 
 export class PeersMaintenanceCommand extends CtlCommand {
@@ -33,7 +32,7 @@ cordoned or drained.
         return output.printEach(schedulingPrinter(await namesFor(client, output)), schedulingStates)
       }
       const peer = await resolvePeer(client, args.peer)
-      if (flags.cancel) return cancelState(client, 'maintenance', peer, args.peer)
+      if (flags.cancel) return client.peerUncordon(peer, 'maintenance')
       await warnOfOutage(client, peer, this.context.stderr)
       const schedulingState = await client.peerMaintenance(peer, flags.for > 0 ? { for: flags.for } : {})
       output.print(schedulingPrinter(await namesFor(client, output)), schedulingState)

@@ -4,8 +4,8 @@ import type { VersionedPolicy } from '@ipfs-cluster/api'
 import { bool, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { refuseTogether, replicationFlags } from '../../arguments/flags.ts'
-import { messageOf } from '../../arguments/parse.ts'
 import { policyArg, readPolicyName } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
@@ -54,7 +54,6 @@ replication options.
     const name = readPolicyName(args.name)
     refuseTogether(given, 'file', Object.keys(settings))
     refuseTogether(given, 'redundancy', REPLICA_FLAGS)
-    refuseTogether(given, 'default', ['no-default'])
     return this.ask(async (client, output) => {
       const { policies } = client
       const previous = await this.existing(client, name)
@@ -64,7 +63,7 @@ replication options.
       const dryRun = flags['dry-run']
       // The condition guarantees that the printed changes are the real ones.
       const info = await policies.set(policy, { dryRun, ifVersion: previous?.version ?? null })
-      const isDefault = given.has('default') ? flags.default : info.isDefault && !given.has('no-default')
+      const isDefault = given.has('default') ? flags.default : info.isDefault
       if (isDefault !== info.isDefault && !dryRun) await policies.setDefault(isDefault ? name : '')
       const before = previous && { policy: previous.policy, isDefault: info.isDefault }
       output.print(policyChangePrinter(before, await namesFor(client, output)), { ...info, isDefault })

@@ -1,5 +1,5 @@
 import type { VersionedPolicy } from '@ipfs-cluster/api'
-import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { ExitError } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { requireExtended } from '../../connection/extended.ts'
@@ -10,16 +10,13 @@ export class PolicySetCommand extends PolicyAddCommand {
   static override summary = 'Change a placement policy'
   static override description = `
 Changes only the settings that you specify, and prints the changes. To remove a
-rule, pass an empty value, as in --spread "".
+rule, pass an empty value, as in --spread "". To stop using the policy as the
+default, pass --default=false.
 
 The policy applies to new allocations without a restart. To move existing pins,
 run "rebalance". Transitions (--after) and conversions between replicas and
 erasure coding start automatically.
 `
-  static override flags = {
-    ...PolicyAddCommand.flags,
-    'no-default': bool({ summary: 'stop using this policy as the default' })
-  }
 
   protected override async existing(client: ClusterClient, name: string): Promise<VersionedPolicy> {
     await requireExtended(client, 'apply a placement policy')

@@ -13,7 +13,8 @@ const COLUMNS: Columns = {
   NAME: 'text'
 }
 
-const printer: Printer<TrashEntry> = {
+/** Prints an entry of the trash. */
+export const trashPrinter: Printer<TrashEntry> = {
   json: TrashEntry.toJSON,
   view({ cid, removed, due, size, owners, name }) {
     const facts = [cidToText(cid), shortTime(removed), shortTime(due), size > 0 ? sizeOf(size) : '']
@@ -32,6 +33,6 @@ space. With the role "user", the command lists only your own pins.
 
   async run(): Promise<number> {
     const { flags, given } = this.input(TrashLsCommand)
-    return this.ask((client, output) => output.printEach(printer, selectTrash(client, flags, given)))
+    return this.ask((client, output) => output.printEach(trashPrinter, selectTrash(client, flags, given)))
   }
 }

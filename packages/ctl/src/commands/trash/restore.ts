@@ -12,6 +12,7 @@ import { EXIT } from '../../exit-status.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { countOf } from '../../output/text/humanize.ts'
 import { namesFor } from '../../peer-names.ts'
+import { trashPrinter } from './ls.ts'
 
 const CONCURRENCY = 16
 
@@ -27,7 +28,11 @@ and exits with status 2.
 `
   static override usage = '<CID>... | --all'
   static override strict = false
-  static override flags = { all: bool({ summary: 'restore all pins that "trash ls" lists' }), since: sinceFlag }
+  static override flags = {
+    all: bool({ summary: 'restore all pins that "trash ls" lists' }),
+    since: sinceFlag,
+    'dry-run': bool({ summary: 'list the pins without restoring them' })
+  }
   static override args = { cid: arg({ description: 'CID of a removed pin' }) }
 
   async run(): Promise<number> {
@@ -38,6 +43,19 @@ and exits with status 2.
     const named = [...new Set(argv)].map((text) => ({ cid: readCid(text, 'parsing cid') }))
     return this.ask(async (client, output) => {
       await requireExtended(client, 'restore pins')
+      if (flags['dry-run']) {
+        const missing = new Set(named.map(({ cid }) => cidToText(cid)))
+        let count = 0
+        for await (const entry of selectTrash(client, flags, given)) {
+          if (!flags.all && !missing.delete(cidToText(entry.cid))) continue
+          count++
+          output.print(trashPrinter, entry)
+        }
+        output.end()
+        for (const cid of missing) stderr.write(`error : ${cid}: not in the trash\n`)
+        stderr.write(`Would restore ${countOf(count)}.\n`)
+        return missing.size === 0 ? 0 : EXIT.refused
+      }
       const printer = pinPrinter(await namesFor(client, output))
       const restore = ({ cid }: { cid: CID }): Promise<Pin | void> =>
         client.trash.restore(cid).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 import { parseJSON, Pin, tryParseCid } from '@ipfs-cluster/api'
-import { messageOf } from '../../arguments/parse.ts'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { readLines } from '../../pin/lines.ts'
 import { fieldsOf } from '../remote.ts'
 import { entriesOfPin, entryOf, MAX_CID } from './entries.ts'

@@ -83,6 +83,7 @@ function tooSmall(): ClusterError {
   return badOption('rabin min must be greater than 16')
 }
 
-function badOption(message: string): ClusterError {
+/** The error for an invalid option of an import. */
+export function badOption(message: string): ClusterError {
   return new ClusterError('ERR_ADD_OPTION', message)
 }

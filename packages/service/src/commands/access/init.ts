@@ -8,12 +8,14 @@ import { during } from '@ipfs-cluster/daemon'
 import { ServiceCommand } from '../../command.ts'
 import { editConfig, lockConfig } from '../../edit-config.ts'
 
+const USER = 'admin'
+
 export class AccessInit extends ServiceCommand {
   static override summary = 'Creates an administrator and requires credentials on all APIs'
   static override description = `
-Adds an administrator to the REST API, the Pinning Service API and the IPFS
-proxy in service.json, and enables the audit log. After you restart the peer,
-these APIs require a password or a token.
+Adds the administrator "admin" to the REST API, the Pinning Service API and the
+IPFS proxy in service.json, and enables the audit log. After you restart the
+peer, these APIs require a password or a token.
 
 The command generates a password and prints it. If the administrator already
 has a password for the REST API, the command uses that password instead.
@@ -27,30 +29,26 @@ with "ipfs-cluster-ctl user add": their tokens work on every peer.
 A cluster that was created with "init --production" does not need this command.
 `
   static override flags = {
-    user: string({ default: 'admin', summary: 'name of the administrator' }),
     'password-file': string({ summary: 'read the password from this file (- for standard input)' })
   }
 
   async run(): Promise<void> {
-    const { user, 'password-file': file } = this.input(AccessInit).flags
-    if (!/^[a-z0-9][\w.@+-]*$/i.test(user)) {
-      throw new ExitError('error : invalid user name. Use letters, digits and characters of "._@+-"')
-    }
+    const { 'password-file': file } = this.input(AccessInit).flags
     const { directory } = this
     const { env, stdout, stderr } = this.context
     const loaded = await during('loading configurations', () => loadPeerConfig(directory, env))
     this.#refuseOverride(loaded)
-    const existing = new Map(Object.entries(loaded.config.api.restapi?.basicAuthCredentials ?? {})).get(user)
+    const existing = new Map(Object.entries(loaded.config.api.restapi?.basicAuthCredentials ?? {})).get(USER)
     const known = file === '' ? existing : await during('reading the password', () => this.#readPassword(file))
     const password = known ?? randomBytes(16).toString('hex')
     await using _lock = await during('waiting for another configuration change', () => lockConfig(directory))
     const isChanged = await during('adding the administrator', () =>
-      editConfig(directory.service, (text) => withAdministrator(text, user, password, directory.service))
+      editConfig(directory.service, (text) => withAdministrator(text, USER, password, directory.service))
     )
     stderr.write(
       isChanged
-        ? `added the administrator "${user}" to ${directory.service}\nrestart the peer to require credentials on its APIs\n`
-        : `"${user}" is already an administrator of all APIs; nothing was changed\n`
+        ? `added the administrator "${USER}" to ${directory.service}\nrestart the peer to require credentials on its APIs\n`
+        : `"${USER}" is already an administrator of all APIs; nothing was changed\n`
     )
     if (known !== undefined) return
     stderr.write('generated password:\n')

@@ -1,4 +1,3 @@
-import { ERRORS } from '@ipfs-cluster/api'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
 import type { DirectoryLock } from '@ipfs-cluster/config'
 import { keyToText } from '@ipfs-cluster/core/codec'
@@ -36,8 +35,7 @@ users and aliases, use "ipfs-cluster-ctl backup export" instead.
       return await super.lock()
     } catch (err) {
       if (!(err instanceof ExitError) || !err.message.includes('someone else has the lock')) throw err
-      const message = err.message.replace(ERRORS.ERR_DIRECTORY_LOCKED.next, WHILE_RUNNING)
-      throw new ExitError(message, err.exitCode, { cause: err })
+      throw new ExitError(err.message, err.exitCode, { cause: err, hints: [WHILE_RUNNING] })
     }
   }
 

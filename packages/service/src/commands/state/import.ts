@@ -40,7 +40,8 @@ peer before you run this command. If the file contains an error, the command
 reports the line number and leaves the pinset unchanged.
 
 With CRDT consensus, the imported pins are merged into the cluster's pinset
-when the peer starts.
+when the peer starts. A pin that other peers already have can keep its old
+options, so change those with "ipfs-cluster-ctl pin set".
 
 With Raft, you must import the same export on every member. The command reads
 the list of members from the peerstore file.
