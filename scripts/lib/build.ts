@@ -1,5 +1,5 @@
 import type { BuildOptions } from 'esbuild'
-import { build, formatMessages } from 'esbuild'
+import { build, formatMessages, stop } from 'esbuild'
 import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -111,6 +111,8 @@ async function buildStale(log: (text: string) => void): Promise<void> {
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
   await Promise.all([...BUNDLES.map(async (bundle) => buildBundle(bundle, recipe, log)), buildConsole(recipe, log)])
+  // The process of esbuild would keep up to 2 GB while the tests or the demo cluster run.
+  await stop()
   buildCtl(recipeHash([join(toolDirectory('bun'), 'package-lock.json')], recipe), log)
   linkPrograms()
 }
