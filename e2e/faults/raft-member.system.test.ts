@@ -49,6 +49,19 @@ it('a Raft member with the log of another cluster is reported by all members unt
   })
 })
 
+it('a forced unpin that fails without a quorum keeps the owners of the pin', async () => {
+  await using cluster = new TestCluster()
+  await makeRaftPeers(cluster, [OUR_BINS, OUR_BINS], { leader: 0 })
+  const [peer, cid] = [cluster.at(0), rawCid('owned').toString()]
+  await until(async () => (await peer.ctl('alias', 'set', 'www', cid)).code === 0)
+  await cluster.at(1).kill()
+  await until(async () => (await peer.ctl('pin', 'ls')).stderr.includes('no leader'))
+
+  expect(await peer.ctl('pin', 'rm', '--force', cid)).toMatchObject({ code: 2 })
+  expect((await peer.ctl('pin', 'rm', '--dry-run', cid)).stdout).toMatch(/it belongs to .*www/)
+  expect((await peer.ctl('trash', 'ls')).stdout).not.toContain(cid)
+})
+
 needs('root').it('a Raft peer exits when its disk is full, and keeps its pins', async () => {
   await using cluster = new TestCluster()
   const peer = await cluster.make(OUR_BINS, { init: ['--consensus', 'raft'] })

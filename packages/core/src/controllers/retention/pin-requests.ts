@@ -175,7 +175,7 @@ async function repin(
     if (!(await state.has(cid))) {
       const release = await records.get(RELEASES, key)
       if (release?.takedown !== undefined && (await records.has(DENIALS, denialId(cid))))
-        return requests.failAll(key, () => release)
+        return void (await requests.failAll(key, () => release))
       await trash.restoreRequested(cid, { signal })
     }
     await pinning.pinRequested(cid, { signal, ...(await requests.requestedPlacement(key)), isAccepted: true })

@@ -1,5 +1,5 @@
 import type { Pin, PinOwner, RemovedPin } from '@ipfs-cluster/api'
-import { cidToText, ClusterError, emptyPin, isReleased, ownerLabel } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, emptyPin, isReleased, ownerLabel, Time } from '@ipfs-cluster/api'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
@@ -38,7 +38,7 @@ export interface RemovalsComponents {
   pinning: Pick<Pinning, 'checkWritable'>
   childPins: Pick<ChildPins, 'removeWith' | 'recordConverted'>
   replacements: Pick<Replacements, 'keepPredecessors'>
-  requests: Pick<PinRequests, 'exclusively' | 'failAll'>
+  requests: Pick<PinRequests, 'exclusively' | 'failAll' | 'revive'>
   owners: Owners
 }
 
@@ -90,8 +90,12 @@ export class Removals {
           continue
         }
         // First, because a live owner without a pin is repaired.
-        if (owners.length > 0) await requests.failAll(key, (failed) => withRequests(undefined, failed))
-        await this.#removeNow(pin, options)
+        const ended = owners.length > 0 ? await requests.failAll(key, (failed) => withRequests(undefined, failed)) : []
+        await this.#removeNow(pin, options).catch(async (err: unknown) => {
+          // Records need no quorum. Without its owners, the pin would expire although the caller gets an error.
+          if (ended.length > 0 && (await state.has(cid))) await requests.revive(key, ended)
+          throw err
+        })
         return result
       }
     })
@@ -114,13 +118,13 @@ export class Removals {
     const key = pinKey(pin.cid)
     return requests.exclusively(key, async () => {
       if ((await owners.exist(key)) || !(await records.has(RELEASES, key))) return true
-      return writer.swap(
-        pin,
-        sharedPin(pin, Math.floor((removalGate.now() + this.#gracePeriod) / 1000)),
-        'edit',
-        options
-      )
+      return writer.swap(pin, sharedPin(pin, this.graceEnd().seconds), 'edit', options)
     })
+  }
+
+  /** The expiry of a pin that is released now. */
+  graceEnd(): Time {
+    return new Time(Math.floor((this.#components.removalGate.now() + this.#gracePeriod) / 1000))
   }
 
   async #end(

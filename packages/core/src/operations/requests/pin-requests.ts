@@ -257,14 +257,25 @@ export class PinRequests {
    * Fails the live requests for a pin key on behalf of an operator. Call it within {@link exclusively}.
    *
    * @param release - precedes the failures, so that no other peer writes a release of its own
+   * @returns the requests, for {@link revive}
    */
-  async failAll(key: string, release: (failed: PinRequest[]) => ReleaseRecord): Promise<void> {
+  async failAll(key: string, release: (failed: PinRequest[]) => ReleaseRecord): Promise<PinRequest[]> {
     const live = (await Array.fromAsync(this.ofOwners(key))).filter((request) => request.failure === '')
     const failed = live.map((request) => ({ ...request, failure: TAKEDOWN }))
     await this.#records.change([
       RELEASES.put(key, release(failed.map((request) => ({ ...request, name: '', metadata: {}, origins: [] })))),
       ...failed.map((request) => REQUESTS.put(requestKey(request), request))
     ])
+    return live
+  }
+
+  /** Undoes {@link failAll}, except for requests that were removed since. Call it within {@link exclusively}. */
+  async revive(key: string, requests: readonly PinRequest[]): Promise<void> {
+    const stored = await this.#records.getMany(REQUESTS, requests.map(requestKey))
+    const puts = stored.flatMap((request) =>
+      request?.failure === TAKEDOWN ? [REQUESTS.put(requestKey(request), { ...request, failure: '' })] : []
+    )
+    if (puts.length > 0) await this.#records.change([...puts, RELEASES.delete(key)])
   }
 
   /**
