@@ -168,7 +168,7 @@ export function createOperations(
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
   const removals = new Removals({ ...stores, policies, replacements, owners }, init.unpinAfter ?? DEFAULT_GRACE_PERIOD)
   const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
-  const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, removals })
+  const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, owners, removals })
   const isMember = (peer: PeerId): boolean => dependencies.known.has(peer) || peers.livePeers().includes(peer)
   const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, isMember })
   return {

@@ -165,13 +165,23 @@ describe('trash', () => {
     const [alice, bob] = [await served.user(), await served.user()]
     const cid = await add(alice, 'name=thesis')
     await alice.rest(`DELETE /pins/${cid}`)
-    await untilTrashed(cid)
     expect((await ctl('trash ls')).stdout).toMatch(new RegExp(`${alice.name} +thesis`))
-    expect((await served.root.proxy('pin/ls')).text).not.toContain(cid)
+    await until('the pin is released', async () => !(await served.root.proxy('pin/ls')).text.includes(cid))
     expect((await bob.rest('GET /trash')).status).toBe(204)
     expect((await bob.rest(`POST /trash/${cid}/restore`)).status).toBe(404)
     expect(await ctl('trash restore --all', `--token ${alice.token}`)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
     expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid, name: 'thesis' }])
+  })
+
+  it('restores the pin of a user right after its removal, and omits a pin that has another owner', async () => {
+    const [alice, bob] = [await served.user(), await served.user()]
+    const [own, shared] = [await add(alice), await add(alice)]
+    await bob.rest(`POST /pins/${shared}`)
+    for (const cid of [own, shared]) await alice.rest(`DELETE /pins/${cid}`)
+    expect((await bob.rest(`POST /trash/${own}/restore`)).status).toBe(404)
+    expect(await ctl('trash restore --all', `--token ${alice.token}`)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
+    expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid: own }])
+    expect((await alice.rest('GET /trash')).status).toBe(204)
   })
 
   it('restores only recent removals with --since', async () => {

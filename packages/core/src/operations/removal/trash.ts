@@ -27,10 +27,14 @@ import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
 import type { PinRequests } from '../requests/index.ts'
 import { ownedPin, TAKEDOWN } from '../requests/request-view.ts'
-import { ownerOf } from './owners.ts'
+import { ownerOf, withRequests } from './owners.ts'
+import type { Owners } from './owners.ts'
 import type { Removals } from './removals.ts'
 import type { HeldEntry, TrashPeers } from './trash-peers.ts'
 import { byKey, combined } from './trash-peers.ts'
+
+/** Removed pin requests that one call reads ahead of the `pin-requests` controller. */
+const MAX_UNRECORDED = 10_000
 
 export interface TrashComponents extends MetaPinSources {
   records: Records
@@ -42,7 +46,8 @@ export interface TrashComponents extends MetaPinSources {
   childPins: Pick<ChildPins, 'restore' | 'recordConverted'>
   requests: Pick<PinRequests, 'exclusively' | 'restore'>
   table: Pick<AliasTable, 'history'>
-  removals: Pick<Removals, 'retire'>
+  owners: Pick<Owners, 'exist'>
+  removals: Pick<Removals, 'retire' | 'graceEnd'>
 }
 
 export interface TrashOptions extends AbortOptions {
@@ -57,7 +62,7 @@ interface Trashed {
   readonly bytes: number | undefined
 }
 
-type Listed = HeldEntry | { key: string; release: ReleaseRecord }
+type Listed = HeldEntry | { key: string; release: ReleaseRecord } | { key: string; isUnrecorded: true }
 
 /**
  * The trash of the cluster: the entries of the peers, joined with the release records, which have the owners. It includes
@@ -72,13 +77,15 @@ export class Trash {
   }
 
   async *list({ user, ...options }: TrashOptions = {}): AsyncGenerator<TrashEntry> {
-    const { state, trashPeers, removalGate } = this.#components
+    const { state, trashPeers, removals, removalGate } = this.#components
     await removalGate.sync(options)
-    for await (const [key, items] of byKey<Listed>([this.#releases(options), ...trashPeers.listings([], options)])) {
-      const [entries, release] = [
-        items.filter((item) => 'peer' in item),
-        items.find((item) => 'release' in item)?.release
-      ]
+    // Before the releases, so that a removal that is recorded meanwhile is in one of both.
+    const unrecorded = await this.#unrecorded(options)
+    const sources = [sortedKeys(unrecorded), this.#releases(options), ...trashPeers.listings([], options)]
+    for await (const [key, items] of byKey<Listed>(sources)) {
+      const entries = items.filter((item) => 'peer' in item)
+      const [recorded, removed] = [items.find((item) => 'release' in item)?.release, unrecorded.get(key)]
+      const release = removed === undefined ? recorded : withRequests(recorded, removed)
       if (user !== undefined && release?.requests?.some(({ owner }) => owner === user) !== true) continue
       const cid = pinKeyToCid(key)
       const current = await state.get(cid, options)
@@ -94,8 +101,10 @@ export class Trash {
       if (entry !== undefined) {
         const times = { removed: timeOf(entry.removedAt), due: timeOf(Date.now() + entry.timeLeft) }
         yield { cid, name, owners, ...times, size: entry.bytes, peers: entries.map(({ peer }) => peer) }
-      } else if (release !== undefined && isReleased(pin))
-        yield { cid, name, owners, removed: release.at.truncate(), due: pin.expireAt, size: 0, peers: [] }
+      } else if (release !== undefined && (isReleased(pin) || (await this.#isUnowned(pin)))) {
+        const due = isReleased(pin) ? pin.expireAt : removals.graceEnd()
+        yield { cid, name, owners, removed: release.at.truncate(), due, size: 0, peers: [] }
+      }
     }
   }
 
@@ -106,7 +115,11 @@ export class Trash {
     await removalGate.sync(options)
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      const [current, release] = await Promise.all([state.get(cid, options), records.get(RELEASES, key)])
+      const current = await state.get(cid, options)
+      const awaitsRelease = current !== undefined && isHeldForRequests(current) && (await this.#isUnowned(current))
+      const removed = awaitsRelease ? (await this.#unrecorded(options, key)).get(key) : undefined
+      const recorded = await records.get(RELEASES, key)
+      const release = removed === undefined ? recorded : withRequests(recorded, removed)
       // Before the search, whose errors would reveal the content of others.
       if (user !== undefined && release?.requests?.some(({ owner }) => owner === user) !== true) throw notInTrash(cid)
       const trashed = await (current === undefined ? this.#find(cid, options) : this.#findClaim(current, user, options))
@@ -179,6 +192,33 @@ export class Trash {
   async *#releases(options: AbortOptions): AsyncGenerator<Listed, undefined> {
     for await (const batch of this.#components.records.list(RELEASES, options))
       for (const [key, release] of batch) if (isPinKey(key)) yield { key, release }
+  }
+
+  /**
+   * The last requests of pins, by pin key, whose removal the controller has not finished. That takes seconds, which is
+   * when a user tries to undo a mistake.
+   *
+   * @param only - a pin key. Absent: all pins
+   */
+  async #unrecorded(options: AbortOptions, only?: string): Promise<Map<string, PinRequest[]>> {
+    const { state, records } = this.#components
+    const found = new Map<string, PinRequest>()
+    for await (const entries of records.index.due(Date.now() + 1, options)) {
+      for (const entry of entries) {
+        if (entry.cause !== 'removed' || (only !== undefined && entry.subject !== only)) continue
+        const request = await records.index.removedRequest(entry)
+        if (request === undefined || !(await this.#isUnowned(await state.get(request.cid, options)))) continue
+        // A request that was edited before its removal has several entries.
+        found.set(requestKey(request), request)
+      }
+      if (found.size >= MAX_UNRECORDED) break
+    }
+    return Map.groupBy(found.values(), ({ cid }) => pinKey(cid))
+  }
+
+  /** True for a pin that has neither a claim of the operator nor a live request. */
+  async #isUnowned(pin: Pin | undefined): Promise<boolean> {
+    return pin !== undefined && isRequested(pin) && !(await this.#components.owners.exist(pinKey(pin.cid)))
   }
 
   /** The requests whose end removed a pin. A release that is older than the pin of an operator has none. */
@@ -280,6 +320,10 @@ export class Trash {
 
 /** By pin key. Undefined for a CID that is neither in the pinset nor in the trash. */
 type Parts = Map<string, { pin: Pin; isHeld: boolean } | undefined>
+
+async function* sortedKeys(unrecorded: ReadonlyMap<string, unknown>): AsyncGenerator<Listed, undefined> {
+  for (const key of [...unrecorded.keys()].sort()) yield { key, isUnrecorded: true }
+}
 
 /** True if a removed pin has a claim of the operator that the current pin of its CID does not replace. */
 function exceeds(trashed: Pin, current: Pin): boolean {
