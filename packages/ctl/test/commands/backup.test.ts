@@ -107,6 +107,19 @@ describe('a restore into the same cluster', () => {
     expect(histories.map(({ lines }) => lines[0].versions.length)).toEqual([2, 1])
   })
 
+  it('brings back the earlier versions of an alias that has returned from the trash', async () => {
+    const [earlier, current] = [await deploy('trashed'), await deploy('trashed')]
+    const file = await backUp()
+    await ctl('alias rm trashed')
+    expect((await ctl(`trash restore ${current}`)).status).toBe(0)
+
+    await ctl(`backup restore ${file}`)
+    expect((await live.root.rest('GET /aliases/trashed')).lines[0].versions).toMatchObject([
+      { cid: current, state: 'current' },
+      { cid: earlier, state: 'previous' }
+    ])
+  })
+
   it('makes a direct pin recursive again, and revives a removed policy', async () => {
     const cid = await add()
     await live.cluster.policies.set(Policy.fromJSON({ name: 'gold', replicas: { min: 1, max: 1 } }))

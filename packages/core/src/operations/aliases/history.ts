@@ -82,6 +82,19 @@ export class History {
     return new History(this.versions.filter((each) => each.id !== id).concat(version ?? []))
   }
 
+  /**
+   * The request IDs of the saved versions that are older than all of this history, and would not be pruned. Empty unless
+   * a version is in both: otherwise, the name was reused for other content.
+   */
+  missingPredecessors(saved: readonly Version[]): Set<string> {
+    const oldest = this.versions.at(-1)
+    if (oldest === undefined || this.current === undefined || !saved.some(({ id }) => id === oldest.id))
+      return new Set()
+    const older = saved.filter((version) => isReady(version) && version.alias.number < oldest.alias.number)
+    const { obsolete } = new History([...this.versions, ...older])
+    return new Set(older.filter((version) => !obsolete.includes(version)).map(({ id }) => id))
+  }
+
   /** @param to - see `AliasRollback.to` */
   rollbackTarget(to: string | undefined): Version | undefined {
     const ready = this.versions.filter(isReady)

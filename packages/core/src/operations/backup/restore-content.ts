@@ -22,6 +22,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import { asRequested, isChildPin, isRequested, policyNameOf, unreadablePin, withMove } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
 import { retentionOf, sharedPin, withRetention } from '../../state/retention.ts'
+import { isVersion } from '../aliases/history.ts'
 import type { AliasTable } from '../aliases/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
@@ -95,10 +96,12 @@ export class ContentRestore {
     })
   }
 
-  /** An alias that exists gets no further versions, because one of them could go live. */
+  /** An alias that exists gets only earlier versions of its own history, because any other could go live. */
   async restoreAlias(name: string, versions: readonly BackupContent[]): Promise<Outcome> {
     const { state, table, requests } = this.#components
-    const { versions: existing, current } = table.history(name)
+    const history = table.history(name)
+    const { versions: existing, current } = history
+    const earlier = history.missingPredecessors(versions.flatMap((each) => each.requests).filter(isVersion))
     const wanted: PinRequest[] = []
     const outcomes: Outcome[] = []
     const unpinned: CID[] = []
@@ -108,7 +111,7 @@ export class ContentRestore {
       const stored = existing.find(({ id }) => id === version.id)
       const isAhead =
         stored !== undefined && current !== undefined && existing.indexOf(stored) < existing.indexOf(current)
-      if (stored === undefined ? existing.length > 0 : isAhead && stored.failure !== '') {
+      if (stored === undefined ? existing.length > 0 && !earlier.has(version.id) : isAhead && stored.failure !== '') {
         if (version.failure === '' && !(await state.has(version.cid))) unpinned.push(version.cid)
         continue
       }

@@ -24,7 +24,7 @@ export class BackupRestoreCommand extends CtlCommand {
   static override description = `
 Verifies a file from "backup export", and adds the entries that the running
 cluster lacks, including those that were removed on purpose. It never removes
-content, shortens an expiry, changes an alias that exists, or undoes a token
+content, shortens an expiry, switches an alias that exists, or undoes a token
 revocation, a user removal or a denial. You can repeat a restore.
 
 The command lists the entries that it skips or changes, and with --dry-run all
