@@ -4,7 +4,7 @@ export const EXIT = {
   failed: 1,
   /** The peer returned an error, some of several changes failed, or content is not available. */
   refused: 2,
-  /** A snapshot was refused, because some of its files are unreadable. */
+  /** A snapshot was refused, because its directory is empty, or some of its files are unreadable. */
   unreadable: 4,
   /** A time limit has passed: the number of ETIME. */
   timedOut: 62,

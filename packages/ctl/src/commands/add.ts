@@ -23,6 +23,7 @@ import { Snapshot } from '../add/snapshot.ts'
 import { surveyOf } from '../add/survey.ts'
 import { upload } from '../add/upload.ts'
 import { ifFlag, keepFlag, readAliasName, readVersionFlags } from '../alias/arguments.ts'
+import { checkNotEmpty } from '../alias/empty-version.ts'
 import { waitForAlias } from '../alias/wait.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
@@ -136,7 +137,8 @@ with the same fault tolerance. With fewer peers than shards, the fault
 tolerance is lower, and the command prints it.
 
 With --alias, the content stays pinned only as long as the alias keeps that
-version, and --wait waits until the alias has switched. See "alias set".
+version, and --wait waits until the alias has switched. An empty directory
+never replaces a version (status 4). See "alias set".
 
 With --encrypt, each file is encrypted in the age format, and a directory hides
 its file names. The recipients are you (see "key add"), those in --to, the
@@ -164,7 +166,10 @@ metadata of the pin are not encrypted.
       const paths = flags.archive || flags.encrypt ? await Promise.all(argv.map(followedPath)) : argv
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-      if (params.alias !== undefined) await requireExtended(client, 'deploy to an alias')
+      if (params.alias !== undefined) {
+        await requireExtended(client, 'deploy to an alias')
+        await checkNotEmpty(client, params.alias.name, paths)
+      }
       const line = new LiveLine(this.context.stderr)
       const warn = (text: string): void => {
         line.clear()

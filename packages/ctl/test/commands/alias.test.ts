@@ -37,6 +37,15 @@ async function file(content: string): Promise<string> {
 const read = (name: string): Promise<string> => outputOf(`get -o - @${name}`)
 const failure = (status: number, text: string): unknown => ({ status, text: expect.stringContaining(text) })
 
+it.each(['--archive', '-r'])('refuses an empty directory as the next version with %s', async (flag) => {
+  const [name, path] = [`volume${flag}`, join(directory, `volume${flag}`)]
+  await mkdir(join(path, 'lost+found'), { recursive: true })
+  await outputOf(`add ${flag} --alias ${name} --wait ${path}`)
+  await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)
+  expect(await ctl(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'is empty'))
+  expect(await read(name)).toBe('photo')
+})
+
 it('deploys, inherits settings, prunes, rolls back and removes', async () => {
   await outputOf(`add --alias www --keep 2 --rmin 1 --rmax 3 --wait ${await file('one')}`)
   await outputOf(`add --alias www --name second --wait ${await file('two')}`)
