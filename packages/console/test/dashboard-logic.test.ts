@@ -92,6 +92,7 @@ describe('the effect of losing a peer', () => {
 
   it.each([
     [{}, 'no pins at risk'],
+    [{ pins: { ...now.pins, byReplicas: { 1: 5 } } }, '5 pins would have 1 replica'],
     [{ underReplicated: 7 }, '2 more pins would be under-replicated'],
     [{ unavailable: 1 }, '1 pin would be unavailable'],
     [{ possiblyUnavailable: 1 }, 'unknown']

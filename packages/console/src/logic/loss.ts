@@ -24,5 +24,9 @@ export function lossOf(now: Safety, without: Safety): Loss {
     const pins = counted(weakened, now.underReplicated > 0 ? 'more pin' : 'pin')
     return effect('warn', `${pins} would be under-replicated`)
   }
+  // A pin that is under-replicated already can lose another replica.
+  const worse = Object.entries(without.pins.byReplicas).find(([left, pins]) => pins > (now.pins.byReplicas[left] ?? 0))
+  if (worse !== undefined && now.underReplicated > 0)
+    return effect('warn', `${counted(worse[1], 'pin')} would have ${counted(Number(worse[0]), 'replica')}`)
   return effect('good', 'no pins at risk')
 }

@@ -76,9 +76,14 @@ function pendingRepairs(
   )
   if (failed.length > 0 && !repinning)
     return ['Repair is off (cluster.disable_repinning): lost replicas are not replaced.']
+  const usable = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted').length
+  const [fewest = 0] = Object.keys(pins.byReplicas).map(Number)
+  const caveat = pins.underReplicated > 0 && fewest >= usable ? ' No peer is free for new replicas, so add one.' : ''
   return failed.flatMap(({ id, peername }) => {
     const start = startsAt[id]?.toMilliseconds()
-    return start === undefined ? [] : `Repair starts ${timeUntil(start)}, unless ${peerLabel(id, peername)} returns.`
+    return start === undefined
+      ? []
+      : `Repair starts ${timeUntil(start)}, unless ${peerLabel(id, peername)} returns.${caveat}`
   })
 }
 
