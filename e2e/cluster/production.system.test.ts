@@ -236,7 +236,7 @@ describe('the health of writes', () => {
     expect((await tryCtl(first, 'pin', 'add', cid)).stdout).toContain('Code: 409')
     expect(await tryCtl(first, 'health', 'checks')).toMatchObject({
       code: 2,
-      stdout: expect.stringContaining('writes')
+      stdout: expect.stringMatching(/writes[^]*return peer1 to service/i)
     })
     expect((await first.service(['doctor'])).stdout).toMatch(/^fail +writes/m)
     await ctl(first, 'pin', 'add', '--no-status', '--rmin=1', '--rmax=2', cid)

@@ -1,5 +1,6 @@
-import { quote } from '@ipfs-cluster/api'
+import { cidToText, quote } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
+import { TAKEDOWN } from '../operations/requests/request-view.ts'
 import type { ClusterCheck } from './interface.ts'
 import { counted } from './names.ts'
 
@@ -15,11 +16,16 @@ export const aliasCheck: ClusterCheck = {
     const [first, ...others] = aliases.filter((alias) => aliasProblem(alias) !== undefined)
     if (first === undefined) return undefined
     const more = others.length > 0 ? ` (and ${counted(others.length, 'other')})` : ''
+    const [newest] = first.versions
+    const fix =
+      newest?.reason === TAKEDOWN
+        ? `restore it with "ipfs-cluster-ctl trash restore ${cidToText(newest.cid)}"`
+        : 'fix the cause'
     return {
       state: 'warning',
-      text: `the alias ${quote(first.name)}${more} is out of date`,
+      text: `the alias ${quote(first.name)}${more} ${first.cid === undefined ? 'serves no content' : 'is out of date'}`,
       detail: aliasProblem(first) ?? '',
-      advice: `run "ipfs-cluster-ctl alias show ${first.name}", then fix the cause or deploy again`
+      advice: `run "ipfs-cluster-ctl alias show ${first.name}", then ${fix} or deploy again`
     }
   }
 }

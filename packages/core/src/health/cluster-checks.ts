@@ -59,7 +59,7 @@ const replicas: ClusterCheck = {
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
       // The peers that are down may never have had the content.
-      const first = lost.length === 0 ? '' : `${restart(lost)}. If that does not help, `
+      const first = lost.length === 0 ? '' : `restart ${namesOf(lost)}. If that does not help, `
       return { state: 'critical', text, advice: first + inspect('unavailable'), ...common }
     }
     const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
@@ -210,9 +210,12 @@ const clock: ClusterCheck = {
   name: 'clock',
   severity: 'warning',
   ok: 'no peer has clock skew',
-  find({ clocks }) {
+  find({ clocks, peers }) {
     if (clocks.size === 0) return undefined
-    const text = [...clocks.values()].slice(0, MAX_SENTENCES).join('; ')
+    const sentences = Array.from(clocks, ([peer, sentence]) =>
+      sentence.replace(peer, () => peers.find(({ id }) => id === peer)?.peername || peer)
+    )
+    const text = sentences.slice(0, MAX_SENTENCES).join('; ')
     return { state: 'warning', text, advice: 'synchronize the clocks, for example with NTP', peers: [...clocks.keys()] }
   }
 }
@@ -276,8 +279,13 @@ function has(count: number): string {
   return count === 1 ? 'has' : 'have'
 }
 
+/** A revoked peer cannot take replicas again. */
 function restart(peers: readonly PeerOverview[]): string {
-  return `restart ${namesOf(peers)}`
+  return `${areRevoked(peers) ? 'add a peer to replace' : 'restart'} ${namesOf(peers)}`
+}
+
+function areRevoked(peers: readonly PeerOverview[]): boolean {
+  return peers.every(({ trust }) => trust === 'revoked')
 }
 
 function restartOrDrain(peers: readonly PeerOverview[]): string {
@@ -286,6 +294,7 @@ function restartOrDrain(peers: readonly PeerOverview[]): string {
 }
 
 function restartOrReplace(peers: readonly PeerOverview[]): string {
+  if (areRevoked(peers)) return `wait until the pins have moved. If they cannot, ${restart(peers)}`
   const [name = ''] = peers.map(nameOf)
   return `${restart(peers)}. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke ${name}", and invite a new peer`
 }

@@ -7,6 +7,7 @@ import type { Exclusion } from '../members/trust/exclusion.ts'
 import type { ClusterAdder } from '../operations/add/cluster-adder.ts'
 import { withPolicyName } from '../state/index.ts'
 import type { ClusterCheck, WriteFailure } from './interface.ts'
+import { namesOf } from './names.ts'
 
 /** Maximum number of failures in the text of the check. */
 const MAX_NAMED = 3
@@ -49,8 +50,12 @@ export const writesCheck: ClusterCheck = {
   name: 'writes',
   severity: 'critical',
   ok: 'the cluster can allocate new pins',
-  find({ writeFailures: failures }) {
+  find({ writeFailures: failures, peers }) {
     if (failures.length === 0) return undefined
+    const absent = peers.filter(
+      ({ state, trust, schedulingState }) =>
+        trust !== 'revoked' && schedulingState !== 'drain' && (state !== 'up' || Boolean(schedulingState))
+    )
     return {
       state: failures.some(({ isDefault }) => isDefault) ? 'critical' : 'warning',
       text: failures
@@ -59,7 +64,7 @@ export const writesCheck: ClusterCheck = {
         .join('; '),
       advice: failures.some(({ isLocal }) => isLocal)
         ? 'until then, send changes to another peer'
-        : 'return peers to service, add peers, or lower the minimum number of replicas'
+        : `return ${namesOf(absent) || 'peers'} to service, add peers, or lower the minimum number of replicas`
     }
   }
 }

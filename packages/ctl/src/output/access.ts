@@ -118,7 +118,7 @@ export const whoamiPrinter: Printer<WhoAmI> = {
   view({ name, role, permissions, user, token }) {
     const { size, pins, fetching, failed } = usageOf(user)
     const fields = {
-      User: name || 'anonymous (this API requires no credentials)',
+      User: name || 'anonymous (this connection requires no credentials)',
       Role: role,
       ...(token && {
         Token: token.id,

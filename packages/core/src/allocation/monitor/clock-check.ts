@@ -56,10 +56,10 @@ export class ClockCheck {
     suspicion.warning =
       late >= 0n
         ? `clock skew: ${peer} is ${minutes(late + this.#ttl)} behind this peer. Its metrics expire ` +
-          'before they arrive, so it appears to be down. Synchronize both clocks'
+          'before they arrive, so it appears to be down'
         : `clock skew: ${peer} is ${minutes(early)} ahead of this peer. If it fails, the ` +
-          'failure may be detected late. Synchronize both clocks'
-    return suspicion.warning
+          'failure may be detected late'
+    return `${suspicion.warning}. Synchronize both clocks`
   }
 
   /** The warnings about peers whose clocks are still wrong, as far as they have sent a ping lately. */

@@ -33,7 +33,7 @@ describe('ClockCheck', () => {
   it('tracks clock skew until it is fixed or the peer stops sending', () => {
     const check = new ClockCheck(30_000)
     const warning = check.check(ping(NOW + TTL + HOUR), NOW)
-    expect([...check.warnings(NOW).values()]).toEqual([warning])
+    expect([...check.warnings(NOW).values()]).toEqual([warning?.replace('. Synchronize both clocks', '')])
     expect(check.warnings(NOW + HOUR).size).toBe(0)
     check.check(ping(NOW + TTL), NOW)
     expect(check.warnings(NOW).size).toBe(0)

@@ -17,6 +17,8 @@ you run "rebalance".
 Use --trust for a peer that has joined without an invitation. To withdraw
 trust, run "peers rm --revoke". Peers that run the Go release ignore both:
 edit their trusted_peers setting.
+
+A trusted peer receives content. If it uses a public Kubo, that publishes it.
 `
   static override usage = '<peer>...'
   static override strict = false

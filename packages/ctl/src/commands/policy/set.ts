@@ -22,7 +22,10 @@ erasure coding start automatically.
     await requireExtended(client, 'apply a placement policy')
     return client.policies.get(name).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.status !== 404) throw error
-      throw new ExitError(`error : there is no policy "${name}". To create it, run "policy add ${name}"`, EXIT.refused)
+      throw new ExitError(
+        `error : there is no policy "${name}". List them with "policy ls", or create it with "policy add ${name}"`,
+        EXIT.refused
+      )
     })
   }
 }

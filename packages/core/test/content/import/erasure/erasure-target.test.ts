@@ -202,7 +202,7 @@ describe('an erasure-coded add', () => {
     expect(allocations.get(indexShard.toString())).toEqual(['peer0', 'peer2', 'peer3'])
     expect(outputs.at(-1)!.redundancy).toBe(
       'coded; 2 shards are being rebuilt on other peers because peer1 stopped accepting blocks (disk full), ' +
-        'peer5 stopped accepting blocks (disk full)'
+        'peer5 stopped accepting blocks (disk full). The tolerance is lower until "ec show" reports the pin as healthy'
     )
   })
 
