@@ -148,7 +148,9 @@ for (const { nodes, name, limit } of KINDS) {
     }
 
     async function command(...args: string[]): Promise<void> {
-      expect(await at(0).ctl(...args)).toMatchObject({ code: 0, stderr: '' })
+      // With most peers under maintenance, the command warns that new pins are refused.
+      const stderr = expect.stringMatching(/^(Warning: without these peers, .*\n)*$/)
+      expect(await at(0).ctl(...args)).toMatchObject({ code: 0, stderr })
     }
 
     /** Kills peers for as long as something is done by way of another one. */

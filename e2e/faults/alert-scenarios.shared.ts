@@ -164,18 +164,20 @@ async function unresponsiveNode(testbed: AlertTestbed): Promise<Fault> {
 /** A lower replication factor leaves the pin allocated only to a peer that cannot fetch the content. */
 async function stuckMove(testbed: AlertTestbed): Promise<Fault> {
   const source = await testbed.addPeer()
-  const target = await testbed.addPeer({ CLUSTER_IPFSHTTP_PINTIMEOUT: '1s' })
+  const target = await testbed.addPeer()
   const cid = rawCid('moved').toString()
-  target.node.lack([cid])
   await pin(source.peer, cid, replicasOn(target.peer))
   await pin(source.peer, cid, replicasOn(target.peer, source.peer))
-  await until(async () => source.node.pinned === 1)
+  await until(async () => source.node.pinned === 1 && target.node.pinned === 1)
   return {
-    inject: () => pin(source.peer, cid, replicasOn(target.peer)),
+    inject: async () => {
+      // Only now, because the allocator does not keep a peer that is known to lack the content.
+      target.node.hang()
+      await pin(source.peer, cid, replicasOn(target.peer))
+    },
     clear: async () => {
       expect(source.node.pinned).toBe(1)
-      target.node.provide()
-      await until(async () => (await target.peer.ctl('recover')).code === 0 && target.node.pinned === 1)
+      target.node.resume()
     }
   }
 }

@@ -45,8 +45,13 @@ function configuration(parameters: Readonly<Record<string, string>>): string {
     '[parameters]',
     // A log that is followed has no end.
     ...Object.entries({ ...parameters, 'query.follow': 'false' }).map(([name, value]) => `"${name}" = "${value}"`),
+    // The fuzzer pins CIDs whose content does not exist.
     '[[operations]]',
-    `include-operation-id = ${JSON.stringify(GO_OPERATIONS)}`,
+    'include-operation-id = ["measure", "measureAll"]',
+    'checks.not_a_server_error.expected-statuses = ["2xx", "4xx", "504"]',
+    // The dry run responds like the unpin of the Go release.
+    '[[operations]]',
+    `include-operation-id = ${JSON.stringify([...GO_OPERATIONS, 'unpinDryRun'])}`,
     'checks.not_a_server_error.enabled = false'
   ].join('\n')
 }

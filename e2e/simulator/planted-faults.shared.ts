@@ -120,7 +120,8 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     file: 'lib/raft/src/core/core.ts',
     from: '(last.index === own.index && last.term === own.term)',
     to: 'last.term === own.term',
-    invariant: 'acknowledged',
+    // A member whose committed entries the new leader lacks stops serving, before any pinset is compared.
+    invariant: 'convergence',
     consensus: 'raft'
   }
 ]

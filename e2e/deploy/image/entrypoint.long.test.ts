@@ -24,7 +24,8 @@ needs('podman').describe('a container', () => {
     const first = await peer.log()
     expect(first).toContain('Changing user to ipfs')
     expect(first).toContain('Initializing default configuration')
-    expect(first).toContain('reachable only from inside this container')
+    // This line follows the one that reports readiness.
+    await until(async () => (await peer.log()).includes('reachable only from inside this container'))
     expect(ownerOf(join(directory, 'service.json'))).toEqual({ uid: 1000, gid: 100 })
     expect(await peer.exec('ipfs-cluster-ctl', 'add', '/etc/os-release')).toContain('added Qm')
 
