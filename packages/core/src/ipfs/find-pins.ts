@@ -2,10 +2,14 @@ import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, KuboError } from './kubo-error.ts'
 import type { CallOptions, KuboRpc } from './kubo-rpc.ts'
 
-/** Returns those of some CIDs that the node has pinned in this way. */
+/**
+ * Returns those of some CIDs that the node has pinned.
+ *
+ * @param filter - query parameters of `pin/ls`, such as `type=direct`
+ */
 export async function findPins(
   rpc: KuboRpc,
-  type: 'recursive' | 'direct',
+  filter: string,
   cids: readonly string[],
   options: CallOptions
 ): Promise<Set<string>> {
@@ -14,7 +18,7 @@ export async function findPins(
   const worker = async (): Promise<void> => {
     while (next < cids.length) {
       const batch = cids.slice(next, (next += CIDS_PER_CALL))
-      for (const cid of await findInBatch(rpc, type, batch, options)) pinned.add(cid)
+      for (const cid of await findInBatch(rpc, filter, batch, options)) pinned.add(cid)
     }
   }
   await Promise.all(Array.from({ length: PARALLEL_CALLS }, worker))
@@ -27,7 +31,7 @@ export async function findPins(
  */
 async function findInBatch(
   rpc: KuboRpc,
-  type: string,
+  filter: string,
   cids: readonly string[],
   options: CallOptions
 ): Promise<string[]> {
@@ -35,7 +39,7 @@ async function findInBatch(
   let size = cids.length
   for (let start = 0; start < cids.length;) {
     const some = cids.slice(start, start + size)
-    const { count, isEnd } = await countPins(rpc, type, some, options)
+    const { count, isEnd } = await countPins(rpc, filter, some, options)
     pinned.push(...some.slice(0, count))
     start += isEnd ? count : count + 1
     size = isEnd ? size * 2 : Math.ceil(size / 2)
@@ -46,11 +50,11 @@ async function findInBatch(
 /** Counts the pins before the first CID that is not pinned, or before the end of the response. */
 async function countPins(
   rpc: KuboRpc,
-  type: string,
+  filter: string,
   cids: readonly string[],
   options: CallOptions
 ): Promise<{ count: number; isEnd: boolean }> {
-  const path = `pin/ls?stream=true&type=${type}${cids.map((cid) => `&arg=${cid}`).join('')}`
+  const path = `pin/ls?stream=true&${filter}${cids.map((cid) => `&arg=${cid}`).join('')}`
   let count = 0
   try {
     await rpc.forEachObject(path, () => count++, options)

@@ -122,6 +122,11 @@ export interface StoredBlocks {
   refs(root: CID, options: AbortOptions): AsyncIterable<CID>
 }
 
+export interface FindPinsOptions extends AbortOptions {
+  /** Also find pins that have lost blocks. The embedded node hides them, but keeps their other blocks. @default false */
+  incomplete?: boolean
+}
+
 /** Blocks of pinned content, from any peer of the cluster. */
 export interface ContentSource {
   /**
@@ -167,7 +172,11 @@ export interface IpfsConnector extends Startable {
    * Those of some CIDs that are roots of pins of this type: for some thousand CIDs faster than {@link pinStatus} for
    * each, and than {@link pins} if the node has many more.
    */
-  findPins(type: 'recursive' | 'direct', cids: readonly string[], options?: AbortOptions): Promise<ReadonlySet<string>>
+  findPins(
+    type: 'recursive' | 'direct',
+    cids: readonly string[],
+    options?: FindPinsOptions
+  ): Promise<ReadonlySet<string>>
   /** Lists the node's pins of the given types, in batches as they arrive. */
   pins(types: readonly ('recursive' | 'direct')[], options?: AbortOptions): AsyncIterable<readonly IpfsPin[]>
   /**

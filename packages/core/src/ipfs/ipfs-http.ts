@@ -33,6 +33,7 @@ import type {
   Block,
   BlockTransfers,
   IpfsBucketStat,
+  FindPinsOptions,
   IpfsConnector,
   IpfsHttpComponents,
   IpfsHttpInit,
@@ -210,12 +211,13 @@ export class IpfsHttp implements IpfsConnector {
     throw responseError(path, status, body)
   }
 
-  findPins(
+  async findPins(
     type: 'recursive' | 'direct',
     cids: readonly string[],
-    options: AbortOptions = {}
+    { incomplete = false, ...options }: FindPinsOptions = {}
   ): Promise<ReadonlySet<string>> {
-    return findPins(this.#rpc, type, cids, options)
+    const filter = `type=${type}${incomplete && (await this.#isEmbedded(options)) ? '&incomplete=true' : ''}`
+    return findPins(this.#rpc, filter, cids, options)
   }
 
   async *pins(

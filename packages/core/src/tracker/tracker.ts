@@ -60,7 +60,7 @@ export interface PinTrackerComponents {
   peerId: PeerId
   peername: string
   state: PinState
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready' | 'stored'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
   checkRelease: ReleaseCheck
   /** Absent: this peer stores all pins that are allocated to every peer. */
   share?: PinShare | undefined
@@ -264,7 +264,7 @@ export class StatelessTracker implements PinTracker {
     this.#requeue.schedule()
     throw new ClusterError(
       'ERR_BUSY',
-      `garbage collection would delete ${cidToText(cid)}, which the IPFS node stores but has not pinned. ` +
+      `garbage collection would delete ${cidToText(cid)}, which the IPFS node has not pinned yet. ` +
         'The peer is pinning it. Retry when "ipfs-cluster-ctl status --filter queued,pinning" lists nothing'
     )
   }

@@ -7,8 +7,8 @@ import type { PinState } from '../state/interface.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 
 /**
- * Finds content that garbage collection would delete although the cluster wants it: the IPFS node has its root, but no
- * pin for it. That is the state of a Kubo repository that has lost its pins.
+ * Finds content that garbage collection would delete although the cluster wants it: the IPFS node may have blocks of it,
+ * but has no pin. That is the state of a Kubo repository that has lost its pins.
  *
  * Pins that were attempted already do not count. Their blocks are incomplete, and may be what has filled the disk. The
  * IPFS node protects the content of a running pin, but a shard is checked for loss before the node is asked to pin it.
@@ -18,7 +18,7 @@ import type { MemberEntry } from './listing/status-entry.ts'
  */
 export async function findUnprotected(
   missing: AsyncIterable<readonly MemberEntry[]>,
-  { ipfs, state }: { ipfs: Pick<IpfsConnector, 'findPins' | 'stored'>; state: Pick<PinState, 'get'> },
+  { ipfs, state }: { ipfs: Pick<IpfsConnector, 'findPins'>; state: Pick<PinState, 'get'> },
   options: AbortOptions
 ): Promise<CID | undefined> {
   for await (const entries of missing) {
@@ -28,13 +28,14 @@ export async function findUnprotected(
       const isFirstRun = info?.status === 'pinning' && info.attemptCount === 1
       if (!info?.attemptCount || (isFirstRun && (await state.get(cid, options))?.type === 'shard-pin')) roots.push(cid)
     }
-    const isStored = await ipfs.stored?.has(roots, options)
-    const stored = new Map(roots.filter((_, i) => isStored?.[i] ?? true).map((cid) => [cidToText(cid), cid]))
+    const unpinned = new Map(roots.map((cid) => [cidToText(cid), cid]))
     // An upload has a provisional pin while it is queued.
     for (const type of ['recursive', 'direct'] as const) {
-      if (stored.size > 0) for (const cid of await ipfs.findPins(type, [...stored.keys()], options)) stored.delete(cid)
+      if (unpinned.size === 0) break
+      for (const cid of await ipfs.findPins(type, [...unpinned.keys()], { ...options, incomplete: true }))
+        unpinned.delete(cid)
     }
-    if (stored.size > 0) return stored.values().next().value
+    if (unpinned.size > 0) return unpinned.values().next().value
   }
   return undefined
 }

@@ -1,3 +1,4 @@
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { defaultAddParams, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
@@ -127,6 +128,20 @@ it('collects no garbage until the pins that the IPFS node has lost are back', as
   )
   await statusBecomes(cid, 'pinned')
   expect((await collect(peer.cluster.local.repoGc())).flatMap(({ keys }) => keys)).toEqual([])
+})
+
+it('collects garbage although a pin has lost a leaf', async () => {
+  const params = { ...defaultAddParams(), chunker: 'size-8', rawLeaves: true }
+  const cid = (await collect(peer.cluster.add(file('one leaftwo leaf'), params))).at(-1)!.cid!
+  await statusBecomes(cid, 'pinned')
+  const segment = join(directory, 'ipfs/blocks/00000001.car')
+  await writeFile(segment, (await readFile(segment, 'latin1')).replace('one leaf', 'bad leaf'), 'latin1')
+  const call = async (command: string): Promise<string> =>
+    (await fetch(`http://127.0.0.1:${api.split('/')[4]}/api/v0/${command}`, { method: 'POST' })).text()
+  await call('pin/verify')
+  await until('the node hides the pin', async () => !(await call('pin/ls?type=recursive')).includes(cid.toString()))
+
+  expect(await collect(peer.cluster.local.repoGc())).toMatchObject([{ error: '' }])
 })
 
 it('adds content, and unpins it by path', async () => {

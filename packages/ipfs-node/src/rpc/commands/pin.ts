@@ -88,7 +88,9 @@ export const pinLs: Command = {
     n: '=name',
     stream: 'bool',
     s: '=stream',
-    names: 'bool'
+    names: 'bool',
+    // Not in Kubo: also accepts arguments whose pins have lost blocks.
+    incomplete: 'bool'
   },
   async run(context) {
     const { args, options, reply } = context
@@ -148,11 +150,12 @@ async function pinAll(context: RpcContext, onBlock: (size: number) => void, fetc
 }
 
 async function* pinsOf(context: RpcContext, type: PinType): AsyncGenerator<ListedPin> {
-  const { node, args, read, encode } = context
+  const { node, args, options, read, encode } = context
   for (const path of args) {
     const cid = await resolveBlock(node.blocks, path, read)
     const status = await node.pinLookup.find(cid, type, read)
-    if (status === undefined || status.isIncomplete) throw new KuboError(`path '${path}' is not pinned`)
+    if (status === undefined || (status.isIncomplete && options.bool('incomplete') !== true))
+      throw new KuboError(`path '${path}' is not pinned`)
     yield { Cid: encode(cid), Name: showsNames(context) ? status.name : '', Type: describePin(status, encode) }
   }
 }
