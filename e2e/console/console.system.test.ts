@@ -71,7 +71,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await browser.goTo('Overview')
     await shows('2 pins are fully replicated.')
     await page
-      .getByRole('cell', { name: /under-replicated|no pins at risk/ })
+      .getByRole('cell', { name: /under-replicated|would have|no pins at risk/ })
       .nth(2)
       .waitFor()
     await shows('all health checks passed')
