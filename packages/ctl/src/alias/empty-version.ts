@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { EXIT } from '../exit-status.ts'
+import { findAlias } from './find.ts'
 
 /**
  * Refuses an empty directory as the next version of an alias. An unmounted volume or a failed build leaves one, and a
@@ -12,7 +12,7 @@ import { EXIT } from '../exit-status.ts'
  */
 export async function checkNotEmpty(client: ClusterClient, alias: string, paths: readonly string[]): Promise<void> {
   for (const path of paths) {
-    if (!(await isEmptyDirectory(path)) || !(await exists(client, alias))) continue
+    if (!(await isEmptyDirectory(path)) || (await findAlias(client, alias)) === undefined) continue
     throw new ExitError(`error : ${path} is empty, so the alias ${alias} is unchanged`, EXIT.unreadable, {
       hints: ['Check that the volume is mounted. If the directory is empty on purpose, create a file in it.']
     })
@@ -23,11 +23,4 @@ export async function checkNotEmpty(client: ClusterClient, alias: string, paths:
 async function isEmptyDirectory(path: string): Promise<boolean> {
   const names = await readdir(path).catch(() => undefined)
   return names?.every((name) => name === 'lost+found') === true
-}
-
-async function exists(client: ClusterClient, alias: string): Promise<boolean> {
-  return client.aliases.get(alias).then(Boolean, (error: unknown) => {
-    if (error instanceof ApiError && error.status === 404) return false
-    throw error
-  })
 }

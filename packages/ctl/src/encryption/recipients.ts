@@ -4,6 +4,7 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
+import { checkName } from '../alias/find.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { explainSystemError } from '../system-error.ts'
 import { openDefaults, readDefaults, userFile } from '../user-defaults.ts'
@@ -57,22 +58,6 @@ export async function resolveRecipients(
   if (keys.length === 0 || hasKeyFile(io, keyFile)) keys.push(...(await readKeyFile(io, keyFile)).publicKeys)
   else io.stderr.write('warning: you have no key file, so only the recipients can decrypt this content\n')
   return new Set(keys)
-}
-
-/** Returns undefined if the alias does not exist yet. */
-export async function findAlias(client: ClusterClient, name: string | undefined): Promise<Alias | undefined> {
-  try {
-    return name === undefined ? undefined : checkName(await client.aliases.get(name), name)
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return undefined
-    throw error
-  }
-}
-
-/** Confirmations are stored by the full name, so the peer must not pass off one alias as another. */
-function checkName(alias: Alias, requested: string): Alias {
-  if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias
-  throw new ExitError(`error : the peer returned another alias than ${requested}. Use another peer.`)
 }
 
 /** Makes this machine encrypt the further versions of an alias for a user. */

@@ -1,0 +1,20 @@
+import type { Alias } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+
+/** Returns undefined if the alias does not exist yet. */
+export async function findAlias(client: ClusterClient, name: string | undefined): Promise<Alias | undefined> {
+  try {
+    return name === undefined ? undefined : checkName(await client.aliases.get(name), name)
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return undefined
+    throw error
+  }
+}
+
+/** Confirmed recipients are stored by the full name, so the peer must not pass off one alias as another. */
+export function checkName(alias: Alias, requested: string): Alias {
+  if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias
+  throw new ExitError(`error : the peer returned another alias than ${requested}. Use another peer.`)
+}
