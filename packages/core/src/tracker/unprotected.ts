@@ -22,13 +22,13 @@ export async function findUnprotected(
   options: AbortOptions
 ): Promise<CID | undefined> {
   for await (const entries of missing) {
-    const roots: CID[] = []
+    const unpinned = new Map<string, CID>()
     for (const { key, peers } of entries) {
       const [cid, { info }] = [pinKeyToCid(key), peers[0]]
       const isFirstRun = info?.status === 'pinning' && info.attemptCount === 1
-      if (!info?.attemptCount || (isFirstRun && (await state.get(cid, options))?.type === 'shard-pin')) roots.push(cid)
+      if (!info?.attemptCount || (isFirstRun && (await state.get(cid, options))?.type === 'shard-pin'))
+        unpinned.set(cidToText(cid), cid)
     }
-    const unpinned = new Map(roots.map((cid) => [cidToText(cid), cid]))
     // An upload has a provisional pin while it is queued.
     for (const type of ['recursive', 'direct'] as const) {
       if (unpinned.size === 0) break

@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, controlOf, emptyPin, isReleased, Time } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, compareText, controlOf, emptyPin, isReleased, Time } from '@ipfs-cluster/api'
 import type { EmptiedTrash, Pin, PinRequest, ReleaseRecord, TrashEntry } from '@ipfs-cluster/api'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { withTimeout } from '@ipfs-cluster/runtime'
@@ -62,7 +62,7 @@ interface Trashed {
   readonly bytes: number | undefined
 }
 
-type Listed = HeldEntry | { key: string; release: ReleaseRecord } | { key: string; isUnrecorded: true }
+type Listed = HeldEntry | { key: string; release: ReleaseRecord } | { key: string; removed: PinRequest[] }
 
 /**
  * The trash of the cluster: the entries of the peers, joined with the release records, which have the owners. It includes
@@ -81,10 +81,11 @@ export class Trash {
     await removalGate.sync(options)
     // Before the releases, so that a removal that is recorded meanwhile is in one of both.
     const unrecorded = await this.#unrecorded(options)
-    const sources = [sortedKeys(unrecorded), this.#releases(options), ...trashPeers.listings([], options)]
+    const sources = [inKeyOrder(unrecorded), this.#releases(options), ...trashPeers.listings([], options)]
     for await (const [key, items] of byKey<Listed>(sources)) {
       const entries = items.filter((item) => 'peer' in item)
-      const [recorded, removed] = [items.find((item) => 'release' in item)?.release, unrecorded.get(key)]
+      const recorded = items.find((item) => 'release' in item)?.release
+      const removed = items.find((item) => 'removed' in item)?.removed
       const release = removed === undefined ? recorded : withRequests(recorded, removed)
       if (user !== undefined && release?.requests?.some(({ owner }) => owner === user) !== true) continue
       const cid = pinKeyToCid(key)
@@ -321,8 +322,8 @@ export class Trash {
 /** By pin key. Undefined for a CID that is neither in the pinset nor in the trash. */
 type Parts = Map<string, { pin: Pin; isHeld: boolean } | undefined>
 
-async function* sortedKeys(unrecorded: ReadonlyMap<string, unknown>): AsyncGenerator<Listed, undefined> {
-  for (const key of [...unrecorded.keys()].sort()) yield { key, isUnrecorded: true }
+async function* inKeyOrder(unrecorded: ReadonlyMap<string, PinRequest[]>): AsyncGenerator<Listed, undefined> {
+  for (const [key, removed] of [...unrecorded].sort(([a], [b]) => compareText(a, b))) yield { key, removed }
 }
 
 /** True if a removed pin has a claim of the operator that the current pin of its CID does not replace. */
