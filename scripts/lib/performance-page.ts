@@ -162,12 +162,13 @@ nodes, and peak memory covers the busiest peer with its node.
 
 ${contentTable()}
 
-The figures are from ${content.rows[0]?.ratios.length === 1 ? 'a single run' : 'several runs'} on ${content.date.slice(0, 10)}, on two shared cores without SHA instructions, and can vary by 20%.
+The figures are from ${content.rows[0]?.ratios.length === 1 ? 'a single run' : 'several runs'} on ${content.date.slice(0, 10)}, on two shared cores with SHA instructions, and can vary by 20%.
 The embedded node syncs blocks to disk and verifies them on every read, which Kubo does not by default. Go's CRDT batching was
 on, and no node announced content. A TCP relay between the nodes added the 80 ms.
 
-Small adds are slower because each takes three HTTP calls on every holder, which cost more in Node.js than in Go. A large pin is
-slower because the source hashes each block for every replica. Two Node.js processes take about 250 MiB even when idle.
+Small adds are slower because each takes three HTTP calls on every holder, which cost more in Node.js than in Go. The source of a
+large pin hashes each block for every replica. In an earlier run without SHA instructions, both took twice as long as with Go.
+Two Node.js processes take about 250 MiB even when idle.
 
 ## Snapshots
 
