@@ -12,4 +12,6 @@ export function withTimeShare<T>(handle: () => T): T {
   return handle()
 }
 
+export function shareTimeAs(): void {}
+
 export function yieldToConnections(): void {}
