@@ -26,6 +26,7 @@ export function pinTrackerSuite(name: string, create: (components: PinTrackerCom
     }
     const ipfs: PinTrackerComponents['ipfs'] = {
       ready: async () => {},
+      getBlock: () => Promise.reject(new Error('block was not found locally')),
       pin: (pin) => change(() => held.set(pin.cid.toString(), pin)),
       unpin: (cid) => change(() => held.delete(cid.toString())),
       pinStatus: async ({ cid }) => (held.has(cid.toString()) ? 'recursive' : 'unpinned'),

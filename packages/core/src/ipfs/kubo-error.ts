@@ -1,4 +1,5 @@
 import { ClusterError, tryParseCid } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Endpoint } from './endpoint.ts'
 
@@ -38,6 +39,11 @@ export function isNodeUnreachable(error: unknown): boolean {
   // While it shuts down, Kubo cancels the calls in progress.
   if (error instanceof KuboError) return error.kuboMessage.endsWith('context canceled')
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
+}
+
+/** True for the error of a node that neither has a block nor searches for it. */
+export function isMissingBlock(error: unknown): boolean {
+  return /block was not found locally|could not find/.test(messageOf(error))
 }
 
 /** True if a message mentions a full disk or a storage limit. Errors can quote content, so confirm it with a test write. */

@@ -185,7 +185,7 @@ export function createTracking(
   const isBehind = (): boolean => lacksChanges(consensus)
   const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
   const pinCalls: PinTrackerComponents['ipfs'] = {
-    ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready'),
+    ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready', 'getBlock'),
     async pin(pin, options = {}) {
       if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
       await localTrash.beforePin(pin, options)
@@ -304,6 +304,7 @@ function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, 
       events.emit('pin:delete', { cid })
     },
     onHalt: (reason) => events.emit('halted', { reason }),
+    label: (peer) => later.useCases().peers.label(peer),
     outbox(changes) {
       const { tracker, localTrash } = later.tracking()
       const unpins = tracker.outbox(changes).concat(localTrash.outbox(changes))

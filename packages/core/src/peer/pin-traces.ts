@@ -31,7 +31,7 @@ const PHASES: { readonly [S in TrackerStatus]?: string } = {
 const FAILED: ReadonlySet<TrackerStatus> = new Set(['pin_error', 'unpin_error'])
 
 type PinsetChanges = Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
-type PinCalls = Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
+type PinCalls = Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready' | 'getBlock'>
 
 /** A change of a pin that belongs to a trace. */
 interface TracedChange {
@@ -104,12 +104,9 @@ export class PinTraces implements Startable {
   /** Adds the calls that are made through the returned object to the trace of the change that has led to them. */
   ofCalls(ipfs: PinCalls): PinCalls {
     return {
+      ...ipfs,
       pin: (pin, options) => this.#continue(pin.cid, () => ipfs.pin(pin, options)),
-      unpin: (cid, options) => this.#continue(cid, () => ipfs.unpin(cid, options)),
-      pinStatus: (pin, options) => ipfs.pinStatus(pin, options),
-      findPins: (type, cids, options) => ipfs.findPins(type, cids, options),
-      pins: (types, options) => ipfs.pins(types, options),
-      ready: (options) => ipfs.ready(options)
+      unpin: (cid, options) => this.#continue(cid, () => ipfs.unpin(cid, options))
     }
   }
 

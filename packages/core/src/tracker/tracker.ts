@@ -60,7 +60,7 @@ export interface PinTrackerComponents {
   peerId: PeerId
   peername: string
   state: PinState
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready' | 'getBlock'>
   checkRelease: ReleaseCheck
   /** Absent: this peer stores all pins that are allocated to every peer. */
   share?: PinShare | undefined
@@ -258,15 +258,12 @@ export class StatelessTracker implements PinTracker {
   }
 
   async checkCollectable(options: AbortOptions = {}): Promise<void> {
-    const { unexpectedly_unpinned: unpinned, pin_queued: queued, pinning } = TrackerStatusBits
-    const cid = await findUnprotected(this.#list(unpinned | queued | pinning, options), this.#components, options)
-    if (cid === undefined) return
+    const { unexpectedly_unpinned: unpinned, pin_queued: queued, pinning, pin_error: failed } = TrackerStatusBits
+    const missing = this.#list(unpinned | queued | pinning | failed, options)
+    const refusal = await findUnprotected(missing, this.#components, options)
+    if (refusal === undefined) return
     this.#requeue.schedule()
-    throw new ClusterError(
-      'ERR_BUSY',
-      `garbage collection would delete ${cidToText(cid)}, which the IPFS node has not pinned yet. ` +
-        'The peer is pinning it. Retry when "ipfs-cluster-ctl status --filter queued,pinning" lists nothing'
-    )
+    throw refusal
   }
 
   release(cid: CID | undefined): number {

@@ -124,7 +124,7 @@ it('collects no garbage until the pins that the IPFS node has lost are back', as
   expect(removed.ok).toBe(true)
 
   await expect(collect(peer.cluster.local.repoGc())).rejects.toThrow(
-    `garbage collection would delete ${cid.toString()}`
+    `garbage collection would delete blocks of ${cid.toString()}`
   )
   await statusBecomes(cid, 'pinned')
   expect((await collect(peer.cluster.local.repoGc())).flatMap(({ keys }) => keys)).toEqual([])

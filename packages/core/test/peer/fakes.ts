@@ -149,7 +149,7 @@ export class FakeIpfsNode extends FakeIpfs implements IpfsConnector {
     for await (const { cid, data } of blocks) this.blocks.set(cid.toString(), data)
   }
 
-  async getBlock(cid: CID): Promise<Uint8Array> {
+  override async getBlock(cid: CID): Promise<Uint8Array> {
     const block = this.blocks.get(cid.toString())
     if (block === undefined) throw new ClusterError('ERR_IPFS', 'block was not found locally')
     return block
@@ -284,6 +284,7 @@ export class TestPeer {
         has: () => false,
         roles: () => new Map(),
         roleOf: () => undefined,
+        peername: () => '',
         setRole: async () => {},
         countAbsence: () => {},
         tags: () => new Map(),

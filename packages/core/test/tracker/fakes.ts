@@ -170,6 +170,8 @@ type TrackerIpfs = Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins
 /** An IPFS node whose calls finish when the test says so. */
 export class FakeIpfs implements TrackerIpfs {
   readonly held = new Map<string, IpfsPinStatus>()
+  /** CIDs whose block the node stores. */
+  readonly roots = new Set<string>()
   readonly calls: string[] = []
   /** If set, every call fails with this error. */
   down: string | undefined
@@ -216,6 +218,12 @@ export class FakeIpfs implements TrackerIpfs {
     for (const [cid, status] of this.held) {
       if (types.includes(status)) yield [{ cid, status }]
     }
+  }
+
+  async getBlock(cid: CID): Promise<Uint8Array> {
+    this.#check()
+    if (!this.roots.has(cid.toString())) throw new Error('block was not found locally (offline)')
+    return new Uint8Array(1)
   }
 
   /** Finishes a pending pin or unpin, such as `pin bafy...`. */

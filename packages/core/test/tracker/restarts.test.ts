@@ -78,7 +78,8 @@ class Life {
       unpin: (cid, options) => this.#call(() => node.held.delete(cid.toString()), options),
       pinStatus: async (pin) => this.#statusOf(pin.cid),
       findPins: async (_type, cids) => new Set(cids.filter((cid) => node.held.has(cid))),
-      pins: () => this.#pins()
+      pins: () => this.#pins(),
+      getBlock: () => Promise.reject(new Error('block was not found locally'))
     }
     this.tracker = new StatelessTracker({
       ...{ logger: nullLogger, peerId: PEER, peername: '', state, ipfs },

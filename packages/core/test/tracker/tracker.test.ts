@@ -1250,21 +1250,39 @@ describe('a backlog', () => {
   })
 })
 
-it('refuses garbage collection while a shard is checked for loss, but not during other pins', async () => {
-  await tracker.stop()
-  const checked = Promise.withResolvers<void>()
-  tracker = newTracker({}, undefined, () => checked.promise)
-  await tracker.start()
-  const startPin = async (n: number, type: Pin['type']): Promise<void> => {
-    pin(n, { type })
-    await until('the pin is running', async () => (await list('pinning'))[n] === 'pinning')
-  }
-  try {
-    await startPin(1, 'pin')
+describe('garbage collection', () => {
+  const REFUSAL = `would delete blocks of ${testCid(1).toString()}`
+
+  beforeEach(() => {
+    ipfs.immediate = false
+    checkRelease.mockResolvedValue(UNCONFIRMED)
+  })
+
+  it.each(['pinning', 'pin_error'] as const)('keeps the only blocks of a pin with the status %s', async (status) => {
+    pin(1)
+    await until('the pin is running', () => ipfs.isWaiting('pin', testCid(1)))
+    if (status === 'pin_error') ipfs.finish('pin', testCid(1), new Error('failed to fetch all nodes'))
+    await statusBecomes(1, status)
     await tracker.checkCollectable()
-    await startPin(2, 'shard-pin')
-    await expect(tracker.checkCollectable()).rejects.toThrow(`would delete ${testCid(2).toString()}`)
-  } finally {
-    checked.resolve()
-  }
+
+    ipfs.roots.add(testCid(1).toString())
+    await expect(tracker.checkCollectable()).rejects.toThrow(REFUSAL)
+    expect(checkRelease).toHaveBeenCalledWith(expect.anything(), expect.objectContaining({ replicas: 1 }))
+
+    checkRelease.mockResolvedValue(undefined)
+    await tracker.checkCollectable()
+  })
+
+  it('waits for a lost pin to be attempted, even if other peers have it', async () => {
+    checkRelease.mockResolvedValue(undefined)
+    state.put(testPin(testCid(1)))
+    ipfs.roots.add(testCid(1).toString())
+    await expect(tracker.checkCollectable()).rejects.toThrow(REFUSAL)
+  })
+
+  it('does not take an unreadable root for a missing one', async () => {
+    state.put(testPin(testCid(1)))
+    jest.spyOn(ipfs, 'getBlock').mockRejectedValue(new Error('input/output error'))
+    await expect(tracker.checkCollectable()).rejects.toThrow(REFUSAL)
+  })
 })

@@ -37,5 +37,5 @@ export interface ShareComponents {
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinName' | 'pinStatus' | 'ready' | 'repoGc' | 'getBlock' | 'dagSize'>
   /** True while changes of the pinset are being fetched from other peers. */
   isBehind: () => boolean
-  tracker: () => Pick<PinTracker, 'track' | 'recoverAll' | 'lastCounts' | 'operationTotals'>
+  tracker: () => Pick<PinTracker, 'track' | 'recoverAll' | 'lastCounts' | 'operationTotals' | 'checkCollectable'>
 }

@@ -243,6 +243,7 @@ export class Share implements PinShare, Startable {
       if (!collectsGarbage || this.#garbage <= MAX_GARBAGE * budget) return
       // Reset first, so that a collection that fails is not repeated every second.
       this.#garbage = 0
+      await this.#components.tracker().checkCollectable(options)
       for await (const _ of this.#components.ipfs.repoGc(options));
     })
   }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { diskInformer } from '../../../src/allocation/informer/disk.ts'
@@ -61,6 +61,19 @@ describe('a volunteer', () => {
     await volunteer.start(40)
     await volunteer.settle(36, 40)
     expect(volunteer.held).toEqual(expect.arrayContaining(held))
+  })
+
+  it('collects no garbage while its IPFS node has lost the pin of a last replica', async () => {
+    await using volunteer = new Volunteer(0)
+    const { ipfs, state } = volunteer
+    const { cid } = state.put(testPin(testCid(1), { replicationFactorMin: 1, allocations: [PEER] }))
+    ipfs.roots.add(cid.toString())
+    ipfs.immediate = false
+    await volunteer.start(10, { collectsGarbage: true })
+    const check = jest.spyOn(volunteer.tracker, 'checkCollectable')
+    await until(() => check.mock.calls.length > 0)
+    await expect(check.mock.results[0]!.value).rejects.toThrow('would delete')
+    expect(ipfs.collections).toBe(0)
   })
 
   it('follows a pinset that grows and shrinks', async () => {

@@ -51,8 +51,8 @@ class SizedIpfs extends FakeIpfs {
     return this.sizes.get(cid.toString()) ?? MB
   }
 
-  async getBlock(): Promise<Uint8Array> {
-    return new Uint8Array(MB)
+  override async getBlock(cid: CID): Promise<Uint8Array> {
+    return this.held.has(cid.toString()) ? new Uint8Array(MB) : super.getBlock(cid)
   }
 
   async *repoGc(): AsyncIterable<IpfsRepoGc> {
@@ -106,6 +106,7 @@ export class Volunteer implements AsyncDisposable {
         pinStatus: (pin) => ipfs.pinStatus(testPin(pin.cid)),
         findPins: (type, cids) => ipfs.findPins(type, cids),
         pins: (types) => ipfs.pins(types),
+        getBlock: (cid) => ipfs.getBlock(cid),
         ready: (options) => ipfs.ready(options)
       },
       ipfsIdentity: () => ({ id: '', addresses: [] }),

@@ -1,4 +1,5 @@
 import { ClusterError, ContentEntry, FileInfo, quote, splitIpfsPath } from '@ipfs-cluster/api'
+import { isMissingBlock } from '@ipfs-cluster/core/ipfs'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { ContentPath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
@@ -73,9 +74,6 @@ const IF_NONE_MATCH = { 'If-None-Match': 'Return status 304 if the content has t
 const NOT_MODIFIED = { status: 304, doc: 'The `If-None-Match` header matches the ETag of the content' }
 const NOT_FOUND = 'The content was not found'
 const TIMED_OUT = 'The content is pinned, but no peer sent it in time'
-
-/** Kubo's errors for a block that it neither has nor searches for. */
-const NO_SUCH_BLOCK = /block was not found locally|could not find/
 
 /** Content of the cluster, whichever peers have it. */
 export const contentRoute: Route<Cluster> = clusterRoute({
@@ -178,7 +176,7 @@ async function clusterContent(
     return await contentReply(cluster.content.open(path.root, { signal, memory }), path, form, request)
   } catch (cause) {
     if (!(cause instanceof ClusterError) || cause.code !== 'ERR_CONTENT_UNAVAILABLE') throw cause
-    if (!NO_SUCH_BLOCK.test(cause.message) && (await cluster.state.has(path.root, { signal }))) throw cause
+    if (!isMissingBlock(cause) && (await cluster.state.has(path.root, { signal }))) throw cause
     throw new ClusterError('ERR_NO_FILE', cause.message, { cause })
   }
 }
