@@ -46,6 +46,8 @@ export interface Settings {
 const SECRET_BYTES = 32
 /** The scheme of a URL, or the end of a multiaddress that has one. */
 const SCHEME = /^https?:\/\/|\/https?$/i
+/** A token from `POST /token`, as in the Go release. */
+const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/
 const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Set "force-http" to disable'
 
 /**
@@ -63,9 +65,14 @@ export async function readSettings(context: CommandContext<Globals>): Promise<Se
   const { auth, hosts } = settings
   const isDefault = !given.has('host') && globals.host === DEFAULT_HOST && !globals.https
   // The socket verifies the tokens of users, but would ignore other credentials, even wrong ones.
-  if (!isDefault || (auth !== undefined && !('token' in auth && auth.token.startsWith(TOKEN_PREFIX)))) return settings
+  if (!isDefault || (auth !== undefined && (!('token' in auth) || JWT.test(auth.token)))) return settings
   const socket = await findLocalSocket(context)
   if (socket === undefined || (auth === undefined && (await new SavedLogin(context, hosts).read()))) return settings
+  if (auth !== undefined && !auth.token.startsWith(TOKEN_PREFIX)) {
+    throw new ExitError(`error : the token is malformed: the token of a user starts with ${TOKEN_PREFIX}`, 1, {
+      hints: ['Check --token and CLUSTER_TOKEN.']
+    })
+  }
   return { ...settings, hosts: [socket], impliesHttps: false, isLocalSocket: true }
 }
 
