@@ -1,4 +1,4 @@
-import type { ContentEntry } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
 import { take } from '../logic/take.ts'
@@ -11,7 +11,7 @@ const MAX_IMAGE = 16_000_000
 
 /** What can be shown of a file or directory. */
 export type Preview =
-  | { readonly kind: 'directory'; readonly entries: readonly ContentEntry[] }
+  | { readonly kind: 'directory'; readonly entries: readonly FileInfo[] }
   | { readonly kind: 'text'; readonly text: string; readonly isCut: boolean }
   | { readonly kind: 'image'; readonly image: Blob }
   | { readonly kind: 'other' }
@@ -20,7 +20,7 @@ export type Preview =
 export async function loadPreview(path: string, signal: AbortSignal): Promise<Preview> {
   const start = await readFile(path, MAX_TEXT, signal)
   if (start === undefined)
-    return { kind: 'directory', entries: await take(client.value.contentList(path, { signal }), MAX_ENTRIES) }
+    return { kind: 'directory', entries: await take(client.value.contentDetails(path, { signal }), MAX_ENTRIES) }
   const type = imageTypeOf(start)
   if (type === undefined) {
     const text = textOf(start)

@@ -1,4 +1,4 @@
-import { Overview, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
+import { countPeers, Overview, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import type { Block, Cell, Columns, Printer } from './printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
@@ -32,7 +32,9 @@ export function overviewPrinter(now: number): Printer<Overview> {
 
 function overviewView(overview: Overview, now: number): Block[] {
   const { cluster, peers, pins, erasure, quorum, repinning, next } = overview
-  const up = `${peers.filter(({ state }) => state === 'up').length} of ${countOf(peers.length, 'peer')} up`
+  const counts = countPeers(peers)
+  const followers = counts.followers === 0 ? '' : `, ${countOf(counts.followers, 'follower')}`
+  const up = `${counts.up} of ${countOf(counts.members, 'peer')} up${followers}`
   return [
     `Cluster${cluster && ` ${cluster}`}: ${up}${quorum === undefined ? '' : `, quorum is ${quorum}`}${workOf(peers)}`,
     ...pinsSummary(pins),

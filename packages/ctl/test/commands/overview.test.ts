@@ -68,6 +68,11 @@ Needs attention:
 `)
   })
 
+  it('counts a follower without pins apart from the members', async () => {
+    const follower = { ...peers[0], id: ID.node2, peername: 'volunteer', trust: 'follower', allocated: 0 }
+    expect(await show({ ...overview, peers: [peers[0], follower] })).toContain('1 of 1 peer up, 1 follower')
+  })
+
   it('shows the expected coverage and the share of each volunteer', async () => {
     const volunteers = { count: 20, replicas: 7.5, coverage: 0.9999 }
     const text = await show({ ...overview, volunteers, peers: [{ ...peers[0], share: 0.29 }] })

@@ -1,4 +1,4 @@
-import { storageOf } from '@ipfs-cluster/api'
+import { countPeers, storageOf } from '@ipfs-cluster/api'
 import type { HealthCheck, Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { Bar } from '../../components/bar.tsx'
@@ -87,13 +87,14 @@ interface AnswerProps {
 function Answer({ overview, checks, at }: AnswerProps): JSX.Element {
   const verdict = verdictOf(overview)
   const tone = silentSince.value === undefined ? TONES[verdict.kind] : 'unknown'
-  const up = overview.peers.filter(({ state }) => state === 'up').length
+  const { up, members, followers } = countPeers(overview.peers)
   const { bytes = 0, unknown = 0 } = overview.size ?? {}
   const failing = failingChecks(checks)
   const refusals = failing.filter(({ name, state }) => WRITE_CHECKS.has(name) && state !== 'unknown')
   const isReadOnly = refusals.some(({ state }) => state === 'critical')
   const facts = [
-    `${up} of ${counted(overview.peers.length, 'peer')} up`,
+    `${up} of ${counted(members, 'peer')} up`,
+    followers > 0 && counted(followers, 'follower'),
     bytes > 0 && `${formatBytes(bytes)} pinned`,
     unknown > 0 && `${counted(unknown, 'pin')} of unknown size`,
     checks && (failing.length === 0 ? 'all health checks passed' : counted(failing.length, 'problem'))

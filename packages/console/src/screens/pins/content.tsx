@@ -1,4 +1,4 @@
-import type { ContentEntry } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
 import { ChevronRight, ExternalLink } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -78,7 +78,7 @@ function Shown({ cid, path, preview }: { cid: string; path: string; preview: Pre
 interface DirectoryProps {
   readonly cid: string
   readonly path: string
-  readonly entries: readonly ContentEntry[]
+  readonly entries: readonly FileInfo[]
 }
 
 function Directory({ cid, path, entries }: DirectoryProps): JSX.Element {
@@ -88,14 +88,14 @@ function Directory({ cid, path, entries }: DirectoryProps): JSX.Element {
       <div class="files">
         <table class="wide" data-rows>
           <tbody>
-            {entries.map(({ name, size }) => (
+            {entries.map(({ name, type, size }) => (
               <tr key={name}>
                 <td class="name">
                   <a href={linkTo('pin', cid, { path: path === '' ? name : `${path}/${name}` })}>
                     <Untrusted text={name} />
                   </a>
                 </td>
-                <td class="number">{formatBytes(size)}</td>
+                <td class="number">{type === 'file' ? formatBytes(size) : type}</td>
               </tr>
             ))}
           </tbody>
