@@ -188,6 +188,8 @@ export interface ConsensusHooks {
   onDelete(cid: CID): void
   /** The consensus cannot continue before the peer is restarted. */
   onHalt?(reason: string): void
+  /** Names a peer in errors. @default its ID */
+  readonly label?: (peer: PeerId) => string
   /**
    * Transactional outbox: writes that reach the disk in the same batch as the changes, so that the work they cause on
    * this peer survives a restart. Called before the batch is written, and so before the other hooks.

@@ -50,7 +50,9 @@ function evaluate(state: ClusterState): Result[] {
       return { name, ...NO_PROBLEM, text: ok, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
     // A peer that does not know yet which others are online takes them for lost.
     const isPremature = !state.isSettled && clusterChecks.some((each) => each === check)
-    if (problem === 'unknown' || isPremature) return { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
+    const unknown = { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
+    if (isPremature) return { ...unknown, detail: 'this peer has just started, and is waiting for the others' }
+    if (problem === 'unknown') return unknown
     return { name, detail, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))

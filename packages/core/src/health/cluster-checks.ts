@@ -177,9 +177,10 @@ const repair: ClusterCheck = {
   name: 'repair',
   severity: 'warning',
   ok: 'no repair is blocked',
-  find({ repair: { failed, reasons } }) {
+  find({ repair: { failed, reasons }, isComplete }) {
     if (failed === 0) return undefined
-    const text = `cannot repair ${counted(failed, 'pin')}, because no peer is available for a new replica`
+    const count = `${isComplete ? '' : 'at least '}${counted(failed, 'pin')}`
+    const text = `cannot repair ${count}, because no peer is available for a new replica`
     const [detail] = reasons
     return {
       state: 'warning',

@@ -34,6 +34,8 @@ export interface MemberReply {
   readonly stalled?: readonly PeerId[] | undefined
   /** See {@link PeerReport.settings}. */
   readonly settings?: PeerReport['settings']
+  /** See {@link PeerReport.failedRepairs}. */
+  readonly failedRepairs?: number | undefined
   /** True if the member refused a call, and so does not trust this peer. */
   readonly isRefusing: boolean
 }
@@ -61,6 +63,7 @@ export async function queryMember(
     peer: withReport(up, { ...facts, problems }),
     stalled: facts.stalled,
     settings: facts.settings,
+    failedRepairs: facts.failedRepairs,
     distrusts,
     isRefusing: report.status === 'rejected' && isRefusal(report.reason)
   }
@@ -96,6 +99,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     openApis,
     stalled: _stalled,
     settings: _settings,
+    failedRepairs: _failedRepairs,
     ...facts
   } = report
   return {

@@ -9,7 +9,7 @@ import type { ClusterRepair } from '../controllers/placement/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
 import type { DownMember } from '../members/known-members.ts'
 import type { Member } from '../members/member.ts'
-import { livePeers, peernameOf, pingOf } from '../members/metrics.ts'
+import { livePeers, pingOf } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
@@ -40,7 +40,7 @@ export interface OverviewComponents {
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
-  peers: Pick<PeerDirectory, 'trustOf' | 'isSupplementary'>
+  peers: Pick<PeerDirectory, 'trustOf' | 'isSupplementary' | 'peername'>
   facts: Pick<Facts, 'current'>
   findWriteFailures: (options: WriteTrialOptions) => Promise<WriteFailure[]>
   records: { readonly hasUsers: boolean }
@@ -107,7 +107,7 @@ export async function readState(
     .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
-      peername: peer.peername || peernameOf(metrics, peer.id, down),
+      peername: peer.peername || components.peers.peername(peer.id),
       allocated: allocated.get(peer.id) ?? 0,
       problems: components.health.known(peer.problems),
       trust: trustOf(peer.id),
@@ -121,6 +121,9 @@ export async function readState(
     (peer.allocated === 0 || components.peers.isSupplementary(peer.id)) &&
     peer.id !== peerId
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
+  // Each peer repairs only the pins that it owns.
+  const repair = components.repair.progress()
+  const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))
   return {
     followers,
     facts,
@@ -137,7 +140,7 @@ export async function readState(
     peers: all.filter((peer) => !isOptional(peer)),
     policies,
     aliases: await components.aliases.describe(),
-    repair: components.repair.progress(),
+    repair: { ...repair, failed: others.reduce((sum, { failedRepairs = 0 }) => sum + failedRepairs, repair.failed) },
     clocks: new Map([...components.clocks()].filter(([peer]) => isTrusted(peer) || allocated.has(peer))),
     peerChecks: components.health.checks,
     isComplete: !isLocal,

@@ -71,7 +71,10 @@ export const storage: PeerCheck = {
   ok: 'all IPFS nodes have enough free storage',
   isFailing: ({ repoSize = 0n, storageMax = 0n, isFull = false }) =>
     !isFull && storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
-  text: (names) => `the IPFS storage on ${names} is nearly full`,
+  text: (names, peers) =>
+    peers.every(({ repoSize = 0n, storageMax }) => storageMax !== undefined && repoSize >= storageMax)
+      ? `the IPFS storage on ${names} is full, so no new pins are allocated there`
+      : `the IPFS storage on ${names} is nearly full`,
   advice: (names) => `run "ipfs-cluster-ctl ipfs gc" to free space on ${names}, then run "ipfs-cluster-ctl rebalance"`
 }
 

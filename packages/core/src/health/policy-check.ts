@@ -36,13 +36,15 @@ export const policyCheck: ClusterCheck = {
     if (violations === 0)
       return unknown === undefined || usages.some(({ unchecked }) => unchecked > 0) ? 'unknown' : undefined
     const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
+    const absent = lost.filter(({ trust }) => trust !== 'revoked')
+    const restore = absent.length === 0 ? '' : `return ${namesOf(absent)} to service, or `
     const move =
       'move the pins with "ipfs-cluster-ctl rebalance". If a move is stuck, run "ipfs-cluster-ctl status --why CID"'
     return {
       state: 'warning',
       text: `${counted(violations, 'pin')} ${violations === 1 ? 'violates its' : 'violate their'} placement policy`,
       detail: usages.flatMap(({ examples }) => examples)[0] ?? '',
-      advice: lost.length === 0 ? move : `return ${namesOf(lost)} to service, or add a peer that the policy allows`
+      advice: lost.length === 0 ? move : `${restore}add a peer that the policy allows`
     }
   }
 }

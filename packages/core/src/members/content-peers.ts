@@ -12,7 +12,7 @@ import { MEMBER_TIMEOUT } from './defaults.ts'
 import type { PeerDirectory } from './directory.ts'
 import type { KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
-import { labelOf, peernameOf, pingOf } from './metrics.ts'
+import { pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import { Bridges } from './bridges.ts'
@@ -36,7 +36,6 @@ export function contentPeers(
     ...peers,
     fetchThroughBridge: (cid, options) => bridges.fetch(cid, options),
     isMaintained: (peer) => schedulingStates.kindOf(peer) === 'maintenance',
-    label: (peer) => labelOf(metrics, peer, known.down()),
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
       try {
         return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
@@ -48,7 +47,6 @@ export function contentPeers(
     readBlock: (peer, cid, options) => readBlock(member(peer), ipfs, cid, options),
     holder: member,
     nodeOf: (peer) => pingOf(metrics, peer).ipfsId,
-    peername: (peer) => peernameOf(metrics, peer, known.down()),
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')

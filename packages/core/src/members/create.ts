@@ -6,7 +6,6 @@ import type { ContentParts } from '../content/create.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL } from './defaults.ts'
 import type { PeerDirectory } from './directory.ts'
 import type { ClusterEvents } from './events.ts'
-import { labelOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { Ownership } from './ownership.ts'
 import type { RemovalGateComponents } from './removal-gate.ts'
@@ -46,10 +45,9 @@ export function createMembers(
 ): MembersParts {
   const { logger, events, consensus, metrics, schedulingStates, facts, known } = dependencies
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
-  const { peerId, member, livePeers, onCutOff, limits } = peers
+  const { peerId, member, livePeers, label, onCutOff, limits } = peers
   const { holdings, erasure } = content
   const log = logger.forComponent('cluster')
-  const label = (peer: PeerId): string => labelOf(metrics, peer)
   const isFollower = (peer: PeerId): boolean => peers.trustOf(peer) === 'follower'
   const down = (): PeerId[] => known.down().map(({ id }) => id)
   const trust = new TrustWatch({ log, peerId, consensus, member, label, isFollower, down }, { interval, followerMode })

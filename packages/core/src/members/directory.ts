@@ -9,7 +9,7 @@ import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import type { KnownMembers } from './known-members.ts'
 import type { ClusterNetwork, Member } from './member.ts'
-import { isExposed, livePeers, peernameOf } from './metrics.ts'
+import { isExposed, livePeers, pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import { limitUntrusted } from './untrusted-member.ts'
@@ -35,8 +35,12 @@ export interface PeerDirectory {
   readonly isExposed: (peer: PeerId) => boolean
   /** False for Go peers and followers, which cannot rebuild shards. */
   readonly canRebuild: (peer: PeerId) => boolean
+  /** Last known name of a peer, even if it is down or revoked; empty if it has none. */
+  readonly peername: (peer: PeerId) => string
   /** Name of a peer for messages; its ID if it has none. */
   readonly nameOf: (peer: PeerId) => string
+  /** Name and ID of a peer for messages, or the ID alone. */
+  readonly label: (peer: PeerId) => string
   readonly limits: UntrustedLimits
   /** Reports that a call to an untrusted peer has exceeded a limit. */
   readonly onCutOff: (peer: PeerId, reason: string) => void
@@ -52,7 +56,7 @@ export interface DirectoryComponents {
   consensus: Pick<Consensus, 'state' | 'isTrusted' | 'quorum'>
   metrics: ClusterMetrics
   facts: Pick<Facts, 'current' | 'isRevoked'>
-  known: Pick<KnownMembers, 'down' | 'roleOf'>
+  known: Pick<KnownMembers, 'peername' | 'roleOf'>
   schedulingStates: Pick<SchedulingStates, 'subscribers'>
 }
 
@@ -77,6 +81,7 @@ export function peerDirectory(
     return isFollower ? 'follower' : isTrusted(peer) ? 'trusted' : 'untrusted'
   }
   const isTrustedToStore = storageTrust(isTrusted, init)
+  const peername = (peer: PeerId): string => pingOf(metrics, peer).peername || known.peername(peer)
   return {
     peerId,
     trustOf,
@@ -89,7 +94,9 @@ export function peerDirectory(
     supplementary: () => facts.current.followers.filter((peer) => !isTrustedToStore(peer)),
     isSupplementary: (peer, pin) => facts.current.followers.includes(peer) && !isTrustedToStore(peer, pin),
     canRebuild: (peer) => peer === peerId || schedulingStates.subscribers().includes(peer),
-    nameOf: (peer) => plainLine(peernameOf(metrics, peer, known.down())) || peer,
+    peername,
+    nameOf: (peer) => plainLine(peername(peer)) || peer,
+    label: (peer) => (peername(peer) === '' ? peer : `${plainLine(peername(peer))} (${peer})`),
     limits,
     onCutOff
   }

@@ -139,6 +139,11 @@ export class KnownMembers implements Startable {
     )
   }
 
+  /** Empty if unknown. */
+  peername(peer: PeerId): string {
+    return this.#known.get(peer)?.peername ?? ''
+  }
+
   roleOf(peer: PeerId): MemberRole | undefined {
     return this.#known.get(peer)?.role
   }
@@ -164,7 +169,7 @@ export class KnownMembers implements Startable {
   /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
   tags(): ReadonlyMap<PeerId, Tags> {
     const all = this.#publishedTags()
-    for (const { id, tags } of this.#known.values()) all.set(id, { ...tags, ...all.get(id) })
+    for (const { id, tags } of this.#known.values()) if (!this.#isRevoked(id)) all.set(id, { ...tags, ...all.get(id) })
     // A peer that is down cannot publish its assigned tags.
     for (const [id, tags] of all) all.set(id, { ...tags, ...this.#components.facts?.tagsOf(id) })
     return all
@@ -240,7 +245,11 @@ export class KnownMembers implements Startable {
   /** @returns true if a member was dropped */
   #forget(): boolean {
     const before = this.#known.size
-    for (const member of this.#known.values()) if (this.#isForgotten(member)) this.#known.delete(member.id)
+    // Messages name a revoked peer until its pins have moved.
+    const isNamed = ({ id, lastSeen }: DownMember): boolean =>
+      this.#isRevoked(id) && this.#now() - lastSeen <= FORGET_AFTER
+    for (const member of this.#known.values())
+      if (this.#isForgotten(member) && !isNamed(member)) this.#known.delete(member.id)
     const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted(id))
     const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
@@ -248,10 +257,14 @@ export class KnownMembers implements Startable {
   }
 
   #isForgotten({ id, lastSeen, role, absentFor = 0 }: KnownMember): boolean {
-    if (this.#components.facts?.isRevoked(id) === true) return true
+    if (this.#isRevoked(id)) return true
     const isCounted = !this.#isFollower && role !== 'follower' && this.#components.isTrusted(id)
     const absence = isCounted ? absentFor : this.#now() - lastSeen
     return absence > FORGET_AFTER || this.#components.schedulingStates.hasLeft(id, lastSeen)
+  }
+
+  #isRevoked(peer: PeerId): boolean {
+    return this.#components.facts?.isRevoked(peer) === true
   }
 
   async #load(): Promise<void> {

@@ -1,7 +1,6 @@
 import { isPeerId } from '@ipfs-cluster/api'
 import type { Alert, ClusterFacts, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
-import { plainLine } from '@ipfs-cluster/runtime'
 import { clip } from './member-claims.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 
@@ -93,26 +92,6 @@ export function isExposed(
 /** Peers that are online according to their pings, this one first. */
 export function livePeers(metrics: Pick<ClusterMetrics, 'latest'>, self: PeerId): PeerId[] {
   return [self, ...metrics.latest('ping').flatMap(({ peer }) => (peer === self ? [] : [peer]))]
-}
-
-interface NamedPeer {
-  readonly id: PeerId
-  readonly peername: string
-}
-
-/**
- * Name of a peer; empty if it is not known.
- *
- * @param down - former members, which send no pings
- */
-export function peernameOf(metrics: ClusterMetrics, peer: PeerId, down: readonly NamedPeer[] = []): string {
-  return pingOf(metrics, peer).peername || (down.find(({ id }) => id === peer)?.peername ?? '')
-}
-
-/** Name and ID of a peer for log lines and errors, or the ID alone. Parameters as for {@link peernameOf}. */
-export function labelOf(metrics: ClusterMetrics, peer: PeerId, down?: readonly NamedPeer[]): string {
-  const peername = peernameOf(metrics, peer, down)
-  return peername === '' ? peer : `${plainLine(peername)} (${peer})`
 }
 
 /** Hides alerts about peers that were drained and removed on purpose. */

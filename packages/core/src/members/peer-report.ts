@@ -12,6 +12,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   height?: number | undefined
   /** Raft members that do not replicate the log, as far as this peer can detect it. */
   stalled?: PeerId[] | undefined
+  /** Pins that this peer should repair, but cannot. */
+  failedRepairs?: number | undefined
   /** Start of each problem of the peer, by the name of its check. */
   problems?: Record<string, Time> | undefined
   /** Advertised URL of the REST API. Absent while the peer is not ready. */
@@ -40,6 +42,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   retained: optional('rt', absentable(int)),
   height: optional('h', absentable(int)),
   stalled: optional('s', absentable(list(text))),
+  failedRepairs: optional('fr', absentable(int)),
   problems: optional('p', absentable(record(time))),
   apiUrl: optional('au', absentable(text)),
   bucketBacklog: optional('bb', absentable(int)),

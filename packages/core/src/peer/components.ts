@@ -44,7 +44,10 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'roleOf' | 'setRole' | 'countAbsence'>
+  known: Pick<
+    KnownMembers,
+    'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'roleOf' | 'setRole' | 'countAbsence' | 'peername'
+  >
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash

@@ -8,7 +8,7 @@ import { aliasProblem } from '../health/alias-check.ts'
 import { findHistoryFaults, HISTORY_FAULTS } from '../health/index.ts'
 import { readHistories } from '../consensus/histories.ts'
 import type { UseCases } from './use-cases.ts'
-import { parsePing, peernameOf } from '../members/metrics.ts'
+import { parsePing } from '../members/metrics.ts'
 
 export interface GaugesComponents {
   useCases: UseCases
@@ -126,12 +126,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     gauge('crdt_highest_height', () => consensus.progress?.highestHeight ?? 0)
     gauges('crdt_peer_height', async () => {
       const heights = [...((await consensus.announcedHeights?.()) ?? [])]
-      return Object.fromEntries(
-        heights.map(([peer, height]) => [
-          `${peer} ${peernameOf(useCases.metrics, peer, useCases.members.down())}`,
-          height
-        ])
-      )
+      return Object.fromEntries(heights.map(([peer, height]) => [`${peer} ${useCases.peers.peername(peer)}`, height]))
     })
     gauge('crdt_missing', () => consensus.progress?.missing ?? 0)
   }

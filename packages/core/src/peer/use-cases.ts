@@ -164,6 +164,7 @@ function createReports(
     openApis,
     isExposed: () => peers.isExposed(peerId),
     settings: init.comparedSettings ?? {},
+    failedRepairs: () => repair.progress().failed,
     apiUrl
   })
   const shardsOf = (root: Pin, options: AbortOptions): AsyncIterable<Pin> => childPins.pinsOf(root, options)

@@ -194,6 +194,13 @@ describe('nextSteps', () => {
       ]
     ],
     [
+      'a disk that is full before any write has failed',
+      state([node1, peer('node2', { problems: { storage: since }, repoSize: 9n, storageMax: 9n })]),
+      [
+        'the IPFS storage on node2 is full, so no new pins are allocated there. Run "ipfs-cluster-ctl ipfs gc" to free space on node2, then run "ipfs-cluster-ctl rebalance"'
+      ]
+    ],
+    [
       'a peer that was drained',
       state([
         node1,

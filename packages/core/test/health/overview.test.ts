@@ -54,7 +54,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     holdings: { latest: () => holders },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     records: { hasUsers: false },
-    peers: { trustOf: () => 'trusted', isSupplementary: () => false },
+    peers: { trustOf: () => 'trusted', isSupplementary: () => false, peername: (peer) => (peer === PEER_A ? 'a' : '') },
     facts: { current: ClusterFacts.zero() },
     findWriteFailures: async () => [],
     aliases: { describe: async () => [] },
@@ -78,6 +78,13 @@ describe('an overview', () => {
     const { peers } = await createOverview(components)
     expect(peers.map(({ peername, allocated }) => `${peername} ${allocated}`)).toEqual(['a 2', 'b 0', 'self 5'])
     expect(drainedPeers({ peers })).toEqual([])
+  })
+
+  it('counts the repairs that are blocked on other peers', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' }, report: { failedRepairs: 5 } } }, {})
+    const progress = { ...components.repair.progress(), failed: 2 }
+    components.repair.progress = () => progress
+    expect((await readState(components, init)).repair.failed).toBe(7)
   })
 
   it('groups the peers by a tag, including those that are down', async () => {

@@ -17,6 +17,7 @@ class Cluster {
   readonly names = new Map<PeerId, string>()
   readonly regions = new Map<PeerId, string>()
   readonly left = new Set<PeerId>()
+  readonly revoked = new Set<PeerId>()
   readonly warnings: string[] = []
   peerset: (() => PeerId[]) | undefined
 
@@ -34,6 +35,7 @@ class Cluster {
         },
         schedulingStates: { hasLeft: (peer) => this.left.has(peer) },
         isTrusted: (peer) => peer === PEER,
+        facts: { isRevoked: (peer) => this.revoked.has(peer), tagsOf: () => ({}) },
         peerset: this.peerset,
         datastore,
         now: () => this.time
@@ -77,6 +79,23 @@ describe('KnownMembers', () => {
     cluster.time += 60_000
     await until('the tag is dropped', () => second.tags().get(PEER)?.['region'] === undefined)
     await second.stop()
+  })
+
+  it('keeps only the name of a revoked member', async () => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const members = await cluster.start(datastore)
+    await until('it is stored', isStored(datastore, 'node1'))
+    cluster.revoked.add(PEER)
+    cluster.names.clear()
+    cluster.names.set(OTHER_PEER, 'node2')
+    await until('the next update is stored', isStored(datastore, 'node2'))
+    expect(members.peername(PEER)).toBe('node1')
+    expect([members.has(PEER), members.tags().has(PEER), members.roles().has(PEER)]).toEqual([false, false, false])
+    expect(members.down()).toEqual([])
+    cluster.time += 31 * DAY
+    await until('the name is dropped', () => members.peername(PEER) === '')
+    await members.stop()
   })
 
   it('keeps a trusted member that is down when many untrusted ones appear', async () => {

@@ -7,6 +7,8 @@ export interface OutageDetectorInit {
   peerId: PeerId
   timeouts: Pick<RaftTimeouts, 'heartbeat' | 'election'>
   log: Logger
+  /** Names a peer in messages. @default its ID */
+  label?: ((peer: PeerId) => string) | undefined
   /** Called when the outage is reported. Must not throw. */
   onChange: () => void
 }
@@ -55,7 +57,7 @@ export class OutageDetector {
     }
     if (this.mayEnd) return `${there}, but they have not elected a leader yet. Try again`
     return (
-      `${there}. Missing: ${missing.join(', ')}. Start the missing peers. If they are permanently lost, ` +
+      `${there}. Missing: ${missing.map(this.#init.label ?? String).join(', ')}. Start the missing peers. If they are permanently lost, ` +
       'stop this peer and run "ipfs-cluster-service state raft force-new-cluster"'
     )
   }

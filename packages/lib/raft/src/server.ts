@@ -30,6 +30,8 @@ export interface RaftServerInit {
   state: StateMachine
   snapshots: SnapshotFiles
   peers: RaftPeers
+  /** Names a peer in messages. @default its ID */
+  label?: ((peer: PeerId) => string) | undefined
   /** Called when role, leader or configuration have changed, or entries were applied. Must not throw. */
   onChange: () => void
   /** Called when the server cannot continue before a restart. Must not throw. */

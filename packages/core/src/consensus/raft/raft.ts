@@ -146,6 +146,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       },
       snapshotThreshold: this.#init.snapshotThreshold ?? 8192,
       peers: this.#transport ?? ALONE,
+      label: this.#components.hooks.label,
       onHalt: (reason) => this.#components.hooks.onHalt?.(reason),
       onChange: () => this.#onChange()
     })

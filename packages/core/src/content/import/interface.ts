@@ -182,6 +182,8 @@ export interface ShardComponents {
    * @returns an empty list if there is no such peer
    */
   relocate(params: AddParams, options: RelocateOptions): Promise<PeerId[]>
+  /** Names a peer in messages. @default its ID */
+  readonly nameOf?: ((peer: PeerId) => string) | undefined
   /** Stores nodes of a cluster DAG in the IPFS node of this peer. */
   putLocal(blocks: Iterable<Block>, options: AbortOptions): Promise<void>
   /**

@@ -9,7 +9,6 @@ import { MEMBER_TIMEOUT, OVERVIEW_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 import type { KnownMembers } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
-import { labelOf } from '../../members/metrics.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
 import type { TrustWatch } from '../../members/trust/trust-watch.ts'
 import type { MemberCalls } from './interface.ts'
@@ -35,7 +34,7 @@ export function memberCalls({ peers, consensus, metrics, known, trust, finder }:
     refusing: () => trust.refusing,
     latest: (name) => metrics.latest(name),
     names: () => metrics.names(),
-    label: (peer) => labelOf(metrics, peer),
+    label: peers.label,
     livePeers: async (options) => {
       const live = new Set(metrics.latest('ping').map(({ peer }) => peer))
       return (await consensus.peers(options)).filter((peer) => peer === peerId || live.has(peer))

@@ -49,6 +49,8 @@ export interface ClusterAdderComponents extends Omit<AddingComponents, 'pinning'
   childPins: ChildPins
   finder: ShardFinder
   space: SpaceGuard
+  /** Names a peer in messages. @default its ID */
+  nameOf?: (peer: PeerId) => string
   content: Pick<ClusterContent, 'open'>
   /** Receives the size in bytes of each pinned root, unless the caller of the add takes it. */
   recordSize: (root: CID, bytes: number) => void
@@ -75,6 +77,7 @@ export class ClusterAdder {
           const sinks = await openGroup(components, params, { ...options, size })
           return sinks.map((sink) => new ReservingSink(sink, space.free))
         },
+        nameOf: components.nameOf,
         relocate: (params, options) => relocate(components, params, options),
         putLocal: (blocks, options) => blockWriter.putBlocks(blocks, options),
         pinLocal: async (pin, block, options) => {

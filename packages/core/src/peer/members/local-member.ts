@@ -80,6 +80,8 @@ export interface LocalMemberComponents {
   isExposed: () => boolean
   /** See {@link PeerReport.settings}. */
   settings: Readonly<Record<string, string>>
+  /** See {@link PeerReport.failedRepairs}. */
+  failedRepairs: () => number
   /** See {@link PeerReport.apiUrl}. */
   apiUrl: () => string | undefined
   trust: Pick<TrustWatch, 'distrusted' | 'refusing' | 'complete'>
@@ -300,6 +302,7 @@ export class LocalMember implements Member, LocalPeer {
       repoStat: repoStat && withinBudget(repoStat, this.#components.share?.allocatable),
       height: progress?.highestHeight,
       problems,
+      failedRepairs: this.#components.failedRepairs(),
       apiUrl: this.#components.apiUrl(),
       settings: this.#components.settings,
       stalled: stalled?.slice(),

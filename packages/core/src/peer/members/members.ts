@@ -55,7 +55,7 @@ export interface MembersComponents
   >
   facts: Facts
   network: Pick<ClusterNetwork, 'isGoPeer'>
-  peers: Pick<PeerDirectory, 'trustOf' | 'isTrustedToStore' | 'isSupplementary'>
+  peers: Pick<PeerDirectory, 'trustOf' | 'isTrustedToStore' | 'isSupplementary' | 'peername'>
   known: Pick<KnownMembers, 'down' | 'tags' | 'has'>
   member: (peer: PeerId) => Member
   events: EventSource<ClusterEvents>

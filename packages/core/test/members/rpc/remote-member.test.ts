@@ -196,6 +196,7 @@ describe('the extension protocol', () => {
     expect(await extended.report()).toEqual({
       ...operations,
       repoStat,
+      failedRepairs: 0,
       ipfsAgent: undefined,
       problems: {},
       settings: {}

@@ -76,7 +76,11 @@ export class ErasureTarget implements AddTarget {
   get #relocation(): string | undefined {
     if (this.#relocated === 0) return undefined
     const shards = this.#relocated === 1 ? '1 shard is' : `${this.#relocated} shards are`
-    const reasons = Array.from(this.#failedPeers, ([peer, reason]) => `${peer} stopped accepting blocks (${reason})`)
+    const { nameOf = String } = this.#components
+    const reasons = Array.from(
+      this.#failedPeers,
+      ([peer, reason]) => `${nameOf(peer)} stopped accepting blocks (${reason})`
+    )
     return `${shards} being rebuilt on other peers because ${reasons.join(', ')}. The tolerance is lower until "ec show" reports the pin as healthy`
   }
 
