@@ -316,10 +316,17 @@ export class UserWorkload {
   }
 }
 
-/** Besides its current version, an alias keeps one that was deployed later, but got a lower number. */
+/**
+ * Besides its current version, an alias keeps the concurrent ones, which have the same number and other content. It also
+ * keeps one that was deployed later, but got a lower number.
+ */
 function isPruned({ versions }: Alias): boolean {
-  const { current = [], previous = [] } = Object.groupBy(versions, ({ state }) => state)
-  return previous.every(({ created }, i) => i === 0 && created.seconds >= (current[0]?.created.seconds ?? 0))
+  const current = versions.find(({ state }) => state === 'current')
+  const isConcurrent = ({ version, cid }: Alias['versions'][number]): boolean =>
+    Number.parseInt(version) === Number.parseInt(current?.version ?? '') && !cid.equals(current?.cid)
+  return versions
+    .filter((each) => each.state === 'previous' && !isConcurrent(each))
+    .every(({ created }, i) => i === 0 && created.seconds >= (current?.created.seconds ?? 0))
 }
 
 function listRequests({ access }: Cluster): Promise<PinRequest[]> {
