@@ -258,8 +258,14 @@ export class StatelessTracker implements PinTracker {
   }
 
   async checkCollectable(options: AbortOptions = {}): Promise<void> {
-    const { unexpectedly_unpinned: unpinned, pin_queued: queued, pinning, pin_error: failed } = TrackerStatusBits
-    const missing = this.#list(unpinned | queued | pinning | failed, options)
+    const {
+      unexpectedly_unpinned: unpinned,
+      pin_queued: queued,
+      pinning,
+      pin_error: failed,
+      remote
+    } = TrackerStatusBits
+    const missing = this.#list(unpinned | queued | pinning | failed | remote, options)
     const refusal = await findUnprotected(missing, this.#components, options)
     if (refusal === undefined) return
     this.#requeue.schedule()

@@ -1,16 +1,16 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
 import { PARALLEL_CALLS } from '../ipfs/defaults.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import { isMissingBlock } from '../ipfs/kubo-error.ts'
-import { pinKeyToCid } from '../state/codec/index.ts'
+import { cidTextOfKey, pinKeyToCid } from '../state/codec/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 import type { ReleaseCheck } from './queue/operation-runner.ts'
 
 interface Components {
+  peerId: string
   ipfs: Pick<IpfsConnector, 'findPins' | 'getBlock'>
   state: Pick<PinState, 'get'>
   checkRelease: ReleaseCheck
@@ -20,52 +20,61 @@ interface Components {
  * Looks for content that garbage collection would delete although the cluster wants it: the IPFS node has its root, but
  * no pin. That is the state of a Kubo repository that has lost its pins.
  *
- * The blocks of a pin that has been attempted may be what has filled the disk, so they can go if another peer has a replica.
+ * The blocks of a pin that has been attempted, or is allocated to other peers, may be what has filled the disk. They can
+ * go if another peer has a replica.
  *
- * @param missing - the pins that are queued, running, failed or unexpectedly unpinned
+ * @param missing - the pins whose status on this peer is not `pinned`
  * @returns the refusal, `ERR_BUSY`; undefined if there is no such content
  * @throws ClusterError if the IPFS node fails
  */
 export async function findUnprotected(
   missing: AsyncIterable<readonly MemberEntry[]>,
-  { ipfs, state, checkRelease }: Components,
+  { peerId, ipfs, state, checkRelease }: Components,
   options: AbortOptions
 ): Promise<ClusterError | undefined> {
+  const isRemote = ({ peers: [own] }: MemberEntry): boolean => (own.info ?? own).status === 'remote'
+  // A volunteer has not stored these, and there may be millions.
+  const isOutsideShare = (entry: MemberEntry): boolean => isRemote(entry) && entry.pin?.isAllocatedTo(peerId) === true
   for await (const entries of missing) {
-    for (const { key, peers } of await withoutPins(ipfs, entries, options)) {
-      const [cid, { info }] = [pinKeyToCid(key), peers[0]]
-      const pin = await state.get(cid, options)
+    const candidates = entries.filter((entry) => !isOutsideShare(entry))
+    for (const entry of await storedWithoutPin(ipfs, candidates, options)) {
+      const pin = await state.get(pinKeyToCid(entry.key), options)
       if (pin === undefined) continue
-      if (!info?.attemptCount) return refusal(cid, '. The peer is pinning it. Retry when it is pinned')
+      if (!isRemote(entry) && !entry.peers[0].info?.attemptCount)
+        return gcRefusal(entry.key, 'which is waiting to be pinned. Run "ipfs-cluster-ctl recover", then retry')
       if ((await checkRelease(pin, { ...options, replicas: 1, retainedFor: Infinity })) === undefined) continue
-      return refusal(
-        cid,
-        ', and of which no other peer confirms a replica. Retry when it is pinned, or remove the pin. ' +
-          `For its progress, run "ipfs-cluster-ctl status --why ${cidToText(cid)}"`
+      return gcRefusal(
+        entry.key,
+        'of which no peer confirms a replica. Wait for the pin, add its content again, or remove it. ' +
+          `For the cause, run "ipfs-cluster-ctl status --why ${cidToText(pin.cid)}"`
       )
     }
   }
   return undefined
 }
 
-/** The entries whose root the IPFS node stores without a pin. An upload has a provisional pin while it is queued. */
-async function withoutPins(
+/**
+ * The entries whose root the IPFS node stores without a pin. An upload has a provisional pin while it is queued.
+ *
+ * @throws ClusterError if the IPFS node fails
+ */
+export async function storedWithoutPin<T extends { readonly key: string }>(
   ipfs: Components['ipfs'],
-  entries: readonly MemberEntry[],
+  entries: readonly T[],
   options: AbortOptions
-): Promise<MemberEntry[]> {
-  const unpinned = new Map(entries.map((entry) => [cidToText(pinKeyToCid(entry.key)), entry]))
-  for (const type of ['recursive', 'direct'] as const)
-    for (const cid of await ipfs.findPins(type, [...unpinned.keys()], { ...options, incomplete: true }))
-      unpinned.delete(cid)
+): Promise<T[]> {
   // Any other failure leaves open whether the node has the block.
-  const hasRoot = ({ key }: MemberEntry): Promise<boolean> =>
+  const hasRoot = ({ key }: T): Promise<boolean> =>
     ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, (err) => !isMissingBlock(err))
-  const isStored = await pMap(unpinned.values(), hasRoot, { ...options, concurrency: PARALLEL_CALLS })
-  return [...unpinned.values()].filter((_, i) => isStored[i])
+  const isStored = await pMap(entries, hasRoot, { ...options, concurrency: PARALLEL_CALLS })
+  const stored = new Map(entries.filter((_, i) => isStored[i]).map((entry) => [cidTextOfKey(entry.key), entry]))
+  for (const type of ['recursive', 'direct'] as const)
+    for (const cid of await ipfs.findPins(type, [...stored.keys()], { ...options, incomplete: true }))
+      stored.delete(cid)
+  return [...stored.values()]
 }
 
-function refusal(cid: CID, rest: string): ClusterError {
-  const problem = `garbage collection would delete blocks of ${cidToText(cid)}, which the IPFS node has not pinned`
-  return new ClusterError('ERR_BUSY', problem + rest)
+/** @param reason - a relative clause about the pin, and the next step */
+export function gcRefusal(key: string, reason: string): ClusterError {
+  return new ClusterError('ERR_BUSY', `garbage collection would delete blocks of ${cidTextOfKey(key)}, ${reason}`)
 }

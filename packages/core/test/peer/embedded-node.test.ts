@@ -29,10 +29,10 @@ async function stopNode(): Promise<void> {
   node = undefined
 }
 
-async function startPeer(): Promise<void> {
+async function startPeer(trashRetention = 0): Promise<void> {
   peer = createPeer({
     peerId: PEER,
-    cluster: { peername: 'peer0' },
+    cluster: { peername: 'peer0', trashRetention },
     datastore: { location: join(directory, 'leveldb') },
     ipfsHttp: { nodeMultiaddress: api, connectSwarmsDelay: 0, pinTimeout: 500 },
     informers: { disk: {}, tags: { tags: { group: 'default' } }, pinqueue: {} }
@@ -126,6 +126,23 @@ it('collects no garbage until the pins that the IPFS node has lost are back', as
   await expect(collect(peer.cluster.local.repoGc())).rejects.toThrow(
     `garbage collection would delete blocks of ${cid.toString()}`
   )
+  await statusBecomes(cid, 'pinned')
+  expect((await collect(peer.cluster.local.repoGc())).flatMap(({ keys }) => keys)).toEqual([])
+})
+
+it('collects no garbage while the trash has content whose pin the IPFS node has lost', async () => {
+  await peer.stop()
+  await startPeer(60_000)
+  await peer.cluster.ready()
+  const cid = (await collect(peer.cluster.add(file('hello\n'), defaultAddParams())))[0]!.cid!
+  await statusBecomes(cid, 'pinned')
+  await peer.cluster.unpin(cid)
+  await until('the unpin has ended', async () => (await peer.cluster.local.status(cid)).status === 'unpinned')
+  await collect(peer.cluster.local.repoGc())
+  await fetch(`http://127.0.0.1:${api.split('/')[4]}/api/v0/pin/rm?arg=${cid.toString()}`, { method: 'POST' })
+
+  await expect(collect(peer.cluster.local.repoGc())).rejects.toThrow('which is in the trash')
+  await peer.cluster.pin(cid, defaultPinOptions())
   await statusBecomes(cid, 'pinned')
   expect((await collect(peer.cluster.local.repoGc())).flatMap(({ keys }) => keys)).toEqual([])
 })

@@ -1280,6 +1280,14 @@ describe('garbage collection', () => {
     await expect(tracker.checkCollectable()).rejects.toThrow(REFUSAL)
   })
 
+  it('keeps the only blocks of a pin that is allocated elsewhere', async () => {
+    state.put(testPin(testCid(1), ELSEWHERE))
+    ipfs.roots.add(testCid(1).toString())
+    await expect(tracker.checkCollectable()).rejects.toThrow(REFUSAL)
+    checkRelease.mockResolvedValue(undefined)
+    await tracker.checkCollectable()
+  })
+
   it('does not take an unreadable root for a missing one', async () => {
     state.put(testPin(testCid(1)))
     jest.spyOn(ipfs, 'getBlock').mockRejectedValue(new Error('input/output error'))

@@ -66,7 +66,7 @@ export interface LocalMemberComponents {
   sampler: Sampler
   /** Set on a volunteer. */
   share?: { readonly allocatable: number } | undefined
-  localTrash: Pick<LocalTrash, 'usage'>
+  localTrash: Pick<LocalTrash, 'usage' | 'checkCollectable'>
   removalGate: Pick<RemovalGate, 'obstacle'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
@@ -246,6 +246,7 @@ export class LocalMember implements Member, LocalPeer {
   async *repoGc(options?: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {
     const { peerId, peername, ipfs, tracker } = this.#components
     await tracker.checkCollectable(options)
+    await this.#components.localTrash.checkCollectable(options)
     const keys: IpfsRepoGc[] = []
     for await (const key of ipfs.repoGc(options)) {
       if (keys.length === GC_PART_SIZE) yield { peer: peerId, peername, keys: keys.splice(0), error: '' }

@@ -31,6 +31,7 @@ import { Ledger, ledgerPrefix } from '../../state/ledger.ts'
 import { isLesser, retentionOf } from '../../state/retention.ts'
 import { isAllocated } from '../placement.ts'
 import { unpinRecord } from '../queue/retry-store.ts'
+import { gcRefusal, storedWithoutPin } from '../unprotected.ts'
 import { decodeEntry, encodeEntry, trashedPin } from './entry.ts'
 import type { LocalEntry } from './entry.ts'
 
@@ -57,7 +58,7 @@ export interface LocalTrashComponents {
   datastore: Datastore
   state: Pick<PinState, 'get' | 'lookup' | 'has' | 'getStored'>
   records: Pick<Records, 'get' | 'getMany' | 'has' | 'hasDenials'>
-  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'pins' | 'getBlock' | 'dagSize'>
+  ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'getBlock' | 'dagSize'>
   /** True while an upload needs the pin of the IPFS node. */
   isProvisional(cid: CID): boolean
   /** Hands content that is in the pinset again to the pin tracker. */
@@ -283,6 +284,19 @@ export class LocalTrash implements Startable {
     this.#usage = usage
     // On a full disk, the entries only stay longer after a restart.
     await this.#clock.put('now', String(this.now)).catch(() => {})
+  }
+
+  /** @throws ClusterError `ERR_BUSY` if the IPFS node has lost the pin of an entry, but not its blocks */
+  async checkCollectable(options: AbortOptions = {}): Promise<void> {
+    for await (const batch of this.entries(options)) {
+      const held = batch.filter(({ bytes }) => bytes > 0)
+      for (const { key } of await storedWithoutPin(this.#components.ipfs, held, options)) {
+        // A purge unpins before it deletes the entry.
+        if ((await this.#locks.run(key, () => this.get(key))) === undefined) continue
+        const next = 'Pin it with "ipfs-cluster-ctl pin add", or run "ipfs-cluster-ctl trash empty --force"'
+        throw gcRefusal(key, `which is in the trash, but no longer pinned in the IPFS node. ${next}`)
+      }
+    }
   }
 
   /** The pins of the IPFS node that nothing on this peer accounts for, in batches. */

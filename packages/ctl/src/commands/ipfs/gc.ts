@@ -11,8 +11,8 @@ export class IpfsGcCommand extends CtlCommand {
 Deletes unpinned blocks from the IPFS node of every peer and lists the
 deleted blocks. With --local, the command affects only the contacted peer.
 
-A peer refuses while its node has content that is waiting to be pinned, or the
-only blocks of a pin that is running or has failed.
+A peer refuses while its node has content that is waiting to be pinned, or
+unpinned blocks of a pin that has no replica.
 
 Content in the trash stays pinned. To delete it too, first run "trash empty".
 `
