@@ -79,6 +79,18 @@ it('Raft: a revoked member cannot return, until it has the new secret and a new 
   expect((await pinnedCids(a)).size).toBe(3)
 })
 
+it('Raft: revokes no member while the others are too few for a quorum', async () => {
+  await using cluster = new TestCluster({ env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '10s' } })
+  const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
+  const [a, b, c] = [await add(), await add(), await add()]
+  await Promise.all([b.stop(), c.stop()])
+
+  const { code, stdout, stderr } = await a.ctl('peers', 'rm', '--revoke', c.id)
+  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('the peer was not revoked')])
+  await c.start()
+  await replicate(c, a, 'its vote still counts')
+})
+
 async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
   const cid = rawCid(name).toString()
   await pin(from, cid)

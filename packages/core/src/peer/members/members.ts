@@ -168,7 +168,7 @@ export class Members implements ClusterMembers, Startable {
   /**
    * Repair then moves the pins of the peer, as in a drain.
    *
-   * @param isUrgent - accepts that content becomes unavailable, and also revokes a Raft member whose removal fails, because it may be the leader that refuses it
+   * @param isUrgent - accepts that content becomes unavailable. See also {@link #revokeMember}
    */
   async #revoke(peer: PeerId, isUrgent: boolean, options: AbortOptions): Promise<void> {
     const { peerId, consensus, facts } = this.#components
@@ -179,11 +179,26 @@ export class Members implements ClusterMembers, Startable {
       // Before the revocation, because the quorum can need its vote.
       if (consensus.quorum !== undefined) await consensus.removePeer(peer, options)
     } catch (err) {
-      if (isUrgent) await facts.revoke(peer)
-      throw err
+      throw isUrgent ? await this.#revokeMember(peer, err, options) : err
     }
     await facts.revoke(peer)
     await this.#forget(peer, options)
+  }
+
+  /**
+   * Revokes a Raft member whose removal has failed, because it may be the leader that refuses it. The member then cannot
+   * vote, but still counts toward the quorum. Without a quorum of others, that could end the cluster.
+   *
+   * @returns the error of the removal, which states the outcome
+   */
+  async #revokeMember(peer: PeerId, cause: unknown, options: AbortOptions): Promise<ClusterError> {
+    const { peers, quorum = 0 } = await this.#readState(options)
+    const voters = peers.filter(({ id, state, trust }) => id !== peer && state === 'up' && trust === 'trusted')
+    if (voters.length < quorum)
+      return new ClusterError('ERR_NO_LEADER', `the peer was not revoked: ${messageOf(cause)}`, { cause })
+    await this.#components.facts.revoke(peer)
+    const problem = 'the peer was revoked, but is still a Raft member, so repeat the command'
+    return new ClusterError('ERR_NO_LEADER', `${problem}: ${messageOf(cause)}`, { cause })
   }
 
   /** A removed peer may be switched off at once, and a Raft member stops itself. */
