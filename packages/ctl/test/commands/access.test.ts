@@ -99,6 +99,7 @@ it.each([
   ['user set bob', 'specify --role'],
   ['token add bob', 'unexpected argument'],
   ['token add user', 'unexpected argument "user". Use --user'],
+  ['ipfs gc local', 'unexpected argument "local". Use --local'],
   ['token add --user=', 'specify the name'],
   ['token rm', 'specify a token ID'],
   ['backup restore /absent', 'no such file'],

@@ -69,10 +69,11 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
     const surplus = this.#input.argv[Object.keys(declared.args).length]
+    if (surplus === undefined || !declared.strict) return
+    const isFlag = Object.hasOwn(declared.flags ?? {}, surplus)
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
-    if (surplus === undefined || !declared.strict || !this.isAddition) return
-    const advice = Object.hasOwn(declared.flags ?? {}, surplus) ? `. Use --${surplus}` : ''
-    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}${advice}`)
+    if (!isFlag && !this.isAddition) return
+    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}${isFlag ? `. Use --${surplus}` : ''}`)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */
