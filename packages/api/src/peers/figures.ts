@@ -1,4 +1,5 @@
 /** Figures that the CLI and the console derive from an overview, so that both show the same. */
+import { SCHEDULING_LABELS } from './operator.ts'
 import type { Overview, PeerOverview } from './overview.ts'
 
 /** Kubo reports a larger storage limit if it has none. */
@@ -41,4 +42,19 @@ export function storageOf({ peer: self, peers }: Pick<Overview, 'peer' | 'peers'
 /** True for a peer that has stopped after its drain was complete. */
 export function isRetired({ state, schedulingState, allocated }: PeerOverview): boolean {
   return state !== 'up' && schedulingState === 'drain' && allocated === 0
+}
+
+/** Counts the peers for a headline. Followers without pins come and go, so they are not among the members. */
+export function countPeers(peers: readonly PeerOverview[]): { up: number; members: number; followers: number } {
+  const isUp = ({ state }: PeerOverview): boolean => state === 'up'
+  const members = peers.filter(({ trust, allocated }) => trust !== 'follower' || allocated > 0)
+  const up = members.filter(isUp).length
+  return { up, members: members.length, followers: peers.filter(isUp).length - up }
+}
+
+/** Label of the scheduling state of a peer; empty if it has none. `drained` means that the peer keeps no content. */
+export function schedulingLabelOf(peer: Pick<PeerOverview, 'schedulingState' | 'allocated' | 'retained'>): string {
+  const { schedulingState, allocated, retained = 0 } = peer
+  if (schedulingState === 'drain' && allocated + retained === 0) return 'drained'
+  return SCHEDULING_LABELS[schedulingState] ?? schedulingState
 }

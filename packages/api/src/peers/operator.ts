@@ -37,7 +37,7 @@ export type SchedulingAction = (typeof SCHEDULING_ACTIONS)[number]
 export const SCHEDULING_LABELS: Readonly<Record<string, string>> = {
   maintenance: 'under maintenance',
   cordon: 'cordoned',
-  drain: 'drained',
+  drain: 'draining',
   lost: 'listed in an imported pinset but never seen'
 }
 

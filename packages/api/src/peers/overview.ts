@@ -185,11 +185,3 @@ export const Overview = struct('Overview', {
   /** Recommended actions, most urgent first. Empty if the cluster is healthy. */
   next: field('next', list(NextStep))
 })
-
-/** Counts the peers for a headline. Followers without pins come and go, so they are not among the members. */
-export function countPeers(peers: readonly PeerOverview[]): { up: number; members: number; followers: number } {
-  const isUp = ({ state }: PeerOverview): boolean => state === 'up'
-  const members = peers.filter(({ trust, allocated }) => trust !== 'follower' || allocated > 0)
-  const up = members.filter(isUp).length
-  return { up, members: members.length, followers: peers.filter(isUp).length - up }
-}

@@ -1,4 +1,4 @@
-import { isRetired, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
+import { isRetired, pinsOfPeer, schedulingLabelOf, storageLimitOf } from '@ipfs-cluster/api'
 import type { Overview, PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { formatBytes, formatCount } from '../logic/format.ts'
@@ -36,11 +36,11 @@ function Space({ peer }: { peer: PeerOverview }): JSX.Element {
 
 /** Whether a peer is up and trusted, its scheduling state, and why it or its IPFS node does not work. */
 export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly PeerOverview[] }): JSX.Element {
-  const { state, schedulingState, lastSeen, trust, share } = peer
+  const { state, lastSeen, trust, share } = peer
   const words = [
     state,
     share === undefined ? trust !== 'trusted' && trust : 'volunteer',
-    schedulingState === 'drain' && peer.allocated > 0 ? 'draining' : SCHEDULING_LABELS[schedulingState],
+    schedulingLabelOf(peer),
     state === 'down' && !lastSeen.isZero && `last seen ${ageInCluster(lastSeen.toMilliseconds())}`
   ]
   const distrusted = peers.filter(({ id }) => peer.distrusts.includes(id)).map(({ peername }) => peername)

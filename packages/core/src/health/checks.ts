@@ -49,7 +49,8 @@ function evaluate(state: ClusterState): Result[] {
     if (problem === undefined)
       return { name, ...NO_PROBLEM, text: ok, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
     // A peer that does not know yet which others are online takes them for lost.
-    const isPremature = !state.isSettled && clusterChecks.some((each) => each === check)
+    const isCertain = problem !== 'unknown' && problem.isCertain === true
+    const isPremature = !state.isSettled && !isCertain && clusterChecks.some((each) => each === check)
     const unknown = { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
     if (isPremature) return { ...unknown, detail: 'this peer has just started, and is waiting for the others' }
     if (problem === 'unknown') return unknown

@@ -24,11 +24,18 @@ const quorumCheck: ClusterCheck = {
   ok: 'enough peers are up to change the pinset',
   isDisabled: ({ quorum }) => !quorum,
   find({ peers, quorum = 0 }) {
-    const unreachable = peers.filter(({ state }) => state === 'unreachable')
-    const up = peers.filter(({ state }) => state === 'up')
+    const revoked = peers.filter(({ state, trust }) => state !== 'down' && trust === 'revoked')
+    const voters = peers.filter((peer) => !revoked.includes(peer))
+    const unreachable = voters.filter(({ state }) => state === 'unreachable')
+    const up = voters.filter(({ state }) => state === 'up')
     const stalled = up.filter(({ problems }) => Object.hasOwn(problems, 'consensus'))
     const spare = up.length - stalled.length - quorum
     const lost = idsOf([...unreachable, ...stalled])
+    const [first] = revoked
+    if (first !== undefined && spare >= 0) {
+      const text = `${nameOf(first)} is revoked and cannot vote, but still counts toward the quorum`
+      return { state: 'warning', text, advice: `run "ipfs-cluster-ctl peers rm ${first.id}"`, peers: idsOf(revoked) }
+    }
     if (lost.length === 0 || spare > 0) return undefined
     const advice =
       unreachable.length > 0 ? `start ${namesOf(unreachable)}` : `restore Raft replication to ${namesOf(stalled)}`
@@ -162,6 +169,11 @@ const members: ClusterCheck = {
     )
     const [first] = down
     if (first === undefined) return undefined
+    if (down.every(({ peername, lastSeen, allocated }) => peername === '' && lastSeen.isZero && allocated === 0)) {
+      const text = `${counted(down.length, 'invited peer')} ${has(down.length)} not connected yet`
+      const advice = `start the daemon on ${namesOf(down)}. If the peer is not needed, run "ipfs-cluster-ctl peers rm ${first.id}"`
+      return { state: 'warning', text, advice, peers: idsOf(down) }
+    }
     const seen = down.length > 1 || first.lastSeen.isZero ? '' : `, last seen ${first.lastSeen.toString()}`
     const text = `${namesOf(down)} ${down.length === 1 ? 'is' : 'are'} down${seen}`
     return {

@@ -11,7 +11,7 @@ export const privacyCheck: ClusterCheck = {
   ok: 'no public IPFS node exposes the content of private ones',
   isDisabled: ({ networks, facts }) => !facts.isPrivate && networks.values().every((each) => each === undefined),
   find({ peers, followers, networks, facts }) {
-    const up = [...peers, ...followers].filter(({ state }) => state === 'up')
+    const up = [...peers, ...followers].filter(({ state, trust }) => state === 'up' && trust !== 'revoked')
     const on = (network: string | undefined): PeerOverview[] => up.filter(({ id }) => networks.get(id) === network)
     const closed = [...on('private'), ...on('swarm-key')].filter(({ trust }) => trust === 'trusted')
     const open = on('public')

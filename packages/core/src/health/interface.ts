@@ -71,6 +71,8 @@ export interface Problem {
   /** What to do, as an imperative; empty if the cluster solves the problem itself. */
   readonly advice: string
   readonly peers?: readonly PeerId[]
+  /** True if it does not depend on which peers are online, so that it counts right after a start. @default false */
+  readonly isCertain?: boolean
 }
 
 /** A named check. */

@@ -53,7 +53,7 @@ export class Timeline {
     if (isUp !== (before.state === 'up'))
       this.#addPeer(member, isUp ? 'ok' : 'warning', isUp ? 'is up again' : 'is down')
     if (member.schedulingState === before.schedulingState) return
-    const label = member.schedulingState === 'drain' ? 'being drained' : SCHEDULING_LABELS[member.schedulingState]
+    const label = SCHEDULING_LABELS[member.schedulingState]
     this.#addPeer(member, 'info', `is ${label ?? 'back in service'}`)
   }
 

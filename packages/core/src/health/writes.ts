@@ -52,6 +52,7 @@ export const writesCheck: ClusterCheck = {
   ok: 'the cluster can allocate new pins',
   find({ writeFailures: failures, peers }) {
     if (failures.length === 0) return undefined
+    const isLocal = failures.some((failure) => failure.isLocal)
     const absent = peers.filter(
       ({ state, trust, schedulingState }) =>
         trust !== 'revoked' && schedulingState !== 'drain' && (state !== 'up' || Boolean(schedulingState))
@@ -62,7 +63,8 @@ export const writesCheck: ClusterCheck = {
         .slice(0, MAX_NAMED)
         .map(({ reason }) => reason)
         .join('; '),
-      advice: failures.some(({ isLocal }) => isLocal)
+      isCertain: isLocal,
+      advice: isLocal
         ? 'until then, send changes to another peer'
         : `return ${namesOf(absent) || 'peers'} to service, add peers, or lower the minimum number of replicas`
     }

@@ -105,7 +105,7 @@ describe('the timeline', () => {
     for (const members of rounds) timeline.onMembers(members)
     expect(timeline.list().map(({ text }) => text)).toEqual([
       'a has left the cluster',
-      'a is being drained',
+      'a is draining',
       'b has joined the cluster',
       'a is down'
     ])

@@ -201,6 +201,13 @@ describe('nextSteps', () => {
       ]
     ],
     [
+      'a revoked Raft member that is still running',
+      { ...state([node1, peer('node2'), peer('node3', { trust: 'revoked' })]), quorum: 2 },
+      [
+        'node3 is revoked and cannot vote, but still counts toward the quorum. Run "ipfs-cluster-ctl peers rm 12D3KooWnode3"'
+      ]
+    ],
+    [
       'a peer that was drained',
       state([
         node1,

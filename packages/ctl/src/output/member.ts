@@ -1,4 +1,4 @@
-import { escapeControls, Id, KnownPeerInfo, plainReason, SCHEDULING_LABELS, Time } from '@ipfs-cluster/api'
+import { escapeControls, Id, KnownPeerInfo, plainReason, schedulingLabelOf, Time } from '@ipfs-cluster/api'
 import type { JsonObject, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { idDetails } from './id.ts'
 import type { Columns, Printer, RichCell } from './printer.ts'
@@ -106,7 +106,7 @@ function freeOf({ free }: Member): string {
 }
 
 function schedulingOf(known: KnownPeerInfo | undefined): string {
-  return SCHEDULING_LABELS[known?.schedulingState ?? ''] ?? ''
+  return known === undefined ? '' : schedulingLabelOf({ ...known, allocated: known.pins })
 }
 
 function lastSeenOf(known: KnownPeerInfo | undefined): string {

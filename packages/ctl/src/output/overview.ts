@@ -1,4 +1,4 @@
-import { countPeers, Overview, pinsOfPeer, SCHEDULING_LABELS, storageLimitOf } from '@ipfs-cluster/api'
+import { countPeers, Overview, pinsOfPeer, schedulingLabelOf, storageLimitOf } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
 import type { Block, Cell, Columns, Printer } from './printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
@@ -67,7 +67,7 @@ function volunteersSummary({ volunteers }: Overview): string[] {
   if (volunteers === undefined) return []
   const { count, coverage, replicas } = volunteers
   return [
-    `${countOf(count, 'volunteer')}: ${percent(coverage)} expected coverage, ${replicas.toFixed(2)} replicas per pin (unverified)`
+    `${countOf(count, 'volunteer')}: ${percent(coverage)} expected coverage of the pins for every peer, ${replicas.toFixed(2)} replicas each (unverified)`
   ]
 }
 
@@ -122,15 +122,13 @@ function ageOf(time: Time, now: number): string {
 }
 
 /** Scheduling state and problems of a peer. */
-function notesOf(
-  { id, trust, schedulingState, distrusts, error, ipfsError, share, retained = 0 }: PeerOverview,
-  peers: readonly PeerOverview[]
-): string[] {
+function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
+  const { id, trust, distrusts, error, ipfsError, share, retained = 0 } = peer
   const nameOf = (other: string): string =>
-    (peers.find((peer) => peer.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
+    (peers.find((each) => each.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
     trust === 'trusted' || share !== undefined ? '' : trust,
-    SCHEDULING_LABELS[schedulingState] ?? schedulingState,
+    schedulingLabelOf(peer),
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not trust ${distrusts.map(nameOf).join(', ')}`,

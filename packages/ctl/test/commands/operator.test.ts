@@ -244,7 +244,7 @@ describe('peers ls', () => {
     ].map((words) => ['--host', peer.host, ...words])
     const { stdout } = await run(usual ?? [])
     expect((await run(all ?? [])).stdout).toBe(
-      `${stdout}${PEER} | node2 | Down, last seen: 2026-11-21T09:36:40Z | Pins: 5 | drained\n`
+      `${stdout}${PEER} | node2 | Down, last seen: 2026-11-21T09:36:40Z | Pins: 5 | draining\n`
     )
     expect((await run(['--enc', 'json', ...(all ?? [])])).stdout).toContain('"down": true')
   })
@@ -258,7 +258,7 @@ describe('peers ls', () => {
       'ID | NAME | STATE | FREE',
       `${OTHER} | node1 | up | 9.9 GB`,
       `${PEER} | node2 | down | -`,
-      expect.stringMatching(/last seen .*; drained$/)
+      expect.stringMatching(/last seen .*; draining$/)
     ])
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(80)
     const wide = (await run(['--enc', 'wide', ...words])).stdout
@@ -279,7 +279,9 @@ Version:         1.1.6
 Other peers:     0
 Addresses:       /ip4/1.2.3.4/tcp/9
 `)
-    expect((await show('node2')).stdout).toMatch(/^State: +down, last seen .*\nTrust: +unknown\nScheduling: +drained$/m)
+    expect((await show('node2')).stdout).toMatch(
+      /^State: +down, last seen .*\nTrust: +unknown\nScheduling: +draining$/m
+    )
     expect(JSON.parse((await show('node2', '--enc', 'json')).stdout)).toMatchObject({ id: PEER, state: 'down' })
     for (const unknown of ['node3', CID]) expect(await show(unknown)).toMatchObject({ status: 1, stdout: '' })
   })

@@ -73,10 +73,19 @@ Needs attention:
     expect(await show({ ...overview, peers: [peers[0], follower] })).toContain('1 of 1 peer up, 1 follower')
   })
 
+  it.each([
+    ['draining', { allocated: 3 }],
+    ['draining', { allocated: 0, retained: 1 }],
+    ['drained', { allocated: 0 }]
+  ])('shows a drain as %s with %j', async (label, counts) => {
+    const peer = { ...peers[0], scheduling_state: 'drain', ...counts }
+    expect(await show({ ...overview, peers: [peer] })).toMatch(new RegExp(`\\b${label}\\b`))
+  })
+
   it('shows the expected coverage and the share of each volunteer', async () => {
     const volunteers = { count: 20, replicas: 7.5, coverage: 0.9999 }
     const text = await show({ ...overview, volunteers, peers: [{ ...peers[0], share: 0.29 }] })
-    expect(text).toContain('20 volunteers: 99.9% expected coverage, 7.50 replicas per pin (unverified)\n')
+    expect(text).toContain('20 volunteers: 99.9% expected coverage of the pins for every peer, 7.50 replicas\n')
     expect(text).toMatch(/kubo +61 .*volunteer, stores about 29%/s)
   })
 
