@@ -23,9 +23,9 @@ it('CRDT: revokes a peer without a restart although all are trusted', async () =
     // The peer refuses the pin itself once it has learned of its revocation.
     await pin(other, refused).catch(() => {})
     // The revoked peer still follows. Its earlier change would have arrived by then.
-    await replicate(own, other, name)
+    const followed = await replicate(own, other, name)
     expect(await pinnedCids(own)).not.toContain(refused)
-    expect((await other.ctl('status', refused)).stdout).not.toContain('peer0')
+    expect((await other.ctl('status', followed)).stdout).not.toContain('peer0')
   }
   await expectRefused('after')
   await own.stop()
