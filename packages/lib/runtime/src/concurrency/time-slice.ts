@@ -15,6 +15,9 @@ const SLICE = 10
 /** Milliseconds by which a clock can be behind the others. */
 const CREDIT = 50
 
+/** Milliseconds by which other steps on its clock can delay a waiting step. Without a limit, they could starve it. */
+const MAX_SETBACK = 100
+
 /** Most milliseconds between two steps that count for their request. Longer gaps are probably the work of others. */
 const MAX_GAP = 1
 
@@ -33,6 +36,8 @@ interface Clock {
 
 interface Waiter {
   readonly clock: Clock
+  /** The time of its clock when it began to wait. */
+  readonly since: number
   readonly estimate: number
   readonly resume: () => void
 }
@@ -131,13 +136,13 @@ function startSlice(endsAt: number): number {
 }
 
 /** The time of a waiter's clock after its step. It moves back in the queue when another step uses that clock. */
-function dueOf({ clock, estimate }: Waiter): number {
-  return clock.time + estimate
+function dueOf({ clock, since, estimate }: Waiter): number {
+  return Math.min(clock.time, since + MAX_SETBACK) + estimate
 }
 
 function waitForTurn(clock: Clock, estimate: number, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve: resume } = Promise.withResolvers<void>()
-  const waiter = { clock, estimate, resume }
+  const waiter = { clock, since: clock.time, estimate, resume }
   waiting.push(waiter)
   if (!isResuming) void resumeAll()
   if (signal === undefined) return promise
