@@ -36,7 +36,7 @@ const quorumCheck: ClusterCheck = {
       const text = `${nameOf(first)} is revoked and cannot vote, but still counts toward the quorum`
       return { state: 'warning', text, advice: `run "ipfs-cluster-ctl peers rm ${first.id}"`, peers: idsOf(revoked) }
     }
-    if (lost.length === 0 || spare > 0) return undefined
+    if (lost.length + revoked.length === 0 || spare > 0) return undefined
     const advice =
       unreachable.length > 0 ? `start ${namesOf(unreachable)}` : `restore Raft replication to ${namesOf(stalled)}`
     if (spare === 0) {
@@ -46,7 +46,7 @@ const quorumCheck: ClusterCheck = {
     return {
       state: 'critical',
       text: `quorum is lost, so the pinset is read-only until ${quorum} peers are up`,
-      advice,
+      advice: lost.length > 0 ? advice : 'stop this peer, and run "ipfs-cluster-service state raft force-new-cluster"',
       peers: lost
     }
   }

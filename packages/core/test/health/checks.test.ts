@@ -208,6 +208,13 @@ describe('nextSteps', () => {
       ]
     ],
     [
+      'revoked Raft members that the quorum needs',
+      { ...state([node1, peer('node2', { trust: 'revoked' })]), quorum: 2 },
+      [
+        'quorum is lost, so the pinset is read-only until 2 peers are up. Stop this peer, and run "ipfs-cluster-service state raft force-new-cluster"'
+      ]
+    ],
+    [
       'a peer that was drained',
       state([
         node1,
