@@ -84,11 +84,13 @@ it('Raft: revokes no member while the others are too few for a quorum', async ()
   const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
   const [a, b, c] = [await add(), await add(), await add()]
   await Promise.all([b.stop(), c.stop()])
+  // A leader would still append the removal, which takes effect when the quorum returns.
+  await a.daemon.waitFor(/there is no leader: quorum requires 2 of 3 peers, and 1 can be reached/)
 
   const { code, stdout, stderr } = await a.ctl('peers', 'rm', '--revoke', c.id)
   expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('the peer was not revoked')])
-  await c.start()
-  await replicate(c, a, 'its vote still counts')
+  await Promise.all([b.start(), c.start()])
+  await replicate(c, a, 'it is still a member')
 })
 
 async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
