@@ -4,7 +4,7 @@
  */
 import type { ClusterError } from '@ipfs-cluster/api'
 import type { Caller } from '@ipfs-cluster/core/peer'
-import { memoryBudget, responseAccount, shareOfHeap, shareTimeAs } from '@ipfs-cluster/runtime'
+import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
 import { isLingering } from '../reply/linger.ts'
 import type { Exchange } from '../routing/exchange.ts'
@@ -28,7 +28,7 @@ export const processBudgets: MemoryBudgets = {
 }
 
 /**
- * Sets `request.memory`, and waits until the caller has memory for the request. Also charges its CPU time to a tenant.
+ * Sets `request.memory`, and waits until the caller has memory for the request.
  *
  * @throws ClusterError `ERR_RATE_LIMIT`, `ERR_OVERLOADED`
  */
@@ -42,7 +42,6 @@ export function admitRequest(
   const isTenant = role === 'user' || role === 'viewer'
   // As in the Go release, operators can make any number of small requests.
   if (!isTenant && !isBulk) return undefined
-  if (isTenant) shareTimeAs(user)
   const budget = isTenant ? budgets.tenants : budgets.operators
   const account = responseAccount(budget, user, response, (reason) => abortRequest(exchange, reason))
   request.memory = account

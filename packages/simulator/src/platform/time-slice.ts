@@ -12,6 +12,4 @@ export function withTimeShare<T>(handle: () => T): T {
   return handle()
 }
 
-export function shareTimeAs(): void {}
-
 export function yieldToConnections(): void {}

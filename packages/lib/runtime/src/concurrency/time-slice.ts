@@ -1,8 +1,7 @@
 /**
  * Shares the event loop between long computations, by fair queuing. Each request has a virtual clock that advances with
  * the CPU time that it uses, and the waiting computation with the earliest clock resumes first. A new request starts with
- * some credit, so a short one passes any number of long ones. The requests of a tenant have one clock in common, and so
- * has the work outside of requests.
+ * some credit, so a short one passes any number of long ones. Work outside of requests has one clock in common.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
@@ -15,9 +14,6 @@ const SLICE = 10
 /** Milliseconds by which a clock can be behind the others. */
 const CREDIT = 50
 
-/** Milliseconds by which other steps on its clock can delay a waiting step. Without a limit, they could starve it. */
-const MAX_SETBACK = 100
-
 /** Most milliseconds between two steps that count for their request. Longer gaps are probably the work of others. */
 const MAX_GAP = 1
 
@@ -27,27 +23,22 @@ const SHARED_FOR = 1000
 /** Share of the time that long steps get in a shared process. */
 const LONG_SHARE = 1 / 5
 
-/** Tenants whose clocks are kept. Forgetting them only gives each new credit. */
-const MAX_TENANTS = 10_000
-
 interface Clock {
   time: number
 }
 
 interface Waiter {
-  readonly clock: Clock
-  /** The time of its clock when it began to wait. */
-  readonly since: number
-  readonly estimate: number
+  /** The time of its clock after its step. */
+  readonly due: number
+  readonly isLong: boolean
   readonly resume: () => void
 }
 
-const requests = new AsyncLocalStorage<{ clock: Clock }>()
-const tenants = new Map<string, Clock>()
+const clocks = new AsyncLocalStorage<Clock>()
 const background: Clock = { time: 0 }
-/** Oldest first. */
+/** Sorted by `due`. */
 const waiting: Waiter[] = []
-/** Advances with each waiter's share of the elapsed time, and to the {@link dueOf} a computation that resumes. */
+/** Advances with each waiter's share of the elapsed time, and to the `due` of a computation that resumes. */
 let virtualTime = 0
 /** When the time of this turn ends. Undefined until a step runs in it. */
 let sliceEndsAt: number | undefined
@@ -71,15 +62,7 @@ export interface StepOptions extends AbortOptions {
 /** Runs the handler of a request, whose computations get their own share of the CPU time. */
 export function withTimeShare<T>(handle: () => T): T {
   lastRequestAt = performance.now()
-  return requests.run({ clock: { time: -Infinity } }, handle)
-}
-
-/** Moves the current request to the clock of a tenant, so that more requests do not get that tenant more CPU time. */
-export function shareTimeAs(tenant: string): void {
-  const request = requests.getStore()
-  if (request === undefined) return
-  if (tenants.size >= MAX_TENANTS) tenants.clear()
-  tenants.set(tenant, (request.clock = tenants.get(tenant) ?? request.clock))
+  return clocks.run({ time: -Infinity }, handle)
 }
 
 /**
@@ -105,13 +88,13 @@ function isAcceptPeriod(now: number): boolean {
  * for (const bytes of blocks) nodes.push(await timeSliced(() => decode(bytes)))
  */
 export async function timeSliced<T>(step: () => T, { estimate = 0, signal }: StepOptions = {}): Promise<T> {
-  const clock = requests.getStore()?.clock ?? background
+  const clock = clocks.getStore() ?? background
   let start = performance.now()
   clock.time = Math.max(clock.time, virtualTime - CREDIT)
   if (clock === lastClock) clock.time += Math.max(0, Math.min(start - lastStepAt, MAX_GAP))
   const isLong = estimate > SLICE
   if (start >= (sliceEndsAt ?? startSlice(start + SLICE)) || isLong || isAcceptPeriod(start)) {
-    await waitForTurn(clock, estimate, isLong ? signal : undefined)
+    await waitForTurn(clock.time + estimate, isLong, isLong ? signal : undefined)
     start = performance.now()
   }
   try {
@@ -119,8 +102,6 @@ export async function timeSliced<T>(step: () => T, { estimate = 0, signal }: Ste
   } finally {
     ;[lastClock, lastStepAt] = [clock, performance.now()]
     clock.time += lastStepAt - start
-    // Time that nothing else has waited for is not held against a tenant later.
-    if (!isResuming) virtualTime = Math.max(virtualTime, clock.time)
     if (isLong && start - lastRequestAt < SHARED_FOR) longStepsResumeAt = start + (lastStepAt - start) / LONG_SHARE
   }
 }
@@ -135,15 +116,10 @@ function startSlice(endsAt: number): number {
   return (sliceEndsAt = endsAt)
 }
 
-/** The time of a waiter's clock after its step. It moves back in the queue when another step uses that clock. */
-function dueOf({ clock, since, estimate }: Waiter): number {
-  return Math.min(clock.time, since + MAX_SETBACK) + estimate
-}
-
-function waitForTurn(clock: Clock, estimate: number, signal: AbortSignal | undefined): Promise<void> {
+function waitForTurn(due: number, isLong: boolean, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve: resume } = Promise.withResolvers<void>()
-  const waiter = { clock, since: clock.time, estimate, resume }
-  waiting.push(waiter)
+  const waiter = { due, isLong, resume }
+  waiting.splice(waiting.findLastIndex((each) => each.due <= due) + 1, 0, waiter)
   if (!isResuming) void resumeAll()
   if (signal === undefined) return promise
   return abortable(promise, { signal }).catch((err: unknown) => {
@@ -165,15 +141,14 @@ async function resumeAll(): Promise<void> {
     hasAccepted = false
     if (isAccepting) continue
     acceptsStartAt = -Infinity
-    const ready = waiting.filter(({ estimate }) => estimate <= SLICE || now >= longStepsResumeAt)
-    if (ready.length === 0) {
+    const index = waiting.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
+    if (index < 0) {
       await sleep(1)
       continue
     }
-    const next = ready.reduce((first, each) => (dueOf(each) < dueOf(first) ? each : first))
-    waiting.splice(waiting.indexOf(next), 1)
-    startSlice(now + Math.min(SLICE, Math.max(SLICE / (waiting.length + 1), virtualTime - dueOf(next))))
-    virtualTime = Math.max(virtualTime, dueOf(next))
+    const [next] = waiting.splice(index, 1) as [Waiter]
+    startSlice(now + Math.min(SLICE, Math.max(SLICE / (waiting.length + 1), virtualTime - next.due)))
+    virtualTime = Math.max(virtualTime, next.due)
     next.resume()
   }
   isResuming = false

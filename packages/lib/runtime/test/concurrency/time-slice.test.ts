@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { shareTimeAs, timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
+import { timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -97,24 +97,4 @@ it('accepts a backlog of connections without a step between every two, and does 
   await endless
   expect(steps).toBeGreaterThanOrEqual(4)
   expect(steps).toBeLessThan(20)
-})
-
-it('a tenant gets no more time by sending more requests', async () => {
-  await nextTurn()
-  let now = performance.now() + 1000
-  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
-  const request = (tenant: string, steps: number): Promise<void> =>
-    withTimeShare(async () => {
-      shareTimeAs(tenant)
-      for (let step = 0; step < steps; step++) await timeSliced(() => (now += 11))
-    })
-  const state = { isDone: false, served: 0 }
-  const hostile = Array.from({ length: 50 }, async () => {
-    for (; !state.isDone; state.served++) await request('hostile', 1)
-  })
-  await request('honest', 5)
-  const { served } = state
-  state.isDone = true
-  await Promise.all(hostile)
-  expect(served).toBeLessThan(10)
 })
