@@ -216,11 +216,11 @@ describe('repo/gc', () => {
     const line = `{"Key":{"/":"${HELLO}"}}\n`
     expect(await served.send('repo/gc')).toMatchObject({
       body: `${line}{"Key":null}\n${line}`,
-      trailers: [['X-Stream-Error', 'no; never; peer q: down;']]
+      trailers: [['X-Stream-Error', 'no; never; peer n: down;']]
     })
     expect(await served.send('repo/gc?stream-errors=true')).toMatchObject({
       body: `${line}{"Key":null,"Error":"no"}\n{"Key":{"/":"${HELLO}"},"Error":"never"}\n`,
-      trailers: [['X-Stream-Error', 'peer q: down;']]
+      trailers: [['X-Stream-Error', 'peer n: down;']]
     })
   })
 })

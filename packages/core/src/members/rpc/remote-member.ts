@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import type { RpcClient, StreamingMethod, UnaryMethod } from '@ipfs-cluster/gorpc'
 import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
@@ -19,6 +19,9 @@ import { listRemote } from './remote-listing.ts'
 import type { StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 
 const { Cluster, PinTracker, IPFSConnector } = SERVICES
+
+/** Statuses of pins that do not protect their blocks. Kubo finishes a running pin before it collects garbage. */
+const UNPROTECTED = parseStatusFilter('unexpectedly_unpinned,pin_queued,pin_error')
 
 /** RPC methods that Go peers do not have. */
 export interface Extensions {
@@ -107,7 +110,7 @@ export class RemoteMember implements Member {
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<RepoGc, void, undefined> {
     const extensions = await this.#extensionRpc(options)
     const parts = extensions?.stream(this.#peer, EXTENSIONS.Cluster.CollectGarbage, [], options) ?? [
-      await this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)
+      await this.#collectOnGoPeer(options)
     ]
     for await (const part of parts) yield { ...part, peer: this.#peer }
   }
@@ -118,7 +121,8 @@ export class RemoteMember implements Member {
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
     const extensions = await this.#extensionRpc(options)
-    if (extensions === undefined) return { repoStat: await this.repoStat(options) }
+    // A Go peer unpins moved content at once.
+    if (extensions === undefined) return { repoStat: await this.repoStat(options), retained: 0 }
     return extensions.call(this.#peer, EXTENSIONS.Cluster.Report, {}, options)
   }
 
@@ -184,6 +188,22 @@ export class RemoteMember implements Member {
     } finally {
       released.resolve()
     }
+  }
+
+  /**
+   * A Go peer collects without a check, and does not report which blocks it stores.
+   *
+   * @throws ClusterError `ERR_BUSY` if its IPFS node lacks a pin, whose blocks may be the last ones
+   */
+  async #collectOnGoPeer(options: AbortOptions): Promise<RepoGc> {
+    for await (const { cid, status } of this.statusAll(UNPROTECTED, options)) {
+      throw new ClusterError(
+        'ERR_BUSY',
+        `garbage collection could delete blocks of ${cidToText(cid)}, which is ${status} on this Go peer. ` +
+          'Run "ipfs-cluster-ctl recover", then retry. To collect anyway, run "ipfs-cluster-ctl ipfs gc --local" there'
+      )
+    }
+    return this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)
   }
 
   /** The client for the methods that Go peers lack; undefined unless the member has them. */

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { defaultPinOptions, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, PinInfo } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, rpcClient, rpcServer } from '@ipfs-cluster/gorpc'
@@ -84,6 +84,17 @@ describe('RemoteMember', () => {
     const [result] = await Array.fromAsync(member.repoGc())
     expect([result?.peer, result?.keys.length]).toEqual([PEER, 3])
     expect(await client.call(PEER, SERVICES.IPFSConnector.RepoStat, {})).toEqual({ repoSize: 1000n, storageMax: 5000n })
+  })
+
+  it('does not ask a Go peer to collect garbage while its IPFS node lacks a pin', async () => {
+    const repoGc = jest.spyOn(peer.ipfs, 'repoGc')
+    peer.consensus.state.put(testPin(testCid(1)))
+    await expect(collect(member.repoGc())).rejects.toThrow(
+      `${testCid(1)}, which is unexpectedly_unpinned on this Go peer`
+    )
+    expect(repoGc).not.toHaveBeenCalled()
+    peer.ipfs.held.set(testCid(1).toString(), 'recursive')
+    expect(await collect(member.repoGc())).toMatchObject([{ error: '' }])
   })
 
   it('throws the error of the member that could not store blocks', async () => {
@@ -202,7 +213,7 @@ describe('the extension protocol', () => {
       settings: {}
     })
     isOffered = false
-    expect(await extended.report()).toEqual({ repoStat })
+    expect(await extended.report()).toEqual({ repoStat, retained: 0 })
   })
 
   it('lists the same statuses as the protocol of the Go release, which is used if it is not offered', async () => {

@@ -12,7 +12,8 @@ Deletes unpinned blocks from the IPFS node of every peer and lists the
 deleted blocks. With --local, the command affects only the contacted peer.
 
 A peer refuses while its node has content that is waiting to be pinned, or
-unpinned blocks of a pin that has no replica.
+unpinned blocks of a pin that has no replica. A Go peer is skipped while it
+has a pin that is queued, failed or missing.
 
 Content in the trash stays pinned. To delete it too, first run "trash empty".
 `

@@ -62,8 +62,8 @@ async function* gcLines(parts: AsyncIterable<RepoGc>, query: CommandQuery): Asyn
   // Kubo ignores `silent` if it streams errors.
   const isSilent = query.bool('silent') === true && !streamErrors
   const errors = new ItemErrors()
-  for await (const { peer, keys, error: peerError } of parts) {
-    if (peerError !== '') errors.add(`peer ${peer}: ${peerError}`)
+  for await (const { peer, peername, keys, error: peerError } of parts) {
+    if (peerError !== '') errors.add(`peer ${peername || peer}: ${peerError}`)
     for (const { key, error } of keys) {
       const errorMember = streamErrors && error !== '' ? `,"Error":${quote(error)}` : ''
       if (!isSilent) yield `{"Key":${key === null ? 'null' : `{"/":"${cidToText(key)}"}`}${errorMember}}\n`
