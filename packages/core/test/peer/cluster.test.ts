@@ -201,6 +201,13 @@ describe('changePin', () => {
     expect(await peer.cluster.changePin(testCid(1), everywhere)).toMatchObject({ name: 'a', allocations: [] })
   })
 
+  it('refuses preferred peers that would have no effect', async () => {
+    await peer.cluster.pin(testCid(1), options)
+    const prefer = (id: string): Promise<unknown> => peer.cluster.changePin(testCid(1), { userAllocations: [id] })
+    await expect(prefer(OTHER_PEER)).rejects.toThrow('no preferred peer would get a replica')
+    expect(await prefer(PEER)).toMatchObject({ allocations: [PEER] })
+  })
+
   it('keeps concurrent changes', async () => {
     await peer.cluster.pin(testCid(1), options)
     const entries = Array.from({ length: 20 }, (_, i) => ({ [`key${i}`]: 'set' }))

@@ -83,6 +83,22 @@ export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, us
 }
 
 /**
+ * Checks that the preferred peers of a change have an effect. The allocator uses them only for missing replicas.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function checkPreferenceApplied(before: Pin, after: Pin, { userAllocations }: PinChanges): void {
+  const isEverywhere = after.replicationFactorMax < 0
+  const lacking = (userAllocations ?? []).filter((peer) => before.allocations?.includes(peer) !== true)
+  if (isEverywhere || lacking.length === 0 || lacking.some((peer) => after.allocations?.includes(peer))) return
+  throw new ClusterError(
+    'ERR_BAD_REQUEST',
+    'no preferred peer would get a replica: the pin has its minimum, or the peers are unavailable. ' +
+      'To add a replica, also raise --rmin. To move the pin, use --policy'
+  )
+}
+
+/**
  * Checks that these options can be changed without adding the content again.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`

@@ -49,6 +49,7 @@ import {
   checkCodedRepin,
   checkExpiry,
   checkPinType,
+  checkPreferenceApplied,
   checkRepin,
   withReplicationFactors
 } from './pin-checks.ts'
@@ -190,7 +191,9 @@ export class Pinning {
       // The expiry of an operator applies to their claim, and creates one.
       const { claim, end } = retentionOf(current)
       const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
-      return this.#changed(base, existing, changes, options)
+      const changed = await this.#changed(base, existing, changes, options)
+      if (!create) checkPreferenceApplied(current, changed, changes)
+      return changed
     }
     const causeOf = (before: Pin | undefined, after: Pin): Cause => {
       if (options.transitionFrom !== undefined) return 'placement'
