@@ -132,7 +132,7 @@ function detailsReply({ blocks }: Found, directory: UnixfsNode, { signal, memory
 }
 
 function infoOf(name: string, node: UnixfsNode): FileInfo {
-  const { cid, type, mode = 0o644, mtime } = node
+  const { cid, type, mode = type === 'directory' ? 0o755 : 0o644, mtime } = node
   const hasTime = mtime !== undefined && mtime.secs >= TIME_RANGE.min && mtime.secs <= TIME_RANGE.max
   return {
     name,

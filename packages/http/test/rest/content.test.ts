@@ -136,6 +136,15 @@ describe('GET /content', () => {
     })
   })
 
+  it('lists the default modes of entries that store none', async () => {
+    const { body } = await get(`${root}?format=details`)
+    const entries = body
+      .trim()
+      .split('\n')
+      .map((text) => JSON.parse(text) as { mode: number })
+    expect(entries.map(({ mode }) => mode)).toEqual([0o644, 0o644, 0o644, 0o755])
+  })
+
   it('returns the reason of an error', async () => {
     for (const [path, status, message] of [
       ['bafybroken', 400, 'cid'],
