@@ -46,15 +46,24 @@ export function isRetired({ state, schedulingState, allocated }: PeerOverview): 
 
 /** Counts the peers for a headline. Followers without pins come and go, so they are not among the members. */
 export function countPeers(peers: readonly PeerOverview[]): { up: number; members: number; followers: number } {
-  const isUp = ({ state }: PeerOverview): boolean => state === 'up'
+  // A revoked member of Raft may respond, but does no work for the cluster.
+  const isUp = ({ state, trust }: PeerOverview): boolean => state === 'up' && trust !== 'revoked'
   const members = peers.filter(({ trust, allocated }) => trust !== 'follower' || allocated > 0)
   const up = members.filter(isUp).length
   return { up, members: members.length, followers: peers.filter(isUp).length - up }
 }
 
-/** Label of the scheduling state of a peer; empty if it has none. `drained` means that the peer keeps no content. */
-export function schedulingLabelOf(peer: Pick<PeerOverview, 'schedulingState' | 'allocated' | 'retained'>): string {
-  const { schedulingState, allocated, retained = 0 } = peer
-  if (schedulingState === 'drain' && allocated + retained === 0) return 'drained'
+type DrainFigures = Pick<PeerOverview, 'schedulingState' | 'allocated' | 'retained'>
+
+/** True if the drain of a peer is complete: no pin is allocated to it, and it has reported that it retains none. */
+export function isDrained({ schedulingState, allocated, retained }: DrainFigures): boolean {
+  return schedulingState === 'drain' && allocated === 0 && retained === 0
+}
+
+/** Label of the scheduling state of a peer; empty if it has none. */
+export function schedulingLabelOf(peer: DrainFigures): string {
+  const { schedulingState, allocated, retained } = peer
+  if (isDrained(peer)) return 'drained'
+  if (schedulingState === 'drain' && allocated === 0 && retained === undefined) return 'all pins reallocated'
   return SCHEDULING_LABELS[schedulingState] ?? schedulingState
 }

@@ -1,6 +1,6 @@
-import { Time } from '@ipfs-cluster/api'
+import { isDrained, Time } from '@ipfs-cluster/api'
 import type { HealthCheck, NextStep, PeerOverview } from '@ipfs-cluster/api'
-import { clusterChecks, comparisons, drainedPeers } from './cluster-checks.ts'
+import { clusterChecks, comparisons } from './cluster-checks.ts'
 import type { ClusterState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 
@@ -35,7 +35,7 @@ export function nextSteps(state: ClusterState): NextStep[] {
     if (advice !== '' && !steps.has(advice))
       steps.set(advice, { reason: name, text: `${text}. ${advice.charAt(0).toUpperCase()}${advice.slice(1)}` })
   }
-  const drained = drainedPeers(state)
+  const drained = state.peers.filter(isDrained)
   if (drained.length === 0) return [...steps.values()]
   const text = `the drain of ${namesOf(drained)} is complete. You can now stop the daemon`
   return [...steps.values(), { reason: 'drained', text }]

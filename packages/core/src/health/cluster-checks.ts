@@ -1,7 +1,7 @@
 import type { PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { trustAdvice } from '../consensus/trust-advice.ts'
-import type { ClusterCheck, ClusterState, Problem } from './interface.ts'
+import type { ClusterCheck, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'
 import { aliasCheck } from './alias-check.ts'
 import { policyCheck } from './policy-check.ts'
@@ -189,9 +189,11 @@ const repair: ClusterCheck = {
   name: 'repair',
   severity: 'warning',
   ok: 'no repair is blocked',
-  find({ repair: { failed, reasons }, isComplete }) {
+  find({ repair: { failed, reasons }, peers, isComplete }) {
     if (failed === 0) return undefined
-    const count = `${isComplete ? '' : 'at least '}${counted(failed, 'pin')}`
+    // Each peer counts the pins that it owns.
+    const isExact = isComplete && peers.every(({ state }) => state !== 'unreachable')
+    const count = `${isExact ? '' : 'at least '}${counted(failed, 'pin')}`
     const text = `cannot repair ${count}, because no peer is available for a new replica`
     const [detail] = reasons
     return {
@@ -275,14 +277,6 @@ export const comparisons: readonly ClusterCheck[] = [
   clock,
   versions
 ]
-
-/** A peer that was drained can be stopped. No problem, but something to do. */
-export function drainedPeers({ peers }: Pick<ClusterState, 'peers'>): PeerOverview[] {
-  return peers.filter(
-    ({ state, schedulingState, allocated, retained = 0 }) =>
-      state === 'up' && schedulingState === 'drain' && allocated + retained === 0
-  )
-}
 
 function idsOf(peers: readonly PeerOverview[]): NonNullable<Problem['peers']> {
   return peers.map(({ id }) => id)

@@ -155,6 +155,11 @@ describe('nextSteps', () => {
       []
     ],
     [
+      'nothing about a draining peer that has not reported what it retains',
+      state([node1, peer('node2', { schedulingState: 'drain', allocated: 0 })]),
+      []
+    ],
+    [
       'under-replicated pins that wait for repair',
       state([node1, down], { underReplicated: 3 }, true),
       [
@@ -218,7 +223,7 @@ describe('nextSteps', () => {
       'a peer that was drained',
       state([
         node1,
-        peer('node2', { schedulingState: 'drain', allocated: 0 }),
+        peer('node2', { schedulingState: 'drain', allocated: 0, retained: 0 }),
         peer('node3', { schedulingState: 'drain' })
       ]),
       ['the drain of node2 is complete. You can now stop the daemon']

@@ -1,7 +1,6 @@
-import { ClusterError, ClusterFacts, Id, Time } from '@ipfs-cluster/api'
+import { ClusterError, ClusterFacts, Id, isDrained, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
-import { drainedPeers } from '../../src/health/cluster-checks.ts'
 import { groupsOf, overviewOf, readState } from '../../src/health/overview.ts'
 import type { OverviewComponents } from '../../src/health/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
@@ -77,7 +76,7 @@ describe('an overview', () => {
     components.erasure.shardsPerPeer = () => new Map([PEER, PEER_A].map((peer) => [peer, 2]))
     const { peers } = await createOverview(components)
     expect(peers.map(({ peername, allocated }) => `${peername} ${allocated}`)).toEqual(['a 2', 'b 0', 'self 5'])
-    expect(drainedPeers({ peers })).toEqual([])
+    expect(peers.filter(isDrained)).toEqual([])
   })
 
   it('counts the repairs that are blocked on other peers', async () => {
@@ -159,7 +158,10 @@ describe('an overview', () => {
     const full = { repoSize: 99n, storageMax: 100n }
     const ipfs = { id: '', addresses: null, error: 'refused' }
     const replies = {
-      [PEER_A]: { id: { peername: 'ours' }, report: { repoStat: full, height: 7, problems: { storage: since } } },
+      [PEER_A]: {
+        id: { peername: 'ours' },
+        report: { repoStat: full, height: 7, retained: 0, problems: { storage: since } }
+      },
       [PEER_B]: { id: { peername: 'of Go', ipfs }, report: { repoStat: full } }
     }
     const { peers, next } = await createOverview(componentsOf(replies))

@@ -73,10 +73,16 @@ Needs attention:
     expect(await show({ ...overview, peers: [peers[0], follower] })).toContain('1 of 1 peer up, 1 follower')
   })
 
+  it('does not count a revoked member as up', async () => {
+    const revoked = { ...peers[0], id: ID.node2, peername: 'stolen', trust: 'revoked' }
+    expect(await show({ ...overview, peers: [peers[0], revoked] })).toContain('1 of 2 peers up')
+  })
+
   it.each([
     ['draining', { allocated: 3 }],
     ['draining', { allocated: 0, retained: 1 }],
-    ['drained', { allocated: 0 }]
+    ['all pins reallocated', { allocated: 0 }],
+    ['drained', { allocated: 0, retained: 0 }]
   ])('shows a drain as %s with %j', async (label, counts) => {
     const peer = { ...peers[0], scheduling_state: 'drain', ...counts }
     expect(await show({ ...overview, peers: [peer] })).toMatch(new RegExp(`\\b${label}\\b`))
