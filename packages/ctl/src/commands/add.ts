@@ -148,6 +148,7 @@ metadata of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
+  static override takesNames = true
   static override flags = flags
   static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
 

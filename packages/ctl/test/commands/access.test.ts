@@ -100,6 +100,8 @@ it.each([
   ['token add bob', 'unexpected argument'],
   ['token add user', 'unexpected argument "user". Use --user'],
   ['ipfs gc local', 'unexpected argument "local". Use --local'],
+  ['pin rm bafkqaaa dry-run', 'unexpected argument "dry-run". Use --dry-run'],
+  ['pin rm bafkqaaa -- --dry-run', 'Use --dry-run as a flag'],
   ['token add --user=', 'specify the name'],
   ['token rm', 'specify a token ID'],
   ['backup restore /absent', 'no such file'],

@@ -32,6 +32,8 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   static override hidden: boolean = false
   /** False if the command takes any number of arguments. */
   static override strict: boolean = true
+  /** True if its further arguments are files or names, which may equal the name of a flag. */
+  static takesNames: boolean = false
 
   readonly context: CommandContext<G>
   /** True if the Go release does not have this command. */
@@ -68,12 +70,15 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     const declared = this.constructor as typeof GoCommand
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
-    const surplus = this.#input.argv[Object.keys(declared.args).length]
-    if (surplus === undefined || !declared.strict) return
-    const isFlag = Object.hasOwn(declared.flags ?? {}, surplus)
+    const surplus = declared.takesNames ? [] : this.#input.argv.slice(Object.keys(declared.args).length)
+    for (const text of surplus) {
+      const name = text.replace(/^--/, '')
+      if (Object.hasOwn(declared.flags ?? {}, name))
+        throw new UsageError(`unexpected argument ${JSON.stringify(text)}. Use --${name} as a flag`)
+    }
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
-    if (!isFlag && !this.isAddition) return
-    throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}${isFlag ? `. Use --${surplus}` : ''}`)
+    if (surplus.length > 0 && declared.strict && this.isAddition)
+      throw new UsageError(`unexpected argument ${JSON.stringify(surplus[0])}`)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */

@@ -22,6 +22,7 @@ A trusted peer receives content. If it uses a public Kubo, that publishes it.
 `
   static override usage = '<peer>...'
   static override strict = false
+  static override takesNames = true
   static override args = { peer: peerArg }
   static override flags = {
     tag: strings({ summary: 'tag to set, such as region=eu (repeatable)' }),
