@@ -136,6 +136,16 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     }
   })
 
+  it('keeps the preferred peer when a pin gets fewer replicas', async () => {
+    const cid = CIDS[0]!
+    for (const { id } of cluster.peers) {
+      expect((await ctl('pin', 'add', '--no-status', cid, '-r', '3')).code).toBe(0)
+      const { stdout } = await ctl('--enc', 'json', 'pin', 'set', cid, '-r', '1', '--allocations', id)
+      expect(JSON.parse(stdout)).toMatchObject({ allocations: [id] })
+    }
+    expect((await ctl('pin', 'rm', '--wait', cid)).code).toBe(0)
+  })
+
   it('decommissions a peer and reports it as down', async () => {
     const leaving = cluster.at(2)
     expect((await ctl('pin', 'add', ...CIDS.slice(0, 20), '-r', '2')).code).toBe(0)

@@ -35,7 +35,7 @@ export const ERRORS = {
   /** The minimum and maximum replication factors are not a valid pair. */
   ERR_BAD_REPLICATION_FACTOR: {
     status: 500,
-    next: 'Set both --rmin and --rmax, because an omitted one takes the default of the peer. The minimum must be at least 1 and not exceed the maximum. To pin on every peer, set both to -1.'
+    next: 'Set both --rmin and --rmax, because an omitted one keeps its current or default value. The minimum must be at least 1 and not exceed the maximum. To pin on every peer, set both to -1.'
   },
   /** An option for adding content is invalid or conflicts with another option. */
   ERR_ADD_OPTION: { status: 500, next: 'Correct the option, then add the content again.' },

@@ -204,7 +204,7 @@ describe('changePin', () => {
   it('refuses preferred peers that would have no effect', async () => {
     await peer.cluster.pin(testCid(1), options)
     const prefer = (id: string): Promise<unknown> => peer.cluster.changePin(testCid(1), { userAllocations: [id] })
-    await expect(prefer(OTHER_PEER)).rejects.toThrow('no preferred peer would get a replica')
+    await expect(prefer(OTHER_PEER)).rejects.toThrow('the preferred peers would be ignored')
     expect(await prefer(PEER)).toMatchObject({ allocations: [PEER] })
   })
 

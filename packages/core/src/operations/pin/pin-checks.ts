@@ -83,18 +83,18 @@ export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, us
 }
 
 /**
- * Checks that the preferred peers of a change have an effect. The allocator uses them only for missing replicas.
+ * Checks that a changed pin is on as many preferred peers as it can be. The allocator uses them only for missing replicas.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
-export function checkPreferenceApplied(before: Pin, after: Pin, { userAllocations }: PinChanges): void {
-  const isEverywhere = after.replicationFactorMax < 0
-  const lacking = (userAllocations ?? []).filter((peer) => before.allocations?.includes(peer) !== true)
-  if (isEverywhere || lacking.length === 0 || lacking.some((peer) => after.allocations?.includes(peer))) return
+export function checkPreferenceApplied({ allocations }: Pin, { userAllocations }: PinChanges): void {
+  const [preferred, allocated] = [new Set(userAllocations), new Set(allocations)]
+  if (preferred.size === 0) return
+  if (allocated.size > 0 && (preferred.isSubsetOf(allocated) || allocated.isSubsetOf(preferred))) return
   throw new ClusterError(
     'ERR_BAD_REQUEST',
-    'no preferred peer would get a replica: the pin has its minimum, or the peers are unavailable. ' +
-      'To add a replica, also raise --rmin. To move the pin, use --policy'
+    'the preferred peers would be ignored: they must be available, and apply only to replicas that you add or keep. ' +
+      'Also change --replication, or move the pin with --policy'
   )
 }
 

@@ -192,7 +192,7 @@ export class Pinning {
       const { claim, end } = retentionOf(current)
       const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
       const changed = await this.#changed(base, existing, changes, options)
-      if (!create) checkPreferenceApplied(current, changed, changes)
+      if (!create) checkPreferenceApplied(changed, changes)
       return changed
     }
     const causeOf = (before: Pin | undefined, after: Pin): Cause => {
@@ -212,7 +212,8 @@ export class Pinning {
     const changed = withControl(withPinChanges(base, changes), controlOf(base))
     const wanted = await this.#pinPolicies.change(changed, existing, changes, options)
     const isReallocated = existing === undefined || requiresAllocation(existing, changes)
-    const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, existing, options)
+    const before = existing && withPreferredFirst(existing, changes)
+    const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, before, options)
     await this.#pinPolicies.updateShards(prepared, existing, options)
     return isSamePin(base, prepared) ? base : prepared
   }
@@ -580,6 +581,14 @@ function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
   const { replicationFactorMin: min, replicationFactorMax: max } = { ...pin, ...changes }
   const hasPreference = (changes.userAllocations ?? []).length > 0
   return min !== pin.replicationFactorMin || max !== pin.replicationFactorMax || hasPreference
+}
+
+/** The allocator keeps the first peers of a pin that has too many. */
+function withPreferredFirst(pin: Pin, { userAllocations }: PinChanges): Pin {
+  const preferred = pin.allocations?.filter((peer) => userAllocations?.includes(peer)) ?? []
+  return preferred.length === 0
+    ? pin
+    : { ...pin, allocations: [...new Set([...preferred, ...(pin.allocations ?? [])])] }
 }
 
 /** An existing pin after a user has requested its CID. Requests are always recursive. */
