@@ -83,7 +83,12 @@ it('Raft: revokes no member while the others are too few for a quorum', async ()
   await using cluster = new TestCluster({ env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '10s' } })
   const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
   const [a, b, c] = [await add(), await add(), await add()]
-  await Promise.all([b.stop(), c.stop()])
+  await b.stop()
+  const removal = await a.ctl('peers', 'rm', '--revoke', c.id)
+  expect(removal.stdout + removal.stderr).toContain('the remaining peers would have no quorum')
+  await replicate(c, a, 'it still votes')
+
+  await c.stop()
   // A leader would still append the removal, which takes effect when the quorum returns.
   await a.daemon.waitFor(/there is no leader: quorum requires 2 of 3 peers, and 1 can be reached/)
 

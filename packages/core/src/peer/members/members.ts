@@ -26,6 +26,7 @@ import type { HoldingsWatch } from '../../content/replicas/index.ts'
 import type { Repair } from '../../controllers/placement/index.ts'
 import { HealthWatch, Timeline, TrendRecorder } from '../../health/index.ts'
 import type { ClusterState, HealthWatchComponents } from '../../health/index.ts'
+import { namesOf } from '../../health/names.ts'
 import { groupsOf, overviewOf, readState } from '../../health/overview.ts'
 import type { OverviewComponents, OverviewInit, StateOptions } from '../../health/overview.ts'
 import { assessSafety } from '../../health/safety.ts'
@@ -148,19 +149,39 @@ export class Members implements ClusterMembers, Startable {
 
   async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {
     const { log, facts } = this.#components
+    await this.#checkQuorumWithout(peer, options)
     await (revoke || facts.current.requiresInvitation
       ? this.#revoke(peer, revoke, options)
       : this.#remove(peer, options))
     log.info(`Peer removed ${peer}`)
   }
 
+  /** Raft applies a removal before it is committed, so one that the others cannot commit would block all changes. */
+  async #checkQuorumWithout(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { consensus } = this.#components
+    if (consensus.quorum === undefined) return
+    const members = await consensus.peers(options)
+    const { peers, quorum = 0 } = await this.#readState(options)
+    const others = peers.filter(({ id }) => id !== peer && members.includes(id))
+    const absent = others.filter(({ state, trust }) => state !== 'up' || trust === 'revoked')
+    const up = others.length - absent.length
+    if (absent.length === 0 || up > absent.length || up + 1 < quorum) return
+    if (!peers.some(({ id, state }) => id === peer && state === 'up')) return
+    const problem = 'the peer was not removed: the remaining peers would have no quorum'
+    throw new ClusterError('ERR_BAD_REQUEST', `${problem}. First start or remove ${namesOf(absent)}`)
+  }
+
   async #remove(peer: PeerId, options: AbortOptions): Promise<void> {
     const { peerId, consensus, metrics, known, schedulingStates, removalGate } = this.#components
     const isCrdt = consensus.quorum === undefined
     if (isCrdt && (await this.#components.repair.removeDrained(peer, options))) return
-    await this.#components.pinning.reallocateFrom(peer, options)
     // CRDT has no membership, so only a peer that is down can be removed. That must not cancel its drain.
-    const isDown = !livePeers(metrics, peerId).includes(peer) && schedulingStates.kindOf(peer) !== 'drain'
+    const isDown = !livePeers(metrics, peerId).includes(peer)
+    if (isCrdt && isDown && schedulingStates.kindOf(peer) === 'drain') {
+      const next = 'Run "peers drain --status" for the cause, or cancel the drain with "peers drain --cancel"'
+      throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its drain is incomplete. ${next}`)
+    }
+    await this.#components.pinning.reallocateFrom(peer, options)
     if (isCrdt && isDown && (known.has(peer) || (await removalGate.expects(peer)))) await this.#forget(peer, options)
     else await consensus.removePeer(peer, options)
   }

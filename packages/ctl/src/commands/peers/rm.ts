@@ -17,7 +17,7 @@ that peer running, or start it again, until the pin has other replicas.
 
 With Raft consensus, the removed peer shuts down. Make sure that the other
 peers are up, so that they all record the removal. If they are too few for a
-quorum, nothing is revoked.
+quorum, the peer is neither removed nor revoked.
 
 With CRDT consensus and without a revocation, the peer must be down. It then
 no longer counts toward the majority that automatic removals need.
