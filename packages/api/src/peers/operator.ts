@@ -78,7 +78,7 @@ export const DrainProgressInfo = struct('DrainProgress', {
   size: optional('size', absentable(SizeTotal)),
   /** Number of reallocated pins whose content is still being copied to the new peers. */
   moving: field('moving', integer),
-  /** Number of pins that are allocated to every peer and do not need to move. */
+  /** Number of pins that are allocated to every peer and do not need to move. The last replica of one counts as `left`. */
   everywhere: field('everywhere', integer),
   /** Reasons why pins have not moved yet, with suggested fixes. */
   reasons: optional('reasons', list(text)),

@@ -95,7 +95,7 @@ export const PeerOverview = struct('PeerOverview', {
   failed: optional('failed', absentable(integer)),
   /**
    * Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them until the new
-   * replicas are confirmed.
+   * replicas are confirmed. At the end of a drain, it includes pins for every peer that no other peer has confirmed.
    */
   retained: optional('retained', absentable(integer)),
   /** Size of the IPFS repository in bytes. */

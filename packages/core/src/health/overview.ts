@@ -4,6 +4,7 @@ import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { PolicySurvey } from '../allocation/policies/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
+import { countReplicas } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
 import type { ClusterRepair } from '../controllers/placement/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
@@ -103,12 +104,15 @@ export async function readState(
     facts.requiresInvitation ? trustOf(peer) === 'trusted' : trustOf(peer) !== 'revoked'
   // Raft lists its members. With CRDT, a peer can be trusted without ever having started.
   const expected = consensus.quorum === undefined && facts.requiresInvitation ? facts.trusted : []
+  const unallocated = members.filter((peer) => (allocated.get(peer) ?? 0) === 0)
+  const lastReplicas = await countLastReplicas(components, unallocated, options)
   const all = [...online, ...downPeers(down, members, allocated, expected)]
     .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
       ...peer,
       peername: peer.peername || components.peers.peername(peer.id),
       allocated: allocated.get(peer.id) ?? 0,
+      ...(lastReplicas.has(peer.id) && { retained: Math.max(peer.retained ?? 0, lastReplicas.get(peer.id) ?? 0) }),
       problems: components.health.known(peer.problems),
       trust: trustOf(peer.id),
       distrusts: peer.distrusts.filter(deservesTrust),
@@ -190,6 +194,24 @@ export function groupsOf(
     up: members.filter(({ state }) => state === 'up').length,
     allocated: members.reduce((sum, { allocated }) => sum + allocated, 0)
   })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
+}
+
+/** For each draining peer that may have last replicas, their number. Pins for every peer are not allocated to it. */
+async function countLastReplicas(
+  { consensus, holdings, schedulingStates }: OverviewComponents,
+  peers: readonly PeerId[],
+  options: AbortOptions
+): Promise<Map<PeerId, number>> {
+  const isDraining = (peer: PeerId): boolean => schedulingStates.get(peer)?.kind === 'drain'
+  const all = holdings.latest()
+  const counts = new Map<PeerId, number>()
+  for (const peer of peers.filter(isDraining)) {
+    const holders = all.without([...all.peers.keys()].filter((other) => other !== peer && isDraining(other)))
+    const loss = await countReplicas(consensus.state, holders, { ...options, without: [peer] })
+    const count = loss.pins.unavailable - loss.alreadyUnavailable + loss.possiblyUnavailable
+    if (count > 0) counts.set(peer, count)
+  }
+  return counts
 }
 
 async function queryMembers(

@@ -79,6 +79,17 @@ describe('an overview', () => {
     expect(peers.filter(isDrained)).toEqual([])
   })
 
+  it('does not report a peer as drained while only it has a pin for every peer', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' }, report: { retained: 0 } } })
+    const state = Object.assign(new FakeState(), { pinsPerPeer: async () => new Map() })
+    state.put(testPin(testCid(1), { replicationFactorMin: -1, replicationFactorMax: -1 }))
+    components.consensus = { ...components.consensus, state }
+    const drained = async (): Promise<number> => (await createOverview(components)).peers.filter(isDrained).length
+    expect(await drained()).toBe(1)
+    components.holdings = { latest: () => healthyHolders([PEER_A]) }
+    expect(await drained()).toBe(0)
+  })
+
   it('counts the repairs that are blocked on other peers', async () => {
     const components = componentsOf({ [PEER_A]: { id: { peername: 'a' }, report: { failedRepairs: 5 } } }, {})
     const progress = { ...components.repair.progress(), failed: 2 }

@@ -67,6 +67,9 @@ const LOST_PINGS = 2
 /** Milliseconds between two checks of a pin that a full peer still lacks. */
 const OVERLOAD_RECHECK = 8000
 
+const UNCONFIRMED_ELSEWHERE =
+  'no remaining peer has confirmed a replica. For the cause, run "ipfs-cluster-ctl status --why CID"'
+
 /** Maximum number of peers in a log line. */
 const MAX_LOGGED_PEERS = 5
 
@@ -235,8 +238,15 @@ export class Repair implements ClusterRepair {
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
     const waiting: Pin[] = []
     const neverHeld: CID[] = []
+    const onlyHere: DrainProgress['blocking'][number][] = []
+    let isOnlyHere: ((pin: Pin) => boolean) | undefined
     for await (const pin of this.#components.consensus.state.list(options)) {
-      if (isPinnedEverywhere(pin)) counts.everywhere++
+      if (isPinnedEverywhere(pin)) {
+        isOnlyHere ??= await this.#lastReplicaTest(peer, options)
+        if (!isOnlyHere(pin)) counts.everywhere++
+        else if (counts.left++ < MAX_NAMED_PINS) onlyHere.push({ cid: pin.cid, reason: UNCONFIRMED_ELSEWHERE })
+        continue
+      }
       const allocations = pin.allocations ?? []
       if (!allocations.includes(peer)) {
         const isNamed = lacked.size > 0 && neverHeld.length < MAX_NAMED_PINS && lacked.has(pinKey(pin.cid))
@@ -255,7 +265,21 @@ export class Repair implements ClusterRepair {
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(components, pin, peer, options) }))
     )
-    return { ...counts, reasons, blocking, neverHeld }
+    return { ...counts, reasons, blocking: [...blocking, ...onlyHere].slice(0, MAX_NAMED_PINS), neverHeld }
+  }
+
+  /** Tests whether a draining peer may have the last replica of a pin for every peer, which has no allocation to move. */
+  async #lastReplicaTest(peer: PeerId, options: AbortOptions): Promise<(pin: Pin) => boolean> {
+    const { holdings, schedulingStates } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'drain') return () => false
+    const holders = await holdings.refresh(options)
+    const staying = holders.without([...holders.peers.keys()].filter((id) => schedulingStates.kindOf(id) === 'drain'))
+    const lacked =
+      (this.#states.isOnline(peer) ? undefined : this.#lackedAtDrain.get(peer)) ?? holdings.lastMissing(peer)
+    return (pin) => {
+      const key = pinKey(pin.cid)
+      return !lacked.has(key) && staying.replicasOf(pin, key).held.length === 0
+    }
   }
 
   /**

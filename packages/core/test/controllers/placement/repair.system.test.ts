@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
+import { healthyHolders } from '../../peer/holders.ts'
 import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D, E] = PEERS
@@ -319,6 +320,7 @@ describe('a drain', () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = [...cluster.pin(10, [A, B]), ...cluster.pin(10, [A, C, D])]
     const [everywhere] = cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })
+    for (const entry of healthyHolders(PEERS).peers) cluster.holderStates.set(...entry)
     await cluster.start()
     await cluster.of(B).drain(A)
     await until('no pins are left', async () => (await cluster.of(C).drainProgress(A)).left === 0)
@@ -591,6 +593,23 @@ describe('a drain of an offline peer', () => {
     })
     cluster.holderStates.set(A, { ...up, retained: none })
     expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
+  })
+
+  it('waits until a remaining peer has a pin that is for every peer', async () => {
+    cluster = new Simulation()
+    const cid = cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })[0]!
+    const holding = healthyHolders([A]).peers.get(A)!
+    const lacking = { ...holding, missing: new Set([pinKey(cid)]) }
+    cluster.holderStates.set(A, holding).set(B, holding).set(C, lacking)
+    await cluster.start()
+    for (const peer of [A, B]) await cluster.of(C).drain(peer)
+    const blocked = { left: 1, everywhere: 0, blocking: [{ cid }] }
+    expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
+    await cluster.kill(A)
+    cluster.holderStates.delete(A)
+    expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
+    cluster.holderStates.set(C, holding)
+    expect(await cluster.of(C).drainProgress(A)).toMatchObject({ left: 0, everywhere: 1 })
   })
 
   it('moves and lists pins that no peer has held, and names a pin that only this peer holds', async () => {

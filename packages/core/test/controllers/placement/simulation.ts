@@ -372,7 +372,7 @@ export class Simulation {
         fullPeers: () => this.#fullPeers(),
         lastMissing: (peer) => this.#missingOn(peer),
         nodeDownFor: (peer) => this.#nodeDownFor(peer),
-        refresh: async () => new Holders({ peers: this.holderStates, everywhere: [] }),
+        refresh: async () => new Holders({ peers: this.holderStates, everywhere: [...this.holderStates.keys()] }),
         retainersOf: (key) => this.#retainers.get(key) ?? []
       },
       canRebuild: (peer) => !this.goPeers.has(peer),
