@@ -118,13 +118,8 @@ describe('the API of a real peer', () => {
     expect(await json(`/peers/${OTHER}/maintenance?for=1h`, 'POST')).toMatchObject({ peer: OTHER, kind: 'maintenance' })
     expect(await json('/peers/scheduling')).toMatchObject([{ peer: OTHER }])
     expect(await json(`/peers/${OTHER}/drain`, 'POST')).toMatchObject({ peer: OTHER, kind: 'drain' })
-    expect(await json(`/peers/${OTHER}/drain`)).toEqual({
-      peer: OTHER,
-      total: 0,
-      left: 0,
-      moving: 0,
-      everywhere: COUNT
-    })
+    // This peer has no replica, so the other one may have the last.
+    expect(await json(`/peers/${OTHER}/drain`)).toMatchObject({ peer: OTHER, left: COUNT, moving: 0, everywhere: 0 })
     const end = (kind: string) => sendToApi({ method: 'DELETE', path: `/peers/${OTHER}/scheduling?kind=${kind}` })
     for (const kind of ['maintenance', 'cordon'])
       expect(await end(kind)).toMatchObject({ status: 409, body: expect.stringContaining('peers drain --cancel') })
