@@ -90,7 +90,7 @@ describe('RemoteMember', () => {
     const repoGc = jest.spyOn(peer.ipfs, 'repoGc')
     peer.consensus.state.put(testPin(testCid(1)))
     await expect(collect(member.repoGc())).rejects.toThrow(
-      `${testCid(1)}, which is unexpectedly_unpinned on this Go peer`
+      `${testCid(1).toString()}, which is unexpectedly_unpinned on this Go peer`
     )
     expect(repoGc).not.toHaveBeenCalled()
     peer.ipfs.held.set(testCid(1).toString(), 'recursive')
