@@ -40,8 +40,8 @@ export function storageOf({ peer: self, peers }: Pick<Overview, 'peer' | 'peers'
 }
 
 /** True for a peer that has stopped after its drain was complete. */
-export function isRetired({ state, schedulingState, allocated }: PeerOverview): boolean {
-  return state !== 'up' && schedulingState === 'drain' && allocated === 0
+export function isRetired({ state, schedulingState, allocated, retained = 0 }: PeerOverview): boolean {
+  return state !== 'up' && schedulingState === 'drain' && allocated === 0 && retained === 0
 }
 
 /** Counts the peers for a headline. Followers without pins come and go, so they are not among the members. */

@@ -1,3 +1,4 @@
+import { isRetired } from '@ipfs-cluster/api'
 import type { PeerOverview, PinsOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { trustAdvice } from '../consensus/trust-advice.ts'
@@ -148,10 +149,7 @@ const members: ClusterCheck = {
   ok: 'every peer is up',
   find({ peers, repinning }) {
     // Operators are told to stop a peer when its drain is complete.
-    const unreachable = peers.filter(
-      ({ state, schedulingState, allocated }) =>
-        state === 'unreachable' && (schedulingState !== 'drain' || allocated > 0)
-    )
+    const unreachable = peers.filter((peer) => peer.state === 'unreachable' && !isRetired(peer))
     if (unreachable.length > 0) {
       const names = namesOf(unreachable)
       const text = `${names} ${unreachable.length === 1 ? 'is' : 'are'} unreachable`

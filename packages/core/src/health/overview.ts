@@ -4,7 +4,8 @@ import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { PolicySurvey } from '../allocation/policies/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import { countReplicas } from '../content/replicas/index.ts'
+import { findLastReplicas } from '../content/replicas/index.ts'
+import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
 import type { ClusterRepair } from '../controllers/placement/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
@@ -39,7 +40,7 @@ export interface OverviewComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
   metrics: ClusterMetrics
-  schedulingStates: Pick<SchedulingStates, 'get'>
+  schedulingStates: Pick<SchedulingStates, 'get' | 'list'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   peers: Pick<PeerDirectory, 'trustOf' | 'isSupplementary' | 'peername'>
   facts: Pick<Facts, 'current'>
@@ -51,7 +52,7 @@ export interface OverviewComponents {
   /** Former members. */
   down: readonly DownMember[]
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
-  holdings: SafetyComponents['holdings']
+  holdings: Pick<ClusterHoldings, 'latest' | 'lastReport'>
   repair: Pick<ClusterRepair, 'progress'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   clocks: () => ReadonlyMap<PeerId, string>
@@ -104,8 +105,7 @@ export async function readState(
     facts.requiresInvitation ? trustOf(peer) === 'trusted' : trustOf(peer) !== 'revoked'
   // Raft lists its members. With CRDT, a peer can be trusted without ever having started.
   const expected = consensus.quorum === undefined && facts.requiresInvitation ? facts.trusted : []
-  const unallocated = members.filter((peer) => (allocated.get(peer) ?? 0) === 0)
-  const lastReplicas = await countLastReplicas(components, unallocated, options)
+  const lastReplicas = await countLastReplicas(components, allocated, options)
   const all = [...online, ...downPeers(down, members, allocated, expected)]
     .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .map((peer) => ({
@@ -196,19 +196,17 @@ export function groupsOf(
   })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
 }
 
-/** For each draining peer that may have last replicas, their number. Pins for every peer are not allocated to it. */
+/** For each draining peer without allocations that may have last replicas, their number. */
 async function countLastReplicas(
   { consensus, holdings, schedulingStates }: OverviewComponents,
-  peers: readonly PeerId[],
+  allocated: ReadonlyMap<PeerId, number>,
   options: AbortOptions
 ): Promise<Map<PeerId, number>> {
-  const isDraining = (peer: PeerId): boolean => schedulingStates.get(peer)?.kind === 'drain'
-  const all = holdings.latest()
+  const leaving = schedulingStates.list().flatMap(({ peer, kind }) => (kind === 'drain' ? peer : []))
   const counts = new Map<PeerId, number>()
-  for (const peer of peers.filter(isDraining)) {
-    const holders = all.without([...all.peers.keys()].filter((other) => other !== peer && isDraining(other)))
-    const loss = await countReplicas(consensus.state, holders, { ...options, without: [peer] })
-    const count = loss.pins.unavailable - loss.alreadyUnavailable + loss.possiblyUnavailable
+  for (const peer of leaving.filter((each) => (allocated.get(each) ?? 0) === 0)) {
+    const drained = { report: holdings.lastReport(peer), leaving }
+    const { count } = await findLastReplicas(consensus.state, holdings.latest(), drained, options)
     if (count > 0) counts.set(peer, count)
   }
   return counts

@@ -1,14 +1,17 @@
-import { ClusterError, ClusterFacts, Id, isDrained, Time } from '@ipfs-cluster/api'
+import { ClusterError, ClusterFacts, Id, isDrained, isRetired, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { groupsOf, overviewOf, readState } from '../../src/health/overview.ts'
 import type { OverviewComponents } from '../../src/health/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
+import { pinKey } from '../../src/state/codec/index.ts'
 import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
 import { healthyHolders } from '../peer/holders.ts'
 import { pingFrom } from '../peer/ping.ts'
 import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
 import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
+
+const DRAIN = { peer: PEER_A, kind: 'drain', at: 1, until: 0, toMinimum: false } as const
 
 interface Replies {
   id?: Partial<Id> & { distrusts?: PeerId[] }
@@ -31,7 +34,8 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     consensus: { peers: async () => members, state, isTrusted: () => true },
     metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
     schedulingStates: {
-      get: (peer) => (peer === PEER_A ? { peer, kind: 'drain', at: 1, until: 0, toMinimum: false } : undefined)
+      get: (peer) => (peer === PEER_A ? DRAIN : undefined),
+      list: () => [DRAIN]
     },
     member: (peer) => ({
       id: async () => {
@@ -50,7 +54,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
       { id: PEER_A, peername: 'a', lastSeen: 1 }
     ],
     erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
-    holdings: { latest: () => holders },
+    holdings: { latest: () => holders, lastReport: () => ({ missing: new Set(), retained: new Set() }) },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     records: { hasUsers: false },
     peers: { trustOf: () => 'trusted', isSupplementary: () => false, peername: (peer) => (peer === PEER_A ? 'a' : '') },
@@ -86,8 +90,20 @@ describe('an overview', () => {
     components.consensus = { ...components.consensus, state }
     const drained = async (): Promise<number> => (await createOverview(components)).peers.filter(isDrained).length
     expect(await drained()).toBe(1)
-    components.holdings = { latest: () => healthyHolders([PEER_A]) }
+    components.holdings = { ...components.holdings, latest: () => healthyHolders([PEER_A]) }
     expect(await drained()).toBe(0)
+  })
+
+  it('does not report a stopped peer as retired while it may retain a last replica', async () => {
+    const components = componentsOf({})
+    const state = Object.assign(new FakeState(), { pinsPerPeer: async () => new Map([[PEER_B, 1]]) })
+    state.put(testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEER_B] }))
+    components.consensus = { ...components.consensus, state }
+    components.holdings.latest = () => healthyHolders([PEER])
+    const retired = async (): Promise<number> => (await createOverview(components)).peers.filter(isRetired).length
+    expect(await retired()).toBe(1)
+    components.holdings.lastReport = () => ({ missing: new Set(), retained: new Set([pinKey(testCid(1))]) })
+    expect(await retired()).toBe(0)
   })
 
   it('counts the repairs that are blocked on other peers', async () => {

@@ -5,6 +5,7 @@ import { isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../..
 import type { AllocationCounts, PinState, Placement } from '../../state/index.ts'
 import type { Holders, Replicas } from './holders.ts'
 import { replicationStateOf, doubtOf } from './holders.ts'
+import type { LastReport } from './interface.ts'
 
 /** Pins that are read at once. */
 const READ_SIZE = 1000
@@ -45,11 +46,11 @@ export async function countReplicas(
   }: AbortOptions & { without?: readonly PeerId[]; isBehind?: boolean } = {}
 ): Promise<ReplicaCounts> {
   const allocations = await state.allocationCounts(options)
-  const { classes, uncounted } = await classify(state, allocations, holders, options)
+  const { classes, uncounted } = await classify(state, allocations, holders, holders.exceptions(), options)
   const after = holders.without(without)
   const reliable = after.reliable()
   const untrusted = { replicas: 0, only: 0, counted: holders.untrusted?.areCounted ?? false }
-  const tally = new Tally(reliable.values().reduce((sum, each) => sum + doubtOf(each), 0))
+  const tally = new Tally(after)
   // A lost peer with unknown holdings may retain any pin.
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
@@ -91,11 +92,49 @@ export async function countReplicas(
   }
 }
 
+/** A peer that is being drained, and has no allocations left. */
+export interface DrainedHolder {
+  /** Without a report, the peer may hold any pin. */
+  readonly report: LastReport | undefined
+  /** All peers that are being drained, this one included. Their replicas do not count. */
+  readonly leaving: readonly PeerId[]
+}
+
+/**
+ * Finds the pins that a drained peer may hold, and that no remaining peer confirms. It can still have the pins for every
+ * peer, and those that it retains. A peer that is down is judged by its last report.
+ *
+ * @returns an upper bound of their number, and the keys of those that some peer reports
+ */
+export async function findLastReplicas(
+  state: CountedState,
+  holders: Holders,
+  { report, leaving }: DrainedHolder,
+  options: AbortOptions = {}
+): Promise<{ count: number; keys: string[] }> {
+  const remaining = holders.without(leaving)
+  const reported = new Set([...holders.exceptions(), ...(report?.missing ?? []), ...(report?.retained ?? [])])
+  const { classes } = await classify(state, await state.allocationCounts(options), holders, reported, options)
+  const tally = new Tally(remaining)
+  const keys: string[] = []
+  for (const { placement, key, count } of classes) {
+    const isEverywhere = isPinnedEverywhere(placement)
+    const mayRetain = report?.retained?.has(key ?? '') ?? true
+    if (report?.missing.has(key ?? '') === true || !(isEverywhere || mayRetain)) continue
+    const replicas = remaining.replicasOf(placement, key)
+    tally.add({ replicas, count, isEverywhere, isAffected: true })
+    if (key !== undefined && replicas.held.length + replicas.presumed.length === 0) keys.push(key)
+  }
+  const { pins, possiblyUnavailable } = tally.end()
+  return { count: pins.unavailable + possiblyUnavailable, keys }
+}
+
 /** Splits the pinset into sets of pins with the same allocations, and the single pins that peers report. */
 async function classify(
   state: CountedState,
   { sets, uncounted }: AllocationCounts,
   holders: Holders,
+  reported: ReadonlySet<string>,
   options: AbortOptions
 ): Promise<{ classes: PinClass[]; uncounted: number }> {
   const online = new Map(holders.peers.keys().map((peer) => [shortIdOfPeer(peer), peer]))
@@ -108,7 +147,7 @@ async function classify(
   }
   const singles: PinClass[] = []
   let left = uncounted
-  const keys = [...holders.exceptions()]
+  const keys = [...reported]
   for (let start = 0; start < keys.length; start += READ_SIZE) {
     for (const { key, value } of await state.getStored(keys.slice(start, start + READ_SIZE), options)) {
       const placement = replicatedPlacement(value)
@@ -183,11 +222,11 @@ class Tally {
   readonly #byReplicas: Record<string, number> = {}
   readonly #presumed: Counted[] = []
   #possiblyUnavailable = 0
+  /** Upper bound of the presumed replicas that do not exist. */
   readonly #doubt: number
 
-  /** @param doubt - upper bound of the presumed replicas that do not exist */
-  constructor(doubt: number) {
-    this.#doubt = doubt
+  constructor(holders: Holders) {
+    this.#doubt = [...holders.reliable().values()].reduce((sum, each) => sum + doubtOf(each), 0)
   }
 
   add(pins: Counted): void {

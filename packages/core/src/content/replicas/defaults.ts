@@ -29,3 +29,6 @@ export const FULL_TIME = 10 * 60_000
 
 /** Size of a test write to a Go peer, and the minimum milliseconds between two. Go peers have no call that removes it. */
 export const GO_PROBE = { bytes: 64 * 1024, interval: 60_000 }
+
+/** Peers whose last report is kept. The others count as unknown. */
+export const MAX_LAST_REPORTS = 256

@@ -2,16 +2,17 @@ import { isPeerId } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinKey, pinKey } from '../../state/codec/index.ts'
 import { Ledger, shortIdOfPeer } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
-import { MAX_CHANGES, MAX_KEYS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
+import { MAX_CHANGES, MAX_KEYS, MAX_LAST_REPORTS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
 import { Holders } from './holders.ts'
 import type { HolderState } from './holders.ts'
-import type { ClusterHoldings, HoldingsSource, PeerLoad } from './interface.ts'
+import type { ClusterHoldings, HoldingsSource, LastReport, PeerLoad } from './interface.ts'
 import { PeerPoll } from './peer-poll.ts'
 import type { Report, Stamp } from './peer-poll.ts'
 
@@ -76,6 +77,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
   readonly #lastMissing = new Map<PeerId, ReadonlySet<string>>()
   /** Peers whose entry of that map is in the datastore. */
   readonly #stored = new Set<PeerId>()
+  readonly #lastReports = new LRUCache<PeerId, LastReport>({ max: MAX_LAST_REPORTS })
   readonly #shardHolders = new Set<PeerId>()
   /** Peers that pins are allocated to, as of the last round. */
   #allocated: readonly PeerId[] = []
@@ -106,6 +108,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#unsubscribe ??= this.#components.events.on('pin:put', ({ pin }) => this.#onPut(pin))
     for await (const [peer, keys] of this.#ledger.entries()) {
       this.#lastMissing.set(peer, new Set(keys.split('\n').filter(isPinKey)))
+      this.#lastReports.set(peer, { missing: this.lastMissing(peer), retained: undefined })
       this.#stored.add(peer)
     }
     this.#task.start()
@@ -172,6 +175,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   lastMissing(peer: PeerId): ReadonlySet<string> {
     return this.#lastMissing.get(peer) ?? NONE
+  }
+
+  lastReport(peer: PeerId): LastReport | undefined {
+    return this.#lastReports.get(peer)
   }
 
   /** @returns the polls by peer; each is deleted when it has ended */
@@ -249,7 +256,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
-      this.#lastMissing.set(peer, watched.state.missing)
+      const { missing, retained, unlistedRetained } = watched.state
+      this.#lastMissing.set(peer, missing)
+      this.#lastReports.set(peer, { missing, retained: unlistedRetained === 0 ? retained : undefined })
       if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
     } else if (report?.holdings.node === 'unreadable') {
       // An outage can affect many peers at once, and loses no content, so it must not start a repair.

@@ -54,6 +54,13 @@ export interface HoldingsSource {
   putBlocks(blocks: Iterable<Block>, options?: AbortOptions): Promise<void>
 }
 
+/** What a peer reported when its IPFS node was last up. Pins are given by their keys in the pinset. */
+export interface LastReport {
+  readonly missing: ReadonlySet<string>
+  /** Undefined if it retained more pins than it could list, or this peer has restarted since. */
+  readonly retained: ReadonlySet<string> | undefined
+}
+
 /** What the IPFS nodes of the cluster hold. */
 export interface ClusterHoldings {
   /** As of the last poll. Makes no calls. Pins that have changed since are unknown. */
@@ -72,4 +79,6 @@ export interface ClusterHoldings {
   nodeDownFor(peer: PeerId): number
   /** Keys of the pins that a peer lacked when its IPFS node was last up. Kept while the peer is down, also across restarts. */
   lastMissing(peer: PeerId): ReadonlySet<string>
+  /** Kept for recent peers, also once no pins are allocated to them. Undefined if this peer has seen no report. */
+  lastReport(peer: PeerId): LastReport | undefined
 }

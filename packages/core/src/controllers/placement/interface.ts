@@ -96,7 +96,7 @@ export interface RepairComponents extends MemberCalls {
   schedulingStates: SchedulingStates
   holdings: Pick<
     ClusterHoldings,
-    'fullPeers' | 'lastMissing' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
+    'fullPeers' | 'lastMissing' | 'lastReport' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
   >
 }
 

@@ -8,6 +8,7 @@ import { failureDomainsOf } from '../../allocation/failure-domains.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../../allocation/monitor/index.ts'
 import { checkFault } from '../../consensus/check-fault.ts'
 import { trustAdvice } from '../../consensus/trust-advice.ts'
+import { findLastReplicas } from '../../content/replicas/index.ts'
 import type { SchedulingState } from '../../members/scheduling-state.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
@@ -67,6 +68,8 @@ const LOST_PINGS = 2
 /** Milliseconds between two checks of a pin that a full peer still lacks. */
 const OVERLOAD_RECHECK = 8000
 
+const RETAINED =
+  'retained until the allocated peers confirm their replicas. For details, run "ipfs-cluster-ctl status --why CID"'
 const UNCONFIRMED_ELSEWHERE =
   'no remaining peer has confirmed a replica. For the cause, run "ipfs-cluster-ctl status --why CID"'
 
@@ -238,13 +241,9 @@ export class Repair implements ClusterRepair {
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
     const waiting: Pin[] = []
     const neverHeld: CID[] = []
-    const onlyHere: DrainProgress['blocking'][number][] = []
-    let isOnlyHere: ((pin: Pin) => boolean) | undefined
     for await (const pin of this.#components.consensus.state.list(options)) {
       if (isPinnedEverywhere(pin)) {
-        isOnlyHere ??= await this.#lastReplicaTest(peer, options)
-        if (!isOnlyHere(pin)) counts.everywhere++
-        else if (counts.left++ < MAX_NAMED_PINS) onlyHere.push({ cid: pin.cid, reason: UNCONFIRMED_ELSEWHERE })
+        counts.everywhere++
         continue
       }
       const allocations = pin.allocations ?? []
@@ -265,21 +264,7 @@ export class Repair implements ClusterRepair {
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(components, pin, peer, options) }))
     )
-    return { ...counts, reasons, blocking: [...blocking, ...onlyHere].slice(0, MAX_NAMED_PINS), neverHeld }
-  }
-
-  /** Tests whether a draining peer may have the last replica of a pin for every peer, which has no allocation to move. */
-  async #lastReplicaTest(peer: PeerId, options: AbortOptions): Promise<(pin: Pin) => boolean> {
-    const { holdings, schedulingStates } = this.#components
-    if (schedulingStates.kindOf(peer) !== 'drain') return () => false
-    const holders = await holdings.refresh(options)
-    const staying = holders.without([...holders.peers.keys()].filter((id) => schedulingStates.kindOf(id) === 'drain'))
-    const lacked =
-      (this.#states.isOnline(peer) ? undefined : this.#lackedAtDrain.get(peer)) ?? holdings.lastMissing(peer)
-    return (pin) => {
-      const key = pinKey(pin.cid)
-      return !lacked.has(key) && staying.replicasOf(pin, key).held.length === 0
-    }
+    return { ...counts, reasons, blocking, neverHeld }
   }
 
   /**
@@ -295,23 +280,29 @@ export class Repair implements ClusterRepair {
     return true
   }
 
-  /** A peer without allocations may still retain the last replica of a pin. */
+  /** A peer without allocations may still have the last replica of a pin, also if it is down. */
   async #stillHeld(peer: PeerId, options: AbortOptions): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'>> {
-    const { holdings, label, schedulingStates } = this.#components
-    const isAsked = schedulingStates.kindOf(peer) === 'drain' && this.#states.isOnline(peer)
-    const state = isAsked ? (await holdings.refresh(options)).peers.get(peer) : undefined
+    const { consensus, holdings, label, schedulingStates } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'drain') return { left: 0, reasons: [], blocking: [] }
+    const named = (keys: Iterable<string>, reason: string): DrainProgress['blocking'] =>
+      Array.from(Iterator.from(keys).take(MAX_NAMED_PINS), (key) => ({ cid: pinKeyToCid(key), reason }))
+    const holders = await holdings.refresh(options)
+    const state = this.#states.isOnline(peer) ? holders.peers.get(peer) : undefined
     if (state?.node === 'unknown') {
       return { left: 1, reasons: [`${label(peer)} has not reported yet whether it retains any content`], blocking: [] }
     }
-    if (state?.node !== 'up') return { left: 0, reasons: [], blocking: [] }
-    const reason =
-      'retained until the allocated peers confirm their replicas. For details, run "ipfs-cluster-ctl status --why CID"'
-    const named = state.retained.values().take(MAX_NAMED_PINS)
-    return {
-      left: state.retained.size + state.unlistedRetained,
-      reasons: [],
-      blocking: Array.from(named, (key) => ({ cid: pinKeyToCid(key), reason }))
-    }
+    const retained = state?.node === 'up' ? state.retained.size + state.unlistedRetained : 0
+    if (state?.node === 'up' && retained > 0)
+      return { left: retained, reasons: [], blocking: named(state.retained, RETAINED) }
+    const leaving = [...holders.peers.keys()].filter((id) => schedulingStates.kindOf(id) === 'drain')
+    const drained = { report: holdings.lastReport(peer), leaving }
+    const { count, keys } = await findLastReplicas(consensus.state, holders, drained, options)
+    const next =
+      state?.node === 'up'
+        ? 'Check the other peers with "ipfs-cluster-ctl overview"'
+        : 'Start it and its IPFS node. If it is lost, add the content again or remove those pins'
+    const reasons = count === 0 ? [] : [`${label(peer)} may have the last replica of some pins. ${next}`]
+    return { left: count, reasons, blocking: named(keys, UNCONFIRMED_ELSEWHERE) }
   }
 
   /** False if a peer of the pin is down or does not respond, since it may hold the content. */

@@ -60,7 +60,7 @@ export interface MembersComponents
   known: Pick<KnownMembers, 'down' | 'tags' | 'has'>
   member: (peer: PeerId) => Member
   events: EventSource<ClusterEvents>
-  holdings: Pick<HoldingsWatch, 'latest' | 'loads'>
+  holdings: Pick<HoldingsWatch, 'latest' | 'lastReport' | 'loads'>
   repair: Pick<Repair, 'progress' | 'removeDrained'>
   schedulingStates: SchedulingStates
   removalGate: Pick<RemovalGate, 'expects'>

@@ -297,6 +297,14 @@ describe('the pins that a peer lacked', () => {
     expect(watch.lastMissing(B)).toEqual(keys())
   })
 
+  it('stay in its last report, whose retained pins are unknown after a restart', async () => {
+    live = [A]
+    await watch.refresh()
+    expect(watch.lastReport(B)).toEqual({ missing: keys(1, 2), retained: keys() })
+    await restart()
+    expect(watch.lastReport(B)).toEqual({ missing: keys(1, 2), retained: undefined })
+  })
+
   it('are deleted once it is down and has no pins', async () => {
     live = [A]
     await watch.refresh()

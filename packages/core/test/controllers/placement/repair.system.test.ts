@@ -595,6 +595,28 @@ describe('a drain of an offline peer', () => {
     expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
   })
 
+  it.each([
+    { report: 'lists the pin as retained', retains: true, blocked: 1 },
+    { report: 'is unknown', retains: undefined, blocked: 2 },
+    { report: 'lists no retained pin', retains: false, blocked: 0 }
+  ])('waits for $blocked unconfirmed pins if its last report $report', async ({ retains, blocked }) => {
+    cluster = new Simulation({ disableRepinning: true })
+    const unconfirmed = cluster.pin(3, [B], ONE_REPLICA).slice(0, 2).map(pinKey)
+    const holding = healthyHolders([B]).peers.get(B)!
+    const lacking = { ...holding, missing: new Set(unconfirmed) }
+    const retained = retains === undefined ? undefined : new Set(unconfirmed.slice(0, Number(retains)))
+    cluster.holderStates.set(B, lacking)
+    cluster.lastReports.set(A, { missing: new Set(), retained })
+    await cluster.start()
+    await cluster.of(B).drain(A)
+    await cluster.kill(A)
+    const { left, blocking } = await cluster.of(B).drainProgress(A)
+    expect(left).toBe(blocked)
+    expect(blocking.map(({ cid }) => pinKey(cid)).sort()).toEqual(unconfirmed.slice(0, blocked).sort())
+    cluster.holderStates.set(B, holding)
+    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0, reasons: [] })
+  })
+
   it('waits until a remaining peer has a pin that is for every peer', async () => {
     cluster = new Simulation()
     const cid = cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })[0]!
@@ -603,7 +625,7 @@ describe('a drain of an offline peer', () => {
     cluster.holderStates.set(A, holding).set(B, holding).set(C, lacking)
     await cluster.start()
     for (const peer of [A, B]) await cluster.of(C).drain(peer)
-    const blocked = { left: 1, everywhere: 0, blocking: [{ cid }] }
+    const blocked = { left: 1, blocking: [{ cid }] }
     expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
     await cluster.kill(A)
     cluster.holderStates.delete(A)

@@ -4,7 +4,7 @@ import { EventBus, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { PinWriter } from '../../../src/consensus/index.ts'
-import type { HolderState } from '../../../src/content/replicas/holders.ts'
+import type { HolderState, LastReport } from '../../../src/content/replicas/index.ts'
 import { Holders } from '../../../src/content/replicas/index.ts'
 import { Repair } from '../../../src/controllers/placement/index.ts'
 import type { RepairComponents, RepairInit } from '../../../src/controllers/placement/index.ts'
@@ -35,6 +35,8 @@ export const PEERS = [
 export class Simulation {
   /** What the peers report when they are polled. */
   readonly holderStates = new Map<string, HolderState>()
+  /** By default, a peer has reported that it retains nothing. */
+  readonly lastReports = new Map<string, LastReport>()
   readonly state = new FakeState()
   readonly online = new Set<string>(PEERS)
   readonly repairs = new Map<string, Repair>()
@@ -371,6 +373,7 @@ export class Simulation {
         mergeFailedAt: () => undefined,
         fullPeers: () => this.#fullPeers(),
         lastMissing: (peer) => this.#missingOn(peer),
+        lastReport: (peer) => this.lastReports.get(peer) ?? { missing: this.#missingOn(peer), retained: new Set() },
         nodeDownFor: (peer) => this.#nodeDownFor(peer),
         refresh: async () => new Holders({ peers: this.holderStates, everywhere: [...this.holderStates.keys()] }),
         retainersOf: (key) => this.#retainers.get(key) ?? []
