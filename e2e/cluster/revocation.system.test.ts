@@ -98,6 +98,20 @@ it('Raft: revokes no member while the others are too few for a quorum', async ()
   await replicate(c, a, 'it is still a member')
 })
 
+it('Raft: a peer does not leave on shutdown while the others are too few for a quorum', async () => {
+  await using cluster = new TestCluster()
+  const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
+  const [a, b, c] = [await add(), await add(), await add()]
+  await c.stop()
+  await c.start('rest', ['--leave'])
+  await replicate(c, a, 'it is ready')
+  await b.stop()
+
+  await c.stop()
+  await c.start()
+  await replicate(c, a, 'it is still a member')
+})
+
 async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
   const cid = rawCid(name).toString()
   await pin(from, cid)

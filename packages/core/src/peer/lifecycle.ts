@@ -55,10 +55,12 @@ export class Lifecycle implements Startable {
   }
 
   async #leave(): Promise<void> {
-    const { log, consensus, peerId } = this.#useCases
+    const { log, consensus, members, peerId } = this.#useCases
     log.warn('attempting to leave the cluster. This may take some seconds')
     try {
-      await consensus.removePeer(peerId, { signal: AbortSignal.timeout(LEAVE_TIMEOUT) })
+      const options = { signal: AbortSignal.timeout(LEAVE_TIMEOUT) }
+      await members.checkQuorumWithout(peerId, options)
+      await consensus.removePeer(peerId, options)
       this.#hasLeft = true
     } catch (err) {
       log.error(`leaving cluster: ${messageOf(err)}`)

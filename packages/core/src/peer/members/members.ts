@@ -149,15 +149,19 @@ export class Members implements ClusterMembers, Startable {
 
   async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {
     const { log, facts } = this.#components
-    await this.#checkQuorumWithout(peer, options)
+    await this.checkQuorumWithout(peer, options)
     await (revoke || facts.current.requiresInvitation
       ? this.#revoke(peer, revoke, options)
       : this.#remove(peer, options))
     log.info(`Peer removed ${peer}`)
   }
 
-  /** Raft applies a removal before it is committed, so one that the others cannot commit would block all changes. */
-  async #checkQuorumWithout(peer: PeerId, options: AbortOptions): Promise<void> {
+  /**
+   * Raft applies a removal before it is committed, so one that the others cannot commit would block all changes.
+   *
+   * @throws ClusterError `ERR_BAD_REQUEST` if the removal of the peer would end the quorum
+   */
+  async checkQuorumWithout(peer: PeerId, options: AbortOptions): Promise<void> {
     const { consensus } = this.#components
     if (consensus.quorum === undefined) return
     const members = await consensus.peers(options)
