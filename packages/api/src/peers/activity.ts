@@ -30,7 +30,10 @@ export const TrendSample = struct('TrendSample', {
    * or because it runs the Go release. If present, these figures are lower bounds.
    */
   omitted: optional('omitted', absentable(integer)),
-  /** Number of pins that lack a replica or shard. Omitted for a peer, and while the health of any pin is unknown. */
+  /**
+   * Number of pins that are known to lack a replica or shard. Omitted for a peer, and instead of 0 while the health of any
+   * pin is unknown.
+   */
   degraded: optional('degraded', absentable(integer))
 })
 

@@ -145,8 +145,9 @@ function pinFigures({ pins, erasure }: Pick<ClusterState, 'pins' | 'erasure'>): 
   if (erasure === undefined) return {}
   const degraded =
     pins.reduced + pins.underReplicated + pins.unavailable + erasure.reduced + erasure.critical + erasure.lost
-  const isKnown = pins.uncertain + erasure.unknown === 0
-  return { pins: pins.total + erasure.total, ...(isKnown && { degraded }) }
+  // A busy cluster always has some new pins of unknown health, which must not hide an incident.
+  const isReported = degraded > 0 || pins.uncertain + erasure.unknown === 0
+  return { pins: pins.total + erasure.total, ...(isReported && { degraded }) }
 }
 
 function sumOf(loads: readonly PeerLoad[]): Figures {

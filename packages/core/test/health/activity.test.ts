@@ -39,6 +39,12 @@ describe('trends', () => {
     expect([known(), known('a'), known('b')]).toEqual([['time', 'pins', 'omitted'], ['time', 'pins'], []])
   })
 
+  it('report degraded pins although the health of others is unknown', () => {
+    const trends = new TrendRecorder()
+    trends.record(state({ total: 4, reduced: 3, uncertain: 1 }), loads(0), START)
+    expect(trends.read('hour', undefined, START)).toMatchObject([{ degraded: 3 }])
+  })
+
   it('count the peers that the totals omit, even if they report again within the interval', () => {
     const trends = new TrendRecorder()
     for (const [minute, ids] of [['a', 'b'], ['a'], ['a', 'b']].entries())
