@@ -63,7 +63,7 @@ export const ShardHolderInfo = struct('ShardHolder', {
    * the peer keeps a shard that was moved.
    */
   status: field('status', text),
-  /** Pinning progress, or the reason for a delay or failure. Empty if the peer has the shard. */
+  /** Pinning progress, the reason for a delay or failure, or `revoked`. Empty if the peer has the shard. */
   detail: optional('detail', text),
   /** Number of damaged blocks that a check found and that have not been rebuilt yet. */
   damaged: optional('damaged', integer)

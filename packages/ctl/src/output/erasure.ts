@@ -122,7 +122,9 @@ function problemsOf(holder: ShardHolderInfo): string[] {
 
 function nextStep({ cid, state, shards }: CodedStatusInfo): string {
   const holders = shards.flatMap((shard) => shard.holders)
-  const down = [...new Set(holders.filter(({ status }) => status === 'down').map(nameOf))].join(', ')
+  // A revoked peer cannot return, and its replacement may have its name.
+  const canReturn = holders.filter(({ status, detail }) => status === 'down' && detail !== 'revoked')
+  const down = [...new Set(canReturn.map(nameOf))].join(', ')
   if (state === 'lost') return down && `Too few shards are available to rebuild the content. Restart ${down}.`
   if (state === 'crowded') return 'The shards are on too few peers. Add a peer, and the cluster redistributes them.'
   if (state !== 'endangered' && holders.every(({ damaged }) => damaged === 0)) return ''

@@ -81,6 +81,13 @@ Some shards are missing or damaged. Restart node2, or run "ipfs-cluster-ctl ec r
 `)
 })
 
+it('ec show does not advise restarting a revoked peer', async () => {
+  const holders = [{ peer: PEER, peername: 'node2', status: 'down', detail: 'revoked' }]
+  const shards = [{ shard: SHARD, group: 0, size: 1, index: 0, kind: 'data', state: 'lost', holders }]
+  const { stdout } = await ask({ [`GET /erasure/${CID}`]: { document: { ...item, shards } } }, 'show', CID)
+  expect(stdout).toMatch(/node2: down, revoked\n\nSome shards are missing or damaged\. Run /)
+})
+
 it('ec repair shows where shards are rebuilt, and the transferred data', async () => {
   const repair = { ...place, reason: 'lost', read: 6_000_000, written: 1_500_000, state: 'planned' }
   const path = `POST /erasure/${CID}/repair?dry-run=true`

@@ -14,7 +14,7 @@ import { codedCondition, shardHealth, toleratedLosses } from './shard-health.ts'
 /** Number of shards whose peers are called at the same time. */
 const SHARDS_AT_ONCE = 32
 
-type Components = Pick<ErasureComponents, 'holder' | 'peername' | 'domain' | 'livePeers' | 'retainersOf'>
+type Components = Pick<ErasureComponents, 'holder' | 'peername' | 'trustOf' | 'domain' | 'livePeers' | 'retainersOf'>
 
 /** Asks the peers of a pin for the status of each shard. */
 export async function codedStatus(
@@ -60,7 +60,7 @@ async function holdersOf(
 ): Promise<Omit<ShardHolderInfo, 'damaged'>[]> {
   const allocations = pin?.allocations ?? []
   const statusOn = async (peer: PeerId): Promise<Pick<ShardHolderInfo, 'status' | 'detail'>> => {
-    if (!up.has(peer)) return { status: 'down', detail: '' }
+    if (!up.has(peer)) return { status: 'down', detail: components.trustOf(peer) === 'revoked' ? 'revoked' : '' }
     return allocations.includes(peer) ? pinStatusOn(components, peer, cid, options) : { status: 'retained', detail: '' }
   }
   return Promise.all(

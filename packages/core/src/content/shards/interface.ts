@@ -122,6 +122,8 @@ export interface ErasureComponents extends ShardsComponents {
   holder(peer: PeerId): ShardHolder
   /** Name of a peer; empty if unknown. */
   peername(peer: PeerId): string
+  /** See `PeerOverview.trust`. */
+  trustOf(peer: PeerId): string
   /** Tags of a peer in one text, which identifies its failure domain. */
   domain(peer: PeerId): string
   /**

@@ -56,6 +56,7 @@ beforeEach(() => {
         damagedShards: async () => localOf(peer).damaged
       }),
       peername: (peer) => `peer-${peer}`,
+      trustOf: () => 'trusted',
       domain: (peer) => (peer < 'd' ? 'region=eu' : 'region=us'),
       isMaintained: (peer) => maintained.has(peer),
       reallocateLost: async (cid, { isDryRun = false, avoid = [] }: ReallocateOptions) => {
