@@ -83,5 +83,6 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     },
     beforeStop: () => joining.abort()
   }
-  return [server, extensionServer, join]
+  // A peer that serves only the RPC of the Go release counts as a Go peer.
+  return [extensionServer, server, join]
 }

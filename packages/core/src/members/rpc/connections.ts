@@ -9,6 +9,7 @@ import { measuredClient } from '../../network/rpc/measured-calls.ts'
 import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from '../defaults.ts'
 import type { ClusterNetwork } from '../member.ts'
 import { schedulingTopic } from '../scheduling-states.ts'
+import { offersExtensions } from './offers-extensions.ts'
 import { RemoteMember } from './remote-member.ts'
 import type { Extensions } from './remote-member.ts'
 
@@ -60,7 +61,7 @@ export function openConnections(
   const rpc = client({})
   const extensions: Extensions = {
     rpc: client({ protocol: EXTENSION_PROTOCOL }),
-    offeredBy: async (peer, options) => (await net.protocolsOf(peer, options)).includes(EXTENSION_PROTOCOL)
+    offeredBy: (peer, options) => offersExtensions({ network: net, rpc }, peer, options)
   }
   const maxStreamBytes = async (): Promise<number> =>
     MAX_UNTRUSTED_STREAM.base + MAX_UNTRUSTED_STREAM.perPin * (await pinCount())

@@ -26,7 +26,11 @@ const UNPROTECTED = parseStatusFilter('unexpectedly_unpinned,pin_queued,pin_erro
 /** RPC methods that Go peers do not have. */
 export interface Extensions {
   readonly rpc: RpcClient
-  /** True if a peer supports them. */
+  /**
+   * True if a peer supports them, and false for a Go peer.
+   *
+   * @throws ClusterError if that is unknown, and the peer cannot be asked
+   */
   offeredBy(peer: PeerId, options: AbortOptions): Promise<boolean>
 }
 

@@ -1,0 +1,37 @@
+import { afterEach, expect, it } from '@jest/globals'
+import { EXTENSION_PROTOCOL, RPC_PROTOCOL, rpcClient, rpcServer } from '@ipfs-cluster/gorpc'
+import { offersExtensions } from '../../../src/members/rpc/offers-extensions.ts'
+import { rpcServices } from '../../../src/peer/rpc-services.ts'
+import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
+import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { TestNetworks } from '../../network/networks.ts'
+import { TestPeer } from '../../peer/fakes.ts'
+
+const networks = new TestNetworks()
+afterEach(() => networks.stop())
+
+it.each([
+  { kind: 'a peer of this project', protocols: [EXTENSION_PROTOCOL, RPC_PROTOCOL], isOffered: true },
+  { kind: 'a Go peer', protocols: [RPC_PROTOCOL], isOffered: false }
+])('recognizes $kind before and after it announces its protocols', async ({ protocols, isOffered }) => {
+  const [{ net: network }, other] = [await networks.start(), await networks.start()]
+  const { peerId } = other.net
+  const rpc = rpcClient()({ peerId: network.peerId, network })
+  const ask = (): Promise<boolean> => offersExtensions({ network, rpc }, peerId, {})
+  await network.connect(other.address)
+  await until('it is identified', async () => (await network.protocolsOf(peerId)).length > 0)
+  await expect(ask()).rejects.toThrow('protocols not supported')
+
+  const peer = await new TestPeer().start()
+  const { logger } = memoryLogger()
+  const components = { logger, network: other.net, services: rpcServices(peer.useCases), isTrusted: () => true }
+  const servers = protocols.map((protocol) => rpcServer({ protocol })(components))
+  try {
+    for (const server of servers) await server.start()
+    expect(await ask()).toBe(isOffered)
+    await until('it has announced them', () => network.supports(peerId, RPC_PROTOCOL))
+    expect(await ask()).toBe(isOffered)
+  } finally {
+    for (const part of [...servers, peer]) await part.stop()
+  }
+})
