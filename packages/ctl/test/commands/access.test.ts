@@ -101,6 +101,8 @@ it.each([
   ['token add user', 'unexpected argument "user". Use --user'],
   ['ipfs gc local', 'unexpected argument "local". Use --local'],
   ['pin rm bafkqaaa dry-run', 'unexpected argument "dry-run". Use --dry-run'],
+  ['pin rm dry-run bafkqaaa', 'unexpected argument "dry-run". Use --dry-run'],
+  ['pin rm dryrun bafkqaaa', 'Use --dry-run as a flag'],
   ['pin rm bafkqaaa -- --dry-run', 'Use --dry-run as a flag'],
   ['token add --user=', 'specify the name'],
   ['token rm', 'specify a token ID'],

@@ -71,9 +71,11 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
     const surplus = declared.takesNames ? [] : this.#input.argv.slice(Object.keys(declared.args).length)
-    for (const text of surplus) {
-      const name = text.replace(/^--/, '')
-      if (Object.hasOwn(declared.flags ?? {}, name))
+    const flags = new Map(Object.keys(declared.flags ?? {}).map((name) => [lettersOf(name), name]))
+    // In a list of arguments, the first is no different from the others.
+    for (const text of surplus.length > 0 && !declared.strict ? this.#input.argv : surplus) {
+      const name = flags.get(lettersOf(text))
+      if (name !== undefined)
         throw new UsageError(`unexpected argument ${JSON.stringify(text)}. Use --${name} as a flag`)
     }
     // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
@@ -94,4 +96,9 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   protected input<F extends FlagMap, A extends ArgMap>(_declared: { flags: F; args: A }): Parsed<F, A> {
     return this.#input as Parsed<F, A>
   }
+}
+
+/** A word without its dashes, which are easily forgotten. */
+function lettersOf(word: string): string {
+  return word.toLowerCase().replaceAll(/[-_]/g, '')
 }
