@@ -112,6 +112,20 @@ it('Raft: a peer does not leave on shutdown while the others are too few for a q
   await replicate(c, a, 'it is still a member')
 })
 
+it('removes a stopped peer with an incomplete drain only by a revocation', async () => {
+  await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
+  const [a, b] = [await cluster.add(), await cluster.add()]
+  const pinTwice = ['pin', 'add', '--wait', '-r', '2', rawCid('twice').toString()]
+  await until(async () => (await a.ctl(...pinTwice)).code === 0)
+  await b.stop()
+  await until(async () => (await a.ctl('peers', 'ls', '--all')).stdout.includes('Down'))
+  await a.ctl('peers', 'drain', b.id)
+
+  const { code, stdout, stderr } = await a.ctl('peers', 'rm', b.id)
+  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('its drain is incomplete')])
+  expect(await a.ctl('peers', 'rm', '--revoke', b.id)).toMatchObject({ code: 0 })
+})
+
 async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
   const cid = rawCid(name).toString()
   await pin(from, cid)

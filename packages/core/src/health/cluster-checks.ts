@@ -25,6 +25,7 @@ const quorumCheck: ClusterCheck = {
   ok: 'enough peers are up to change the pinset',
   isDisabled: ({ quorum }) => !quorum,
   find({ peers, quorum = 0 }) {
+    if (quorum === 0) return undefined
     const revoked = peers.filter(({ state, trust }) => state !== 'down' && trust === 'revoked')
     const voters = peers.filter((peer) => !revoked.includes(peer))
     const unreachable = voters.filter(({ state }) => state === 'unreachable')
@@ -160,10 +161,10 @@ const members: ClusterCheck = {
         peers: idsOf(unreachable)
       }
     }
-    // Peers under maintenance are expected back, and drained ones are not.
+    // Peers under maintenance are expected back, and drained ones are not, unless they may have last replicas.
     const down = peers.filter(
-      ({ state, schedulingState }) =>
-        state === 'down' && schedulingState !== 'maintenance' && schedulingState !== 'drain'
+      ({ state, schedulingState, retained = 0 }) =>
+        state === 'down' && schedulingState !== 'maintenance' && (schedulingState !== 'drain' || retained > 0)
     )
     const [first] = down
     if (first === undefined) return undefined

@@ -392,3 +392,16 @@ describe('the history check', () => {
     expect(checkOf(['held'], ['join', 'held'])?.text).toMatch(/^node1 cannot catch up.*; node0 cannot delete/)
   })
 })
+
+it('names a drained peer that is down only while it may have last replicas', () => {
+  const down = { state: 'down', schedulingState: 'drain', allocated: 0 } as const
+  const reasons = (retained: number): string[] =>
+    nextSteps(state([peer('node1'), peer('node2', { ...down, retained })])).map(({ reason }) => reason)
+  expect(reasons(1)).toContain('peers')
+  expect(reasons(0)).not.toContain('peers')
+})
+
+it('checks no quorum with CRDT, also on a revoked peer', () => {
+  const steps = nextSteps(state([peer('node1', { trust: 'revoked' }), peer('node2')]))
+  expect(steps.map(({ reason }) => reason)).not.toContain('quorum')
+})

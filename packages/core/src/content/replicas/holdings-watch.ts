@@ -256,9 +256,11 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
-      const { missing, retained, unlistedRetained } = watched.state
+      const { missing, retained, unverified, unlistedRetained } = watched.state
       this.#lastMissing.set(peer, missing)
-      this.#lastReports.set(peer, { missing, retained: unlistedRetained === 0 ? retained : undefined })
+      // A peer that is behind does not know yet which of its pins have moved.
+      const isComplete = isCurrent && unlistedRetained === 0
+      this.#lastReports.set(peer, { missing, retained: isComplete ? retained.union(unverified) : undefined })
       if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
     } else if (report?.holdings.node === 'unreadable') {
       // An outage can affect many peers at once, and loses no content, so it must not start a repair.

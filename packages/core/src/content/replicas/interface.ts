@@ -57,7 +57,7 @@ export interface HoldingsSource {
 /** What a peer reported when its IPFS node was last up. Pins are given by their keys in the pinset. */
 export interface LastReport {
   readonly missing: ReadonlySet<string>
-  /** Undefined if it retained more pins than it could list, or this peer has restarted since. */
+  /** Pins that it may retain. Undefined if it could not list them all, or this peer has restarted since. */
   readonly retained: ReadonlySet<string> | undefined
 }
 

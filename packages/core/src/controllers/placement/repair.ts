@@ -299,8 +299,8 @@ export class Repair implements ClusterRepair {
     const { count, keys } = await findLastReplicas(consensus.state, holders, drained, options)
     const next =
       state?.node === 'up'
-        ? 'Check the other peers with "ipfs-cluster-ctl overview"'
-        : 'Start it and its IPFS node. If it is lost, add the content again or remove those pins'
+        ? 'Keep it running until another peer has fetched them'
+        : 'Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke", and add the content again'
     const reasons = count === 0 ? [] : [`${label(peer)} may have the last replica of some pins. ${next}`]
     return { left: count, reasons, blocking: named(keys, UNCONFIRMED_ELSEWHERE) }
   }

@@ -61,7 +61,7 @@ export interface MembersComponents
   member: (peer: PeerId) => Member
   events: EventSource<ClusterEvents>
   holdings: Pick<HoldingsWatch, 'latest' | 'lastReport' | 'loads'>
-  repair: Pick<Repair, 'progress' | 'removeDrained'>
+  repair: Pick<Repair, 'progress' | 'drainProgress' | 'removeDrained'>
   schedulingStates: SchedulingStates
   removalGate: Pick<RemovalGate, 'expects'>
   owners: Pick<Owners, 'countUnpinned'>
@@ -150,6 +150,7 @@ export class Members implements ClusterMembers, Startable {
   async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {
     const { log, facts } = this.#components
     await this.checkQuorumWithout(peer, options)
+    if (!revoke) await this.#checkDrainOfDownPeer(peer, options)
     await (revoke || facts.current.requiresInvitation
       ? this.#revoke(peer, revoke, options)
       : this.#remove(peer, options))
@@ -175,16 +176,21 @@ export class Members implements ClusterMembers, Startable {
     throw new ClusterError('ERR_BAD_REQUEST', `${problem}. First start or remove ${namesOf(absent)}`)
   }
 
+  /** The removal would end the drain, although the peer may have last replicas and could be started again. */
+  async #checkDrainOfDownPeer(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { peerId, metrics, schedulingStates, repair } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'drain' || livePeers(metrics, peerId).includes(peer)) return
+    if ((await repair.drainProgress(peer, options)).left === 0) return
+    const next = 'For the cause, run "peers drain --status". If the peer is lost, use --revoke'
+    throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its drain is incomplete. ${next}`)
+  }
+
   async #remove(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { peerId, consensus, metrics, known, schedulingStates, removalGate } = this.#components
+    const { peerId, consensus, metrics, known, removalGate } = this.#components
     const isCrdt = consensus.quorum === undefined
     if (isCrdt && (await this.#components.repair.removeDrained(peer, options))) return
-    // CRDT has no membership, so only a peer that is down can be removed. That must not cancel its drain.
+    // CRDT has no membership, so only a peer that is down can be removed.
     const isDown = !livePeers(metrics, peerId).includes(peer)
-    if (isCrdt && isDown && schedulingStates.kindOf(peer) === 'drain') {
-      const next = 'Run "peers drain --status" for the cause, or cancel the drain with "peers drain --cancel"'
-      throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its drain is incomplete. ${next}`)
-    }
     await this.#components.pinning.reallocateFrom(peer, options)
     if (isCrdt && isDown && (known.has(peer) || (await removalGate.expects(peer)))) await this.#forget(peer, options)
     else await consensus.removePeer(peer, options)

@@ -305,6 +305,16 @@ describe('the pins that a peer lacked', () => {
     expect(watch.lastReport(B)).toEqual({ missing: keys(1, 2), retained: undefined })
   })
 
+  it.each([
+    [{ retained: [keyOf(3)], unverified: [keyOf(4)] }, keys(3, 4)],
+    [{ unlistedRetained: 1 }, undefined],
+    [{ isBehind: true }, undefined]
+  ])('come with the pins that it may retain, if it reports %j', async (holdings, retained) => {
+    report(B, holdings)
+    await watch.refresh()
+    expect(watch.lastReport(B)?.retained).toEqual(retained)
+  })
+
   it('are deleted once it is down and has no pins', async () => {
     live = [A]
     await watch.refresh()

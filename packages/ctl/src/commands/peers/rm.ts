@@ -12,8 +12,9 @@ Removes a peer. If it is still up, run "peers drain" first.
 
 In a production cluster, or with --revoke, the peer is never trusted again,
 and its pins move to the other peers. It can rejoin only with a new identity.
-Only --revoke removes a running peer that has the last replica of a pin. Keep
-that peer running, or start it again, until the pin has other replicas.
+Only --revoke removes a running peer that has the last replica of a pin, or a
+stopped one whose drain is incomplete. Keep that peer running, or start it
+again, until its pins have other replicas.
 
 With Raft consensus, the removed peer shuts down. Make sure that the other
 peers are up, so that they all record the removal. If they are too few for a
