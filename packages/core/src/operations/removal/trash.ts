@@ -40,7 +40,7 @@ export interface TrashComponents extends MetaPinSources {
   records: Records
   writer: PinWriter
   trashPeers: TrashPeers
-  removalGate: Pick<RemovalGate, 'sync'>
+  removalGate: Pick<RemovalGate, 'sync' | 'now'>
   denials: Pick<Denials, 'check'>
   pinning: Pick<Pinning, 'checkWritable' | 'pin' | 'change' | 'get' | 'pinRequested'>
   childPins: Pick<ChildPins, 'restore' | 'recordConverted'>
@@ -137,7 +137,7 @@ export class Trash {
       if (trashed !== undefined) {
         const isClaimed = user === undefined && (!isRequested(pin) || revived.length === 0)
         const owned = isClaimed
-          ? withoutPastExpiry({ ...asOperatorPin(pin), name })
+          ? this.#withoutPastExpiry({ ...asOperatorPin(pin), name })
           : asRequested(pin, policyNameOf(pin))
         await this.#put(revived.length > 0 ? sharedPin(owned, Infinity) : owned, trashed.childPins, current)
       } else if (revived.length > 0) await pinning.pinRequested(cid, options)
@@ -241,7 +241,13 @@ export class Trash {
       table.history(name).newest === undefined &&
       (await records.get(REMOVED_ALIASES, name))?.current === request.id
     const alias = wasCurrent || request.failure !== '' ? request.alias : undefined
-    return withoutPastExpiry({ ...request, alias, failure: '', replacedBy: undefined })
+    return this.#withoutPastExpiry({ ...request, alias, failure: '', replacedBy: undefined })
+  }
+
+  /** The clock of this peer may be behind the others, which would remove the restored pin at once. */
+  #withoutPastExpiry<T extends Pick<Pin, 'expireAt'>>(subject: T): T {
+    const now = Time.fromDate(new Date(Math.max(Date.now(), this.#components.removalGate.now())))
+    return isExpired(subject, now) ? { ...subject, expireAt: Time.ZERO } : subject
   }
 
   /** @throws ClusterError `ERR_NOT_IN_TRASH` unless the peers that are up hold the content, or enough shards of it */
@@ -336,10 +342,6 @@ function alreadyPinned(cid: CID): ClusterError {
     'ERR_NOT_IN_TRASH',
     `cannot restore ${cidToText(cid)}: it is pinned, and has no earlier pin in the trash. Change its options with "ipfs-cluster-ctl pin set"`
   )
-}
-
-function withoutPastExpiry<T extends Pick<Pin, 'expireAt'>>(subject: T): T {
-  return isExpired(subject, Time.now()) ? { ...subject, expireAt: Time.ZERO } : subject
 }
 
 function timeOf(milliseconds: number): Time {
