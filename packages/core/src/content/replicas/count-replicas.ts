@@ -104,29 +104,33 @@ export interface DrainedHolder {
  * Finds the pins that a drained peer may hold, and that no remaining peer confirms. It can still have the pins for every
  * peer, and those that it retains. A peer that is down is judged by its last report.
  *
- * @returns an upper bound of their number, and the keys of those that some peer reports
+ * @returns an upper bound of their number, how many are known to be pins for every peer, and the keys of those that
+ *   some peer reports
  */
 export async function findLastReplicas(
   state: CountedState,
   holders: Holders,
   { report, leaving }: DrainedHolder,
   options: AbortOptions = {}
-): Promise<{ count: number; keys: string[] }> {
+): Promise<{ count: number; everywhere: number; keys: string[] }> {
   const remaining = holders.without(leaving)
   const reported = new Set([...holders.exceptions(), ...(report?.missing ?? []), ...(report?.retained ?? [])])
   const { classes } = await classify(state, await state.allocationCounts(options), holders, reported, options)
   const tally = new Tally(remaining)
   const keys: string[] = []
+  let everywhere = 0
   for (const { placement, key, count } of classes) {
     const isEverywhere = isPinnedEverywhere(placement)
     const mayRetain = report?.retained?.has(key ?? '') ?? true
     if (report?.missing.has(key ?? '') === true || !(isEverywhere || mayRetain)) continue
     const replicas = remaining.replicasOf(placement, key)
     tally.add({ replicas, count, isEverywhere, isAffected: true })
-    if (key !== undefined && replicas.held.length + replicas.presumed.length === 0) keys.push(key)
+    if (replicas.held.length + replicas.presumed.length > 0) continue
+    if (isEverywhere) everywhere += count
+    if (key !== undefined) keys.push(key)
   }
   const { pins, possiblyUnavailable } = tally.end()
-  return { count: pins.unavailable + possiblyUnavailable, keys }
+  return { count: pins.unavailable + possiblyUnavailable, everywhere, keys }
 }
 
 /** Splits the pinset into sets of pins with the same allocations, and the single pins that peers report. */

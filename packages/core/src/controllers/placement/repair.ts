@@ -258,7 +258,10 @@ export class Repair implements ClusterRepair {
       // The new peers are allocated in addition, until one of them has the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
-    if (counts.left === 0) return { ...counts, ...(await this.#stillHeld(peer, options)), neverHeld }
+    if (counts.left === 0) {
+      const { everywhere = 0, ...held } = await this.#stillHeld(peer, options)
+      return { ...counts, ...held, everywhere: Math.max(0, counts.everywhere - everywhere), neverHeld }
+    }
     const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#queues.repair.failures()]
     const components = { ...this.#components, states: this.#states }
     const blocking = await Promise.all(
@@ -281,7 +284,10 @@ export class Repair implements ClusterRepair {
   }
 
   /** A peer without allocations may still have the last replica of a pin, also if it is down. */
-  async #stillHeld(peer: PeerId, options: AbortOptions): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'>> {
+  async #stillHeld(
+    peer: PeerId,
+    options: AbortOptions
+  ): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'> & { everywhere?: number }> {
     const { consensus, holdings, label, schedulingStates } = this.#components
     if (schedulingStates.kindOf(peer) !== 'drain') return { left: 0, reasons: [], blocking: [] }
     const named = (keys: Iterable<string>, reason: string): DrainProgress['blocking'] =>
@@ -296,13 +302,13 @@ export class Repair implements ClusterRepair {
       return { left: retained, reasons: [], blocking: named(state.retained, RETAINED) }
     const leaving = [...holders.peers.keys()].filter((id) => schedulingStates.kindOf(id) === 'drain')
     const drained = { report: holdings.lastReport(peer), leaving }
-    const { count, keys } = await findLastReplicas(consensus.state, holders, drained, options)
+    const { count, everywhere, keys } = await findLastReplicas(consensus.state, holders, drained, options)
     const next =
       state?.node === 'up'
         ? 'Keep it running until another peer has fetched them'
         : 'Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke", and add the content again'
     const reasons = count === 0 ? [] : [`${label(peer)} may have the last replica of some pins. ${next}`]
-    return { left: count, reasons, blocking: named(keys, UNCONFIRMED_ELSEWHERE) }
+    return { left: count, everywhere, reasons, blocking: named(keys, UNCONFIRMED_ELSEWHERE) }
   }
 
   /** False if a peer of the pin is down or does not respond, since it may hold the content. */

@@ -625,7 +625,7 @@ describe('a drain of an offline peer', () => {
     cluster.holderStates.set(A, holding).set(B, holding).set(C, lacking)
     await cluster.start()
     for (const peer of [A, B]) await cluster.of(C).drain(peer)
-    const blocked = { left: 1, blocking: [{ cid }] }
+    const blocked = { left: 1, everywhere: 0, blocking: [{ cid }] }
     expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
     await cluster.kill(A)
     cluster.holderStates.delete(A)
