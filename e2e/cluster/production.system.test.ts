@@ -234,6 +234,8 @@ describe('the health of writes', () => {
 
     const cid = rawCid('during the outage').toString()
     expect((await tryCtl(first, 'pin', 'add', cid)).stdout).toContain('Code: 409')
+    // A peer that has just started reports problems as unknown.
+    await until(async () => !(await tryCtl(first, 'health', 'checks')).stdout.includes('has just started'))
     expect(await tryCtl(first, 'health', 'checks')).toMatchObject({
       code: 2,
       stdout: expect.stringMatching(/writes[^]*return peer1 to service/i)
