@@ -1,4 +1,4 @@
-import { pinKey } from '../../state/codec/index.ts'
+import { encodePin, pinKey } from '../../state/codec/index.ts'
 import type { Entry } from '@ipfs-cluster/raft'
 import { EntryType } from '@ipfs-cluster/raft'
 import type { LogOp } from './log-op.ts'
@@ -22,7 +22,7 @@ export class AppliedWatch {
 
   onApplied(entries: readonly Entry[]): void {
     if (this.#expected.size === 0) return
-    const keys = new Set(entries.map(keyOfEntry))
+    const keys = new Set(entries.flatMap((entry) => commandOf(entry) ?? []).map(keyOf))
     for (const [command, key] of this.#expected) command.isApplied ||= keys.has(key)
   }
 
@@ -32,14 +32,22 @@ export class AppliedWatch {
   }
 }
 
+/** True if an entry is exactly this command. An edit keeps the timestamp, so all fields are compared. */
+export function hasCommand(entries: readonly Entry[], op: LogOp): boolean {
+  const [key, pin] = [keyOf(op), encodePin(op.pin)]
+  return entries.some((entry) => {
+    const other = commandOf(entry)
+    return other !== undefined && keyOf(other) === key && Buffer.compare(encodePin(other.pin), pin) === 0
+  })
+}
+
 function keyOf({ type, pin }: LogOp): string {
   return `${type} ${pinKey(pin.cid)} ${pin.timestamp.toMilliseconds()}`
 }
 
-function keyOfEntry({ type, data }: Entry): string | undefined {
+function commandOf({ type, data }: Entry): LogOp | undefined {
   try {
-    const op = type === EntryType.command ? decodeLogOp(data) : undefined
-    return op && keyOf(op)
+    return type === EntryType.command ? decodeLogOp(data) : undefined
   } catch {
     // The state logs invalid commands.
     return undefined

@@ -9,6 +9,7 @@ import { checkFault } from '../check-fault.ts'
 import type { Consensus, PutOptions, SyncProgress, Trust, UnpinOptions } from '../interface.ts'
 import type { Configuration, Outage, Request } from '@ipfs-cluster/raft'
 import { Admission, isFromNewerCluster, RaftServer, RaftTransport, RemovalDetector } from '@ipfs-cluster/raft'
+import { hasCommand } from './applied-watch.ts'
 import type { Condition } from './condition.ts'
 import { decide } from './condition.ts'
 import { RecentChanges } from './forwarded-change.ts'
@@ -361,7 +362,9 @@ export class RaftConsensus implements Consensus, ImportTarget {
     // A diverged peer can lead a cluster of its own, whose changes are discarded when it rejoins the others.
     checkFault(this)
     let id: string | undefined
+    const since = this.#running.core.commit
     await this.#onLeader(options, {
+      isCommitted: () => this.#isCommitted(change.op, since, options.signal),
       here: () => this.#group.add(change, options),
       there: async (forwarder, leader) => {
         id ??= randomUUID()
@@ -375,10 +378,34 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return change.isDropped !== true
   }
 
+  /**
+   * True if an attempt of an earlier term has committed a command. Otherwise none of them will.
+   *
+   * @param since - the commit index before the first attempt
+   * @throws UnconfirmedChangeError if this peer cannot tell
+   */
+  async #isCommitted(op: LogOp, since: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const unconfirmed = new UnconfirmedChangeError(
+      'the leader did not confirm the change, and this peer lags behind. Read the pin from another peer, and try again if the change is missing'
+    )
+    await this.#caughtUp(withTimeout(this.#leaderTimeout, signal)).catch(() => {
+      signal?.throwIfAborted()
+      throw unconfirmed
+    })
+    const { last } = this.#disk.state.applied
+    const entries = this.#running.core.entriesAfter(since).filter(({ index }) => index <= last.index)
+    if (hasCommand(entries, op)) return true
+    // A snapshot has replaced the others.
+    if (entries.length < last.index - since) throw unconfirmed
+    return false
+  }
+
   /** Runs an operation on the leader, and retries if the leader has changed. */
   async #onLeader(
     { signal }: AbortOptions,
     way: {
+      /** Asked before a retry, which would otherwise undo the changes that have followed the first attempt. */
+      isCommitted?(): Promise<boolean>
       here(server: RaftServer): Promise<void>
       there(forwarder: Forwarder, leader: PeerId): Promise<void>
     }
@@ -389,6 +416,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
       const leader = await this.#waitForLeader(signal)
       const { core } = this.#running
       const { term } = core
+      if (attempt > 0 && (await way.isCommitted?.()) === true) return
+      if (core.term !== term) continue
       try {
         if (leader === this.#components.peerId) await way.here(this.#running)
         else if (this.#forwarder !== undefined) await way.there(this.#forwarder, leader)
@@ -402,7 +431,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
         signal?.throwIfAborted()
         if (err instanceof UnconfirmedChangeError) throw err
         checkFault(this)
-        // Changes are idempotent, and an election is soon over.
+        // An election is soon over.
         const isWaiting = isLeaderLost(err) && performance.now() < end
         if (attempt >= commitRetries && !isWaiting) throw err
         const isHere = leader === this.#components.peerId

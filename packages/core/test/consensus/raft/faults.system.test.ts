@@ -111,6 +111,22 @@ describe('a forwarded change', () => {
     expect(await next.names()).toBe('')
   })
 
+  it.each([
+    { kind: 'pin', change: (raft: Server['raft']) => raft.logPin(pin(1)).then(() => true) },
+    { kind: 'conditional pin', change: (raft: Server['raft']) => raft.swapPin(undefined, pin(1)) }
+  ])('is not repeated on the next leader if only the response was lost: $kind', async ({ change }) => {
+    const [leader, follower] = await pair()
+    const commit = leader.raft.commitForwarded.bind(leader.raft)
+    jest.spyOn(leader.raft, 'commitForwarded').mockImplementation((each) => commit(each).then(never))
+    const isMade = change(follower.raft)
+    await cluster.agree(['pin 1'])
+    await leader.raft.logUnpin(pin(1))
+    await leader.raft.stop()
+    const next = await cluster.restart(leader)
+    expect(await isMade).toBe(true)
+    expect([await next.names(), await follower.names()]).toEqual(['', ''])
+  })
+
   it('fails without a retry if a Go leader is replaced before it responds', async () => {
     cluster.hasGoLeader = true
     const [leader, passive] = await pair()
