@@ -4,7 +4,7 @@ import { abortable, messageOf, RepeatingTask, TaskLimiter } from '@ipfs-cluster/
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { factorsOf, shortfallOf } from '../../allocation/policies/index.ts'
 import { isPinnedEverywhere, movedTo, policyNameOf } from '../../state/index.ts'
-import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS } from './defaults.ts'
+import { MAX_LOGGED_FAILURES, MAX_PARALLEL_PINS, STALL_TIMEOUT } from './defaults.ts'
 import type { RebalanceProgress, RepairComponents } from './interface.ts'
 import type { Moves } from './moves.ts'
 import type { PeerFinder } from './peer-finder.ts'
@@ -39,7 +39,8 @@ export class Rebalancer {
   readonly #log: Logger
   readonly #task: RepeatingTask
   #queue: Move[] = []
-  readonly #moving = new Set<Move>()
+  /** With the start of each, on the clock of `performance.now`. */
+  readonly #moving = new Map<Move, number>()
   readonly #restarted = new WeakSet<Move>()
   #ended = Promise.withResolvers<void>()
   #state: RebalanceProgress['state'] = 'idle'
@@ -106,12 +107,13 @@ export class Rebalancer {
 
   async #step(signal: AbortSignal): Promise<void> {
     const limiter = new TaskLimiter(MAX_PARALLEL_PINS)
-    for (const move of [...this.#moving]) await limiter.add(() => this.#try(move, this.#observe, signal), { signal })
+    for (const move of [...this.#moving.keys()])
+      await limiter.add(() => this.#try(move, this.#observe, signal), { signal })
     await limiter.idle()
     while (this.#moving.size < MAX_PARALLEL_MOVES) {
       const move = await this.#next({ signal })
       if (move === undefined) break
-      this.#moving.add(move)
+      this.#moving.set(move, performance.now())
       await limiter.add(() => this.#try(move, this.#begin, signal), { signal })
     }
     await limiter.idle()
@@ -121,7 +123,7 @@ export class Rebalancer {
   /** Takes the next move from the queue if it can start. The replicas of a pin move one at a time. */
   async #next(options: AbortOptions): Promise<Move | undefined> {
     const queue = this.#queue
-    const moving = [...this.#moving]
+    const moving = [...this.#moving.keys()]
     const index = queue.findLastIndex(({ cid }) => !moving.some((other) => other.cid.equals(cid)))
     const move = queue[index]
     if (move === undefined || !(await this.#components.transfers.tryAdmit(move.cid, options))) return undefined
@@ -201,7 +203,7 @@ export class Rebalancer {
 
   /**
    * Queues the move of a policy again, once: it can lose against a concurrent repair. Other moves fail, because
-   * a user may have chosen the allocations.
+   * a user may have chosen the allocations. So does a move that has stalled, and would only stall again.
    */
   #restart(move: Move, pin: Pin | undefined): void {
     const hasPolicy = move.policy !== undefined && pin !== undefined && policyNameOf(pin) === move.policy
@@ -209,7 +211,8 @@ export class Rebalancer {
       move.to === ''
         ? 'too few of the remaining peers confirm their replicas'
         : `${move.to} did not fetch the content in time`
-    if (!hasPolicy || this.#restarted.has(move))
+    const hasStalled = performance.now() - (this.#moving.get(move) ?? 0) > STALL_TIMEOUT
+    if (!hasPolicy || hasStalled || this.#restarted.has(move))
       return this.#fail(move, `${stall}, or the pin was changed during the move`)
     this.#restarted.add(move)
     this.#moving.delete(move)
