@@ -91,7 +91,8 @@ export function violationOf(
 ): string | undefined {
   if (pin.type !== 'pin' && pin.type !== 'shard-pin') return undefined
   const staying = stayingPeersOf(pin)
-  for (const peer of staying) {
+  // Known peers first, because an unknown one may be eligible.
+  for (const peer of staying.toSorted((a, b) => Number(peers.has(b)) - Number(peers.has(a)))) {
     const exclusion = exclusionOf(policy, peers.get(peer))
     if (exclusion !== undefined) return `${exclusion}: ${nameOf(peer)} is not eligible`
   }
@@ -102,9 +103,15 @@ export function violationOf(
   return shortfallOf(policy, peers, staying, 'allocated')
 }
 
-/** True if a pin is allocated to an unknown peer, whose tags decide whether it complies. */
+/**
+ * True if a pin is allocated to an unknown peer, whose tags decide whether it complies. A removed peer stays unknown, so it
+ * must not hide a violation that holds whatever its tags are.
+ */
 export function isUnchecked(policy: Policy, peers: PeerProfiles, pin: PlacedPin): boolean {
-  return exclusionOf(policy, undefined) !== undefined && stayingPeersOf(pin).some((peer) => !peers.has(peer))
+  const staying = stayingPeersOf(pin)
+  if (exclusionOf(policy, undefined) === undefined || staying.every((peer) => peers.has(peer))) return false
+  if (staying.some((peer) => peers.has(peer) && exclusionOf(policy, peers.get(peer)) !== undefined)) return false
+  return !isReplicated(pin) || haveSameFactors(pin, factorsOf(policy))
 }
 
 /** Returns the setting that some eligible peers cannot satisfy, or undefined if they are sufficient for a pin. */

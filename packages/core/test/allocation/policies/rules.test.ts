@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import {
   chooseSpread,
   exclusionOf,
+  isUnchecked,
   unknownTags,
   violationOf,
   whyUncoded
@@ -32,6 +33,16 @@ describe('parsePolicy', () => {
   ])('rejects %j', (change, message) => {
     expect(() => parsePolicy({ ...PLAIN, ...change })).toThrow(message)
   })
+})
+
+it.each([
+  { known: 'eu', max: 3, isOpen: true },
+  { known: 'us', max: 3, isOpen: false },
+  { known: 'eu', max: 4, isOpen: false }
+])('an unknown peer does not hide a violation: $known, at most $max replicas', ({ known, max, isOpen }) => {
+  const peers: PeerProfiles = new Map([[known, { tags: { region: known }, isTrusted: true }]])
+  const factors = { replicationFactorMin: 2, replicationFactorMax: max }
+  expect(isUnchecked(EU, peers, { ...emptyPin(UNDEFINED_CID), ...factors, allocations: ['gone', known] })).toBe(isOpen)
 })
 
 describe('exclusionOf', () => {
