@@ -55,6 +55,12 @@ export interface Consensus extends Startable {
    */
   versions?(cid: CID): Promise<PinVersion[]>
 
+  /**
+   * Merges the concurrent changes that have arrived. Until then, a pin can lack one of them for some seconds. Absent where
+   * all changes are ordered.
+   */
+  resolveConflicts?(): Promise<void>
+
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>
 

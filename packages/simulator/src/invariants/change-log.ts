@@ -29,6 +29,8 @@ export interface Change {
   successor?: string
   /** For a replacement, the earlier pin requests that had certainly not reached its peer when it ended. */
   unseen?: readonly Change[]
+  /** For a replacement, true if its peer was still fetching older changes. */
+  isOnPartialHistory?: boolean
   /** For a conversion that has ended, the cluster DAG that its peer then had. */
   clusterDag?: string | undefined
 }

@@ -71,8 +71,11 @@ function lastSuccessor(log: ChangeLog, { successor = '', endedAt = Infinity, ori
   return isChain && isAcknowledged(next) && !pinset.has(successor) ? lastSuccessor(log, next, pinset) : successor
 }
 
-function hasSeen({ overrides }: Change, earlier: Change): boolean {
-  return overrides.has(earlier) || overrides.values().some((each) => each.overrides.has(earlier))
+/** A peer that has only the later one of two pin requests cannot tell the other from a concurrent re-pin. */
+function hasSeen({ overrides, isOnPartialHistory = false }: Change, earlier: Change): boolean {
+  if (overrides.has(earlier)) return true
+  const later = [...overrides].filter((each) => each.overrides.has(earlier))
+  return later.length > 0 && !(isOnPartialHistory && later.some(({ kind }) => kind === 'pin'))
 }
 
 function hasReplicas(world: World, pin: Pin): boolean {

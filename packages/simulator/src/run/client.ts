@@ -80,12 +80,13 @@ export class Client {
       replacement.successor = cidToText(content.root)
       changes.set(source.pin, replacement)
     }
-    const perform = (cluster: Cluster, options: AbortOptions): Promise<CID> =>
-      content === undefined || isUpload
-        ? this.#upload(cluster, request, change.name, options)
-        : this.#change(cluster, request, { root: content.root, change, source: source?.root }, options).then(
-            () => content.root
-          )
+    const perform = async (cluster: Cluster, options: AbortOptions): Promise<CID> => {
+      if (content === undefined || isUpload) return this.#upload(cluster, request, change.name, options)
+      const replacement = source && changes.get(source.pin)
+      if (replacement !== undefined) replacement.isOnPartialHistory = (cluster.consensus.progress?.missing ?? 0) > 0
+      await this.#change(cluster, request, { root: content.root, change, source: source?.root }, options)
+      return content.root
+    }
     this.pending++
     try {
       const root = await machine.call((cluster) =>

@@ -1,7 +1,7 @@
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Delta, Element, Merge, SetView } from '@ipfs-cluster/merkle-crdt'
 import { contestsRetention, isMergeable } from './retention-stamps.ts'
-import { covers, isRevision, revisionOf } from './revision.ts'
+import { covers, isRevision } from './revision.ts'
 
 const EMPTY = new Uint8Array(0)
 
@@ -82,7 +82,7 @@ export class ContestedKeys {
       if (!isRevision(winner)) return []
       // Its original was removed, or is below and has not been merged yet.
       if (value === undefined) return { type: 'put', key: this.#orphan(key), value: EMPTY }
-      if (other === undefined || !covers(revisionOf(winner), revisionOf(other))) return this.markRival(key)
+      if (other === undefined || !covers(winner, other)) return this.markRival(key)
       return winners.has(key) || isRevision(other) ? [] : { type: 'del', key: this.#orphan(key) }
     })
     if (writes.some(({ key }) => !this.isOrphan(key))) this.generation++

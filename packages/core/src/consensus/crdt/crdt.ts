@@ -327,6 +327,10 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.#read((view) => versionsIn(view, cid))
   }
 
+  async resolveConflicts(): Promise<void> {
+    await this.#reconciler?.settle()
+  }
+
   /** Reads the set between two commits. */
   async #read<T>(read: (view: SetView) => Promise<T>): Promise<T> {
     const result = Promise.withResolvers<T>()

@@ -34,6 +34,8 @@ export class Reconciler {
   #timer: NodeJS.Timeout | undefined
   #running: Promise<void> = Promise.resolve()
   #isStopped = false
+  /** The generation of the contested keys at the last complete {@link settle}. */
+  #settled: number | undefined
 
   constructor(init: ReconcilerInit) {
     this.#init = init
@@ -63,6 +65,15 @@ export class Reconciler {
   async reconcile(): Promise<number> {
     const { datastore, contested } = this.#init
     return this.#decide(datastore.keys({ prefix: contested.prefix }))
+  }
+
+  /** Like {@link reconcile}, but cheap to repeat while no conflict has been added. */
+  async settle(): Promise<void> {
+    const { set, contested } = this.#init
+    const { generation } = contested
+    if (generation === this.#settled) return
+    await this.reconcile()
+    if (set.isComplete) this.#settled = generation
   }
 
   /** Like {@link reconcile}, for one key that has met a concurrent change. */
@@ -161,7 +172,7 @@ async function correctionsFor(
     if (merged === undefined) corrections.push({ type: 'delete', key })
     else if (
       (wasRemoved && (await hasLostShards(value, set))) ||
-      !covers(revisionOf(value), revisionOf(merged)) ||
+      !covers(value, merged) ||
       !isDeepStrictEqual(retentionIn(value), retentionIn(merged))
     )
       corrections.push({ type: 'put', key, value: merged })

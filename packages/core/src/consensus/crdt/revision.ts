@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { withControl } from '@ipfs-cluster/api'
+import { controlOf, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { ProtobufReader, ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
-import { encodePin } from '../../state/codec/index.ts'
+import { decodePin, encodePin } from '../../state/codec/index.ts'
 import { moveOf, withLabels } from '../../state/index.ts'
 
 /**
@@ -92,11 +92,21 @@ export function asKept(revision: Uint8Array): Uint8Array {
   return withRevision(withoutRevision(revision), { ...revisionOf(revision), survivesUnpin: true })
 }
 
-/** True if `a` has all changes that `b` has, or concurrent ones that are as recent. */
-export function covers(a: Revision, b: Revision): boolean {
-  return (
-    a.original === b.original && a.isReplaced === b.isReplaced && comparePlacements(a, b) >= 0 && a.edits >= b.edits
-  )
+/** True if a value has all changes that another has, or concurrent ones that are as recent. */
+export function covers(value: Uint8Array, other: Uint8Array): boolean {
+  const [a, b] = [revisionOf(value), revisionOf(other)]
+  if (a.original !== b.original || a.isReplaced !== b.isReplaced) return false
+  if (a.isReplaced && successorIn(value) !== successorIn(other)) return false
+  return comparePlacements(a, b) >= 0 && a.edits >= b.edits
+}
+
+function successorIn(value: Uint8Array): string | undefined {
+  try {
+    return controlOf(decodePin(value)).replacedBy?.cid.toString()
+  } catch {
+    // Another peer may have written a value that is no pin.
+    return undefined
+  }
 }
 
 /** True if two pins are stored in the same way on the same peers. */

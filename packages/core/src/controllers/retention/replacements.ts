@@ -73,7 +73,10 @@ export function replacementController(components: ReplacementComponents): Contro
     if (!isActing || obstacle !== undefined || !isIndexed || (await whyCanceled(pin, pending))) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
-    const result = await removals.retire(pin, { signal, isStillDue: async () => !(await whyCanceled(pin, pending)) })
+    // The sync before the removal can reveal further predecessors, which would take it for an unpin.
+    const isStillDue = async (): Promise<boolean> =>
+      !(await replacements.hasPredecessors(pin.cid)) && !(await whyCanceled(pin, pending))
+    const result = await removals.retire(pin, { signal, isStillDue })
     if (result === 'deferred') return void (pending.reason = DEFERRED)
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`
     log.info(result === 'kept' ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)

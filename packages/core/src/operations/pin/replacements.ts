@@ -13,7 +13,7 @@ export const MAX_REPLACEMENTS = 50_000
 
 export interface ReplacementsComponents {
   log: Logger
-  consensus: Pick<Consensus, 'versions'>
+  consensus: Pick<Consensus, 'versions' | 'resolveConflicts'>
   writer: PinWriter
   events: EventSource<ClusterEvents>
 }
@@ -52,6 +52,12 @@ export class Replacements {
 
   predecessorsOf(cid: CID): PendingReplacement[] {
     return this.#pending.size === 0 ? [] : [...(this.#bySuccessor.get(pinKey(cid)) ?? [])]
+  }
+
+  /** Also finds a predecessor whose replacement is hidden by a concurrent change. */
+  async hasPredecessors(cid: CID): Promise<boolean> {
+    await this.#components.consensus.resolveConflicts?.()
+    return this.predecessorsOf(cid).length > 0
   }
 
   /** Updates the list with the current pin of a CID. @returns its replacement, if it has one */

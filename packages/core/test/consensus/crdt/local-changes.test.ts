@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { controlOf, Time, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { describe, expect, it } from '@jest/globals'
@@ -222,7 +222,7 @@ describe('a revision', () => {
         })
         expect(mergeValues(values.toReversed())).toEqual(merged)
         expect(mergeValues([...values, { value: merged, priority: 6 }])).toEqual(merged)
-        for (const { value } of values) expect(covers(revisionOf(merged), revisionOf(value))).toBe(true)
+        for (const { value } of values) expect(covers(merged, value)).toBe(true)
       })
     )
   })
@@ -236,7 +236,17 @@ describe('a revision', () => {
     const old = revised(ORIGINAL, valueOf({ name: 'old' }), { placements: 5, edits: 5, survivesUnpin: true })
     const merged = mergeValues([ORIGINAL, later, old].map((value, priority) => ({ value, priority })))!
     expect(decodePin(merged)).toEqual(decodePin(later))
-    expect(covers(revisionOf(old), revisionOf(merged))).toBe(false)
+    expect(covers(old, merged)).toBe(false)
+  })
+
+  it('takes the successor of a redirected replacement, although a concurrent move is higher', () => {
+    const replacedBy = (n: number): Uint8Array =>
+      encodePin(withControl(decodePin(ORIGINAL), { replacedBy: { cid: testCid(n), timesPinned: 1, timestamp: 0 } }))
+    const redirected = revised(ORIGINAL, replacedBy(3), { isReplaced: true, setsReplacement: true })
+    const moved = revised(ORIGINAL, replacedBy(2), { isReplaced: true, moves: 1 })
+    const merged = mergeValues([ORIGINAL, redirected, moved].map((value, priority) => ({ value, priority })))!
+    expect(controlOf(decodePin(merged)).replacedBy?.cid).toEqual(testCid(3))
+    expect([covers(moved, redirected), covers(moved, merged), covers(merged, redirected)]).toEqual([false, false, true])
   })
 
   it('of an invalid pin is merged without an error', () => {
