@@ -125,7 +125,8 @@ function nextStep({ cid, state, shards }: CodedStatusInfo): string {
   // A revoked peer cannot return, and its replacement may have its name.
   const canReturn = holders.filter(({ status, detail }) => status === 'down' && detail !== 'revoked')
   const down = [...new Set(canReturn.map(nameOf))].join(', ')
-  if (state === 'lost') return down && `Too few shards are available to rebuild the content. Restart ${down}.`
+  if (state === 'lost')
+    return `Too few shards are available to rebuild the content. ${down === '' ? 'Add it again from its source' : `Restart ${down}`}.`
   if (state === 'crowded') return 'The shards are on too few peers. Add a peer, and the cluster redistributes them.'
   if (state !== 'endangered' && holders.every(({ damaged }) => damaged === 0)) return ''
   const action = down === '' ? 'Run' : `Restart ${down}, or run`
