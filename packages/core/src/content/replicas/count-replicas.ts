@@ -1,7 +1,7 @@
-import type { ReplicationState, PeerId, PinsOverview } from '@ipfs-cluster/api'
+import type { ReplicationState, PeerId, Pin, PinsOverview } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { decodePin } from '../../state/codec/index.ts'
-import { isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../../state/index.ts'
+import { isCodedShard, isPinnedEverywhere, isReplicated, setOfPin, shortIdOfPeer } from '../../state/index.ts'
 import type { AllocationCounts, PinState, Placement } from '../../state/index.ts'
 import type { Holders, Replicas } from './holders.ts'
 import { replicationStateOf, doubtOf } from './holders.ts'
@@ -102,7 +102,7 @@ export interface DrainedHolder {
 
 /**
  * Finds the pins that a drained peer may hold, and that no remaining peer confirms. It can still have the pins for every
- * peer, and those that it retains. A peer that is down is judged by its last report.
+ * peer, and those that it retains, erasure-coded shards among them. A peer that is down is judged by its last report.
  *
  * @returns an upper bound of their number, how many are known to be pins for every peer, and the keys of those that
  *   some peer reports
@@ -115,11 +115,15 @@ export async function findLastReplicas(
 ): Promise<{ count: number; everywhere: number; keys: string[] }> {
   const remaining = holders.without(leaving)
   const reported = new Set([...holders.exceptions(), ...(report?.missing ?? []), ...(report?.retained ?? [])])
-  const { classes } = await classify(state, await state.allocationCounts(options), holders, reported, options)
+  const allocations = await state.allocationCounts(options)
+  const { classes, shards, uncounted } = await classify(state, allocations, holders, reported, options)
+  const retainedShards = shards.filter(({ key = '' }) => report?.retained?.has(key))
   const tally = new Tally(remaining)
+  if (uncounted > 0 && report?.retained === undefined)
+    tally.addUncounted(uncounted, await uncountedLosses(state, allocations, remaining, options))
   const keys: string[] = []
   let everywhere = 0
-  for (const { placement, key, count } of classes) {
+  for (const { placement, key, count } of [...classes, ...retainedShards]) {
     const isEverywhere = isPinnedEverywhere(placement)
     const mayRetain = report?.retained?.has(key ?? '') ?? true
     if (report?.missing.has(key ?? '') === true || !(isEverywhere || mayRetain)) continue
@@ -133,14 +137,18 @@ export async function findLastReplicas(
   return { count: pins.unavailable + possiblyUnavailable, everywhere, keys }
 }
 
-/** Splits the pinset into sets of pins with the same allocations, and the single pins that peers report. */
+/**
+ * Splits the replicated pins into sets with the same allocations, and the single pins that peers report.
+ *
+ * @returns also the erasure-coded shards that peers report, which the index does not count
+ */
 async function classify(
   state: CountedState,
   { sets, uncounted }: AllocationCounts,
   holders: Holders,
   reported: ReadonlySet<string>,
   options: AbortOptions
-): Promise<{ classes: PinClass[]; uncounted: number }> {
+): Promise<{ classes: PinClass[]; shards: PinClass[]; uncounted: number }> {
   const online = new Map(holders.peers.keys().map((peer) => [shortIdOfPeer(peer), peer]))
   const bySet = new Map<string, PinClass>()
   for (const [set, { min, peers, count }] of sets) {
@@ -150,27 +158,30 @@ async function classify(
     bySet.set(set, { placement, count })
   }
   const singles: PinClass[] = []
+  const shards: PinClass[] = []
   let left = uncounted
   const keys = [...reported]
   for (let start = 0; start < keys.length; start += READ_SIZE) {
     for (const { key, value } of await state.getStored(keys.slice(start, start + READ_SIZE), options)) {
-      const placement = replicatedPlacement(value)
-      if (placement === undefined) continue
+      const pin = tryDecode(value)
+      if (pin === undefined) continue
+      const { replicationFactorMin, replicationFactorMax } = pin
+      const placement = { replicationFactorMin, replicationFactorMax, allocations: pin.allocations }
+      if (isCodedShard(pin)) shards.push({ placement, key, count: 1 })
+      if (!isReplicated(pin)) continue
       singles.push({ placement, key, count: 1 })
       const set = bySet.get(setOfPin(placement))
       if (set !== undefined && set.count > 0) set.count--
       else if (left > 0) left--
     }
   }
-  return { classes: [...bySet.values().filter(({ count }) => count > 0), ...singles], uncounted: left }
+  return { classes: [...bySet.values().filter(({ count }) => count > 0), ...singles], shards, uncounted: left }
 }
 
-/** @returns undefined for a pin that the index does not count */
-function replicatedPlacement(value: Uint8Array): Placement | undefined {
+/** @returns undefined for a damaged pin, which the index does not count */
+function tryDecode(value: Uint8Array): Pin | undefined {
   try {
-    const pin = decodePin(value)
-    const { replicationFactorMin, replicationFactorMax, allocations } = pin
-    return isReplicated(pin) ? { replicationFactorMin, replicationFactorMax, allocations } : undefined
+    return decodePin(value)
   } catch {
     return undefined
   }

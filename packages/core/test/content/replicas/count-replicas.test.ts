@@ -2,7 +2,7 @@ import { controlKey, REPLICATION_STATES } from '@ipfs-cluster/api'
 import type { PeerId, Pin, ReplicationState } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { countReplicas, Holders, listByReplicas } from '../../../src/content/replicas/index.ts'
+import { countReplicas, findLastReplicas, Holders, listByReplicas } from '../../../src/content/replicas/index.ts'
 import type { HolderState, ReplicaCounts } from '../../../src/content/replicas/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import type { AllocationCounts } from '../../../src/state/index.ts'
@@ -284,5 +284,27 @@ describe('countReplicas', () => {
     ]
     const holders = holdersOf({ [A]: nodeUp({ missing: new Set([1, 2, 3].map(keyOf)) }) })
     expect((await count(pins, holders)).pins).toMatchObject({ total: 1, complete: 1 })
+  })
+})
+
+describe('findLastReplicas, for a drained peer that is down', () => {
+  const count = async (state: FakeState, online: readonly PeerId[], retained?: string[]): Promise<number> => {
+    const holders = holdersOf(Object.fromEntries(online.map((peer) => [peer, nodeUp()])))
+    const report = retained && { missing: new Set<string>(), retained: new Set(retained) }
+    return (await findLastReplicas(state, holders, { report, leaving: [A] })).count
+  }
+
+  it('includes the pins that the index does not count', async () => {
+    const state = Object.assign(new LimitedState(), { maxSets: 0 })
+    state.put(testPin(testCid(1), allocated([B])))
+    expect([await count(state, [C]), await count(state, [B]), await count(state, [C], [])]).toEqual([1, 0, 0])
+  })
+
+  it('includes an erasure-coded shard that it has retained', async () => {
+    const state = new FakeState()
+    const metadata = { [controlKey('tolerance')]: '2' }
+    state.put(testPin(testCid(1), { type: 'shard-pin', metadata, ...allocated([B]) }))
+    const retained = [keyOf(1)]
+    expect([await count(state, [C], retained), await count(state, [B], retained)]).toEqual([1, 0])
   })
 })
