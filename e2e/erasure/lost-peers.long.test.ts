@@ -127,11 +127,17 @@ for (const { nodes, name, limit } of KINDS) {
       expect(read / shardBytes).toBeGreaterThan((DATA_SHARDS - 1) * 0.95)
       expect(read / shardBytes).toBeLessThan(DATA_SHARDS * 1.02)
 
-      const moved = new Set(newAllocations(before, await shardPins(at(0))))
+      const after = await shardPins(at(0))
+      const moved = new Set(newAllocations(before, after))
       for (const [i, peer] of left.entries()) {
         if (moved.has(peer.id)) continue
-        const { objects, bytes } = await repositoryOf(peer)
-        expect(objects).toBe(atFirst[i]?.objects)
+        const { objects, bytes, pins } = await repositoryOf(peer)
+        // A replica of an index shard is replaced if its peer misses some pings, and is then surplus.
+        const surplus = after.filter(({ allocations }) => allocations.length > 1 && !allocations.includes(peer.id))
+        const released = atFirst[i]?.pins.filter((cid) => !pins.includes(cid)) ?? []
+        expect(surplus.map(({ cid }) => cid)).toEqual(expect.arrayContaining(released))
+        if (released.length === 0) expect(objects).toBe(atFirst[i]?.objects)
+        else expect(objects).toBeLessThan(atFirst[i]?.objects ?? 0)
         expect(Math.abs(bytes - (atFirst[i]?.bytes ?? 0))).toBeLessThan(OWN_BYTES)
       }
     }, 600_000)

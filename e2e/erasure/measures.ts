@@ -4,12 +4,14 @@ import type { Peer } from '../harness/peer.ts'
 /** Protocols of the calls that read blocks of shards. */
 const PROTOCOLS = [EXTENSION_PROTOCOL, PERSISTENT_PREFIX + EXTENSION_PROTOCOL]
 
-/** Size of a peer's IPFS repository after garbage collection. */
-export async function repositoryOf({ ipfsRpc }: Peer): Promise<{ objects: number; bytes: number }> {
+/** Size and recursive pins of a peer's IPFS repository after garbage collection. */
+export async function repositoryOf({ ipfsRpc }: Peer): Promise<{ objects: number; bytes: number; pins: string[] }> {
   await (await fetch(`${ipfsRpc}/repo/gc?quiet=true`, { method: 'POST' })).text()
   const answer = await fetch(`${ipfsRpc}/repo/stat`, { method: 'POST' })
   const { NumObjects, RepoSize } = (await answer.json()) as { NumObjects: number; RepoSize: number }
-  return { objects: NumObjects, bytes: RepoSize }
+  const listing = await fetch(`${ipfsRpc}/pin/ls?type=recursive`, { method: 'POST' })
+  const { Keys = {} } = (await listing.json()) as { Keys?: object }
+  return { objects: NumObjects, bytes: RepoSize, pins: Object.keys(Keys) }
 }
 
 /** Bytes that peers have given to others who read shards. */
