@@ -32,13 +32,30 @@ export class AppliedWatch {
   }
 }
 
-/** True if an entry is exactly this command. An edit keeps the timestamp, so all fields are compared. */
-export function hasCommand(entries: readonly Entry[], op: LogOp): boolean {
-  const [key, pin] = [keyOf(op), encodePin(op.pin)]
-  return entries.some((entry) => {
-    const other = commandOf(entry)
-    return other !== undefined && keyOf(other) === key && Buffer.compare(encodePin(other.pin), pin) === 0
-  })
+/** The pin that each entry changes. After an election, all pending changes search the same entries. */
+const pinKeys = new WeakMap<Entry, string>()
+
+/**
+ * Searches entries for exactly this command. An edit keeps the timestamp, so all fields are compared.
+ *
+ * @returns `superseded` if another change of the same pin follows it
+ */
+export function findCommand(entries: readonly Entry[], op: LogOp): 'absent' | 'latest' | 'superseded' {
+  const [key, pin] = [pinKey(op.pin.cid), encodePin(op.pin)]
+  const changes = entries.filter((entry) => pinKeyOf(entry) === key).flatMap((entry) => commandOf(entry) ?? [])
+  const index = changes.findLastIndex(
+    (other) => keyOf(other) === keyOf(op) && Buffer.compare(encodePin(other.pin), pin) === 0
+  )
+  if (index === -1) return 'absent'
+  return index === changes.length - 1 ? 'latest' : 'superseded'
+}
+
+function pinKeyOf(entry: Entry): string | undefined {
+  if (!pinKeys.has(entry)) {
+    const op = commandOf(entry)
+    pinKeys.set(entry, op === undefined ? '' : pinKey(op.pin.cid))
+  }
+  return pinKeys.get(entry)
 }
 
 function keyOf({ type, pin }: LogOp): string {

@@ -9,6 +9,8 @@ import type { LeaderCalls } from './interface.ts'
 import type { RaftState } from './raft-state.ts'
 import type { RaftServer } from '@ipfs-cluster/raft'
 
+const LEADER_LOST = 'the leader was lost before it confirmed the change, which may still be committed. Try again'
+
 /** Times are in milliseconds. */
 export interface ForwarderInit {
   calls: LeaderCalls
@@ -76,7 +78,7 @@ export class Forwarder {
     { op, condition }: Pick<ForwardedChange, 'op' | 'condition'>,
     options: AbortOptions
   ): Promise<boolean> {
-    const { calls, server, state, caughtUp } = this.#init
+    const { calls, server, state, caughtUp, until, gracePeriod } = this.#init
     if (condition !== undefined) {
       // It does not support conditions, so the local state decides.
       await caughtUp(options.signal)
@@ -85,7 +87,16 @@ export class Forwarder {
     }
     if (server().leader !== leader) throw new ClusterError('ERR_NO_LEADER', `${leader} is no longer the leader`)
     using command = state().appliedWatch.expect(op)
-    await this.#call((each) => calls[op.type === 'pin' ? 'logPin' : 'logUnpin'](leader, op.pin, each), false, options)
+    const { term } = server().core
+    try {
+      await this.#call((each) => calls[op.type === 'pin' ? 'logPin' : 'logUnpin'](leader, op.pin, each), false, options)
+    } catch (err) {
+      if (!(err instanceof ClusterError) || err.code !== 'ERR_STREAM') throw err
+      // It would not recognize a retry, and only the log of a later term shows whether it has committed the change.
+      const isReplaced = (): boolean => server().core.term !== term
+      await withDeadline(gracePeriod, options.signal, (each) => until(isReplaced, each)).catch(() => {})
+      throw isReplaced() ? err : new UnconfirmedChangeError(LEADER_LOST)
+    }
     await this.#untilApplied(() => command.isApplied, options)
     return true
   }
@@ -100,9 +111,8 @@ export class Forwarder {
     const call = new AbortController()
     let timer: NodeJS.Timeout | undefined
     const end = (): void => {
-      const text = 'the leader was lost before it confirmed the change, which may still be committed. Try again'
-      if (isFenced) call.abort(new ClusterError('ERR_NO_LEADER', text))
-      else timer = setTimeout(() => call.abort(new UnconfirmedChangeError(text)), this.#init.gracePeriod)
+      if (isFenced) call.abort(new ClusterError('ERR_NO_LEADER', LEADER_LOST))
+      else timer = setTimeout(() => call.abort(new UnconfirmedChangeError(LEADER_LOST)), this.#init.gracePeriod)
     }
     const onAbort = (): void => call.abort(signal?.reason)
     this.#pending.set(end, this.#init.server().core.term)

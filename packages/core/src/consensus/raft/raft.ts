@@ -9,7 +9,7 @@ import { checkFault } from '../check-fault.ts'
 import type { Consensus, PutOptions, SyncProgress, Trust, UnpinOptions } from '../interface.ts'
 import type { Configuration, Outage, Request } from '@ipfs-cluster/raft'
 import { Admission, isFromNewerCluster, RaftServer, RaftTransport, RemovalDetector } from '@ipfs-cluster/raft'
-import { hasCommand } from './applied-watch.ts'
+import { findCommand } from './applied-watch.ts'
 import type { Condition } from './condition.ts'
 import { decide } from './condition.ts'
 import { RecentChanges } from './forwarded-change.ts'
@@ -386,7 +386,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
    */
   async #isCommitted(op: LogOp, since: number, signal: AbortSignal | undefined): Promise<boolean> {
     const unconfirmed = new UnconfirmedChangeError(
-      'the leader did not confirm the change, and this peer lags behind. Read the pin from another peer, and try again if the change is missing'
+      'the leader did not confirm the change, which may have been made. Check the pin on another peer before you try again'
     )
     await this.#caughtUp(withTimeout(this.#leaderTimeout, signal)).catch(() => {
       signal?.throwIfAborted()
@@ -394,9 +394,10 @@ export class RaftConsensus implements Consensus, ImportTarget {
     })
     const { last } = this.#disk.state.applied
     const entries = this.#running.core.entriesAfter(since).filter(({ index }) => index <= last.index)
-    if (hasCommand(entries, op)) return true
-    // A snapshot has replaced the others.
-    if (entries.length < last.index - since) throw unconfirmed
+    const found = findCommand(entries, op)
+    if (found === 'latest') return true
+    // A superseded command can be an equal one of another client, and a snapshot can have replaced the entry.
+    if (found === 'superseded' || entries.length < last.index - since) throw unconfirmed
     return false
   }
 

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import { ClusterError } from '@ipfs-cluster/api'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
@@ -18,9 +19,9 @@ afterEach(async () => {
 })
 
 /** A leader and a follower, which keep their roles on a busy machine. */
-async function pair(): Promise<[Server, Server]> {
-  const follower = await cluster.add('b', { ...PASSIVE, initPeerset: ['a'] })
-  const leader = await cluster.add('a', { initPeerset: ['b'], leaderLeaseTimeout: 600_000 })
+async function pair(timeouts = PASSIVE): Promise<[Server, Server]> {
+  const follower = await cluster.add('b', { ...timeouts, initPeerset: ['a'] })
+  const leader = await cluster.add('a', { initPeerset: ['b'], leaderLeaseTimeout: timeouts.leaderLeaseTimeout })
   await Promise.all([leader.raft.ready(), follower.raft.ready()])
   return [leader, follower]
 }
@@ -112,20 +113,31 @@ describe('a forwarded change', () => {
   })
 
   it.each([
-    { kind: 'pin', change: (raft: Server['raft']) => raft.logPin(pin(1)).then(() => true) },
-    { kind: 'conditional pin', change: (raft: Server['raft']) => raft.swapPin(undefined, pin(1)) }
-  ])('is not repeated on the next leader if only the response was lost: $kind', async ({ change }) => {
+    { isConditional: false, isRemoved: false },
+    { isConditional: false, isRemoved: true },
+    { isConditional: true, isRemoved: true }
+  ])('is not repeated on the next leader if only the response was lost: %j', async ({ isConditional, isRemoved }) => {
     const [leader, follower] = await pair()
     const commit = leader.raft.commitForwarded.bind(leader.raft)
     jest.spyOn(leader.raft, 'commitForwarded').mockImplementation((each) => commit(each).then(never))
-    const isMade = change(follower.raft)
+    const change = isConditional ? follower.raft.swapPin(undefined, pin(1)) : follower.raft.logPin(pin(1))
+    const outcome = change.then(() => 'succeeded', String)
     await cluster.agree(['pin 1'])
-    await leader.raft.logUnpin(pin(1))
+    if (isRemoved) await leader.raft.logUnpin(pin(1))
     await leader.raft.stop()
     const next = await cluster.restart(leader)
-    expect(await isMade).toBe(true)
-    expect([await next.names(), await follower.names()]).toEqual(['', ''])
+    expect(await outcome).toContain(isRemoved ? 'may have been made' : 'succeeded')
+    expect(await next.names()).toBe(isRemoved ? '' : 'pin 1')
   })
+
+  it('fails without a retry if the connection to a Go leader breaks, and the leader stays', async () => {
+    cluster.hasGoLeader = true
+    // The follower waits twice that long for another leader.
+    const [leader, follower] = await pair({ heartbeatTimeout: 3000, leaderLeaseTimeout: 3000 })
+    const sent = jest.spyOn(leader.raft, 'logPin').mockRejectedValue(new ClusterError('ERR_STREAM', 'reset'))
+    await expect(follower.raft.logPin(pin(1))).rejects.toThrow('may still be committed')
+    expect(sent).toHaveBeenCalledTimes(1)
+  }, 30_000)
 
   it('fails without a retry if a Go leader is replaced before it responds', async () => {
     cluster.hasGoLeader = true
