@@ -58,8 +58,10 @@ export interface Consensus extends Startable {
   /**
    * Merges the concurrent changes that have arrived. Until then, a pin can lack one of them for some seconds. Absent where
    * all changes are ordered.
+   *
+   * @returns false if some have to wait for missing changes
    */
-  resolveConflicts?(): Promise<void>
+  resolveConflicts?(): Promise<boolean>
 
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>

@@ -95,6 +95,7 @@ export class ContestedKeys {
    * @param isPartial - true if the original of a revision can be missing
    */
   writesForJoin(entries: readonly Element[], isPartial: boolean): Write[] {
+    this.generation++
     return entries
       .filter(({ value }) => isMergeable(value))
       .map(({ key, value }) =>

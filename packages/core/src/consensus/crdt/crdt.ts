@@ -327,8 +327,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.#read((view) => versionsIn(view, cid))
   }
 
-  async resolveConflicts(): Promise<void> {
-    await this.#reconciler?.settle()
+  async resolveConflicts(): Promise<boolean> {
+    return this.#reconciler?.settle() ?? true
   }
 
   /** Reads the set between two commits. */

@@ -67,13 +67,24 @@ export class Reconciler {
     return this.#decide(datastore.keys({ prefix: contested.prefix }))
   }
 
-  /** Like {@link reconcile}, but cheap to repeat while no conflict has been added. */
-  async settle(): Promise<void> {
-    const { set, contested } = this.#init
-    const { generation } = contested
-    if (generation === this.#settled) return
+  /**
+   * Like {@link reconcile}, but cheap to repeat while no conflict has been added.
+   *
+   * @returns false if conflicts are left
+   */
+  async settle(): Promise<boolean> {
+    const { datastore, set, contested } = this.#init
+    let generation: number | undefined
+    // A merge counts its marks before it has stored them.
+    await set.commit(async () => {
+      generation = contested.generation
+      return []
+    })
+    if (generation === this.#settled) return true
     await this.reconcile()
-    if (set.isComplete) this.#settled = generation
+    for await (const marks of datastore.keys({ prefix: contested.prefix })) if (marks.length > 0) return false
+    this.#settled = generation
+    return true
   }
 
   /** Like {@link reconcile}, for one key that has met a concurrent change. */

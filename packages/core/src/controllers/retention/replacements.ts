@@ -75,7 +75,7 @@ export function replacementController(components: ReplacementComponents): Contro
       await replacements.redirect(earlier, pending.to, { signal })
     // The sync before the removal can reveal further predecessors, which would take it for an unpin.
     const isStillDue = async (): Promise<boolean> =>
-      !(await replacements.hasPredecessors(pin.cid)) && !(await whyCanceled(pin, pending))
+      !(await replacements.mayHavePredecessors(pin.cid)) && !(await whyCanceled(pin, pending))
     const result = await removals.retire(pin, { signal, isStillDue })
     if (result === 'deferred') return void (pending.reason = DEFERRED)
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`

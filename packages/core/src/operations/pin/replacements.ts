@@ -54,10 +54,9 @@ export class Replacements {
     return this.#pending.size === 0 ? [] : [...(this.#bySuccessor.get(pinKey(cid)) ?? [])]
   }
 
-  /** Also finds a predecessor whose replacement is hidden by a concurrent change. */
-  async hasPredecessors(cid: CID): Promise<boolean> {
-    await this.#components.consensus.resolveConflicts?.()
-    return this.predecessorsOf(cid).length > 0
+  /** Considers that a concurrent change can hide a replacement. */
+  async mayHavePredecessors(cid: CID): Promise<boolean> {
+    return (await this.#components.consensus.resolveConflicts?.()) === false || this.predecessorsOf(cid).length > 0
   }
 
   /** Updates the list with the current pin of a CID. @returns its replacement, if it has one */
