@@ -117,13 +117,12 @@ export async function findLastReplicas(
   const reported = new Set([...holders.exceptions(), ...(report?.missing ?? []), ...(report?.retained ?? [])])
   const allocations = await state.allocationCounts(options)
   const { classes, shards, uncounted } = await classify(state, allocations, holders, reported, options)
-  const retainedShards = shards.filter(({ key = '' }) => report?.retained?.has(key))
   const tally = new Tally(remaining)
   if (uncounted > 0 && report?.retained === undefined)
     tally.addUncounted(uncounted, await uncountedLosses(state, allocations, remaining, options))
   const keys: string[] = []
   let everywhere = 0
-  for (const { placement, key, count } of [...classes, ...retainedShards]) {
+  for (const { placement, key, count } of [...classes, ...shards]) {
     const isEverywhere = isPinnedEverywhere(placement)
     const mayRetain = report?.retained?.has(key ?? '') ?? true
     if (report?.missing.has(key ?? '') === true || !(isEverywhere || mayRetain)) continue

@@ -306,5 +306,6 @@ describe('findLastReplicas, for a drained peer that is down', () => {
     state.put(testPin(testCid(1), { type: 'shard-pin', metadata, ...allocated([B]) }))
     const retained = [keyOf(1)]
     expect([await count(state, [C], retained), await count(state, [B], retained)]).toEqual([1, 0])
+    expect(await count(state, [C], [])).toBe(0)
   })
 })
