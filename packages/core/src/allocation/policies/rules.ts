@@ -109,9 +109,12 @@ export function violationOf(
  */
 export function isUnchecked(policy: Policy, peers: PeerProfiles, pin: PlacedPin): boolean {
   const staying = stayingPeersOf(pin)
-  if (exclusionOf(policy, undefined) === undefined || staying.every((peer) => peers.has(peer))) return false
-  if (staying.some((peer) => peers.has(peer) && exclusionOf(policy, peers.get(peer)) !== undefined)) return false
-  return !isReplicated(pin) || haveSameFactors(pin, factorsOf(policy))
+  const known = staying.filter((peer) => peers.has(peer))
+  if (exclusionOf(policy, undefined) === undefined || known.length === staying.length) return false
+  if (eligiblePeers(policy, peers, known).length < known.length) return false
+  const canSpread = spreadDeficit(policy, peers, known) <= staying.length - known.length
+  const hasReplicas = haveSameFactors(pin, factorsOf(policy)) && staying.length >= pin.replicationFactorMin
+  return !isReplicated(pin) || (hasReplicas && canSpread)
 }
 
 /** Returns the setting that some eligible peers cannot satisfy, or undefined if they are sufficient for a pin. */

@@ -133,6 +133,10 @@ class CorrectionPlanner {
   consider(pin: SizedPin): void {
     const policy = this.#violatedPolicy(pin)
     if (policy === undefined || !this.#isComplete || leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance) return
+    // A peer whose tags have not arrived yet may be eligible.
+    const isAwaited = (peer: PeerId): boolean => !this.#input.peers.has(peer) && !this.#input.isLost(peer)
+    if (exclusionOf(policy, undefined) !== undefined && pin.allocations?.some(isAwaited) === true)
+      return void this.#blocked++
     const allocations = isCodedShard(pin) ? this.#placeShard(policy, pin) : this.#placeReplicas(policy, pin)
     if (allocations === undefined) return void this.#blocked++
     const current = this.#holders(pin)
