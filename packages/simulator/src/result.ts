@@ -32,6 +32,8 @@ export const EXEMPTIONS = {
   'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',
   'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
   'restored-backup': 'The pin or its owner was removed, but a backup that had it was restored.',
+  'accepted-loss':
+    'The pin was removed, but the operator accepted lost changes while a concurrent change of it was left.',
   'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
   'no-redundancy':
     'The content has not reached its redundancy, or not regained it after an unpin or too many lost disks.',

@@ -44,6 +44,8 @@ export class ChangeLog {
   readonly byCid = new Map<string, Change[]>()
   /** The CIDs that a restore of a backup may have pinned again. */
   readonly restored = new Set<string>()
+  /** The CIDs that a peer has kept when it gave up missing changes, because one of these may have pinned them. */
+  readonly keptAfterLoss = new Set<string>()
   readonly #world: World
   /** By the number of the pin. */
   readonly #changes = new Map<number, Change[]>()
@@ -163,8 +165,9 @@ export class ChangeLog {
   /** Yields the differences between a converged pinset and the acknowledged requests. */
   *check(pinset: ReadonlyMap<string, Pin>, checks = new Checks()): Generator<string, void> {
     for (const [cid, changes] of this.byCid) {
-      const mayBeBack = this.restored.has(cid) && pinset.has(cid) && changes.some(isRemoval)
-      if (mayBeBack && !checks.applies('acknowledged', { 'restored-backup': true })) continue
+      const reasons = { 'restored-backup': this.restored.has(cid), 'accepted-loss': this.keptAfterLoss.has(cid) }
+      const mayBeBack = Object.values(reasons).includes(true) && pinset.has(cid) && changes.some(isRemoval)
+      if (mayBeBack && !checks.applies('acknowledged', reasons)) continue
       const kept = pinset.has(cid) ? this.#kept.get(cid) : undefined
       const isDefeated = (each: Change): boolean =>
         each.kind === 'replacement' ||

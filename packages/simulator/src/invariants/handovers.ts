@@ -37,6 +37,7 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
         'lost-change': change.isLost === true,
         'failed-request': !isAcknowledged(change),
         'restored-backup': log.restored.has(cid) && pinset.has(cid),
+        'accepted-loss': log.keptAfterLoss.has(cid) && pinset.has(cid),
         'canceled-replacement':
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||

@@ -1,4 +1,4 @@
-import { formatGoDuration } from '@ipfs-cluster/api'
+import { cidToText, formatGoDuration } from '@ipfs-cluster/api'
 import { interruptBaseJoins } from '../cluster/base-faults.ts'
 import { Faults } from '../cluster/faults.ts'
 import type { Machine } from '../cluster/machine.ts'
@@ -239,7 +239,10 @@ export class Simulation {
   async #acceptLoss(machine: Machine): Promise<void> {
     this.#lackingRecords.delete(machine)
     this.#followers.onAcceptLoss(machine)
-    await machine.call(async ({ consensus }) => consensus.giveUpUnavailable?.())
+    await machine.call(async ({ consensus, events }) => {
+      const stop = events.on('pin:put', ({ pin }) => void this.#changes.keptAfterLoss.add(cidToText(pin.cid)))
+      await consensus.giveUpUnavailable?.().finally(stop)
+    })
   }
 
   /** The running members that lack changes. */
