@@ -21,7 +21,7 @@ import { PublicNetwork } from '../harness/public-network.ts'
 import { Publisher, templateOf } from '../harness/publisher.ts'
 import { until } from '../harness/until.ts'
 import { ROUTER_IP } from '../harness/wan.ts'
-import { openVerifyBed } from '../faults/verify.shared.ts'
+import { openVerifyBed } from '../replication/verify.shared.ts'
 
 /** The launcher, which selects the form of ctl. */
 const CTL = join(import.meta.dirname, '../../packages/ctl/bin/ipfs-cluster-ctl')

@@ -8,7 +8,7 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { keepsWhatIsAdded } from '../cluster/add-gc.shared.ts'
+import { keepsWhatIsAdded } from '../content/add-gc.shared.ts'
 
 needs('kubo').describe('Kubo nodes', () => {
   const kuboBin = pathOf('kubo')

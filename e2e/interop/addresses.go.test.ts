@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { LISTEN_FORMS, LISTEN_SETTINGS, tryListening } from '../cluster/addresses.shared.ts'
-import type { ListenForm } from '../cluster/addresses.shared.ts'
+import { LISTEN_FORMS, LISTEN_SETTINGS, tryListening } from '../network/addresses.shared.ts'
+import type { ListenForm } from '../network/addresses.shared.ts'
 
 needs('go-release').describe('the Go release', () => {
   const settings = Object.entries(LISTEN_SETTINGS).filter(([variable]) => !variable.includes('IPFSNODE'))

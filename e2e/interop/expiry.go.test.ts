@@ -1,6 +1,6 @@
 import { it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { pinUntilExpired } from '../faults/expiry.shared.ts'
+import { pinUntilExpired } from '../removal/expiry.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'

@@ -1,6 +1,6 @@
 import { describe, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { contextOf, FILE_STEPS } from '../cluster/files.shared.ts'
+import { contextOf, FILE_STEPS } from '../consensus/files.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'

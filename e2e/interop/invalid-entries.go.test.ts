@@ -4,7 +4,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { untilPinsetsMatch, pinMany } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
-import { cidsIn, cidsOf, giveEntries } from '../faults/invalid-entries.shared.ts'
+import { cidsIn, cidsOf, giveEntries } from '../consensus/invalid-entries.shared.ts'
 
 needs('go-release').describe('a Go peer', () => {
   const goBins = pathOf('go-release')

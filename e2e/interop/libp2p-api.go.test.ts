@@ -7,7 +7,7 @@ import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
-import { ownHost, pinAndList } from '../cluster/libp2p-api.shared.ts'
+import { ownHost, pinAndList } from '../api/libp2p-api.shared.ts'
 
 needs('go-release').describe('the REST API over libp2p, with the Go release', () => {
   const goBins = pathOf('go-release')

@@ -1,5 +1,5 @@
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { expectStatusThroughRelay, WanCluster } from '../cluster/nat.shared.ts'
+import { expectStatusThroughRelay, WanCluster } from '../network/nat.shared.ts'
 
 needs('go-release', 'namespaces', 'nftables').it(
   'a public Go peer relays calls between two of our peers behind separate NATs',

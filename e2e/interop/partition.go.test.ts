@@ -1,7 +1,7 @@
 import { it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { TWO_REPLICAS, keepsChangesOfUsers, livesThroughSplits, makeHalves } from '../faults/partition.shared.ts'
+import { TWO_REPLICAS, keepsChangesOfUsers, livesThroughSplits, makeHalves } from '../network/partition.shared.ts'
 
 needs('go-release').describe('the two sides of a partition, each with Go peers', () => {
   const go = pathOf('go-release')

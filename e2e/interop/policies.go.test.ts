@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { ctl, inRegion, placementScenario, read, untilTagged } from '../cluster/policies.shared.ts'
+import { ctl, inRegion, placementScenario, read, untilTagged } from '../replication/policies.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'

@@ -3,7 +3,7 @@ import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { losePower } from '../faults/power-cut.shared.ts'
+import { losePower } from '../consensus/power-cut.shared.ts'
 
 needs('go-release').describe('two peers and a Go peer that lose power together', () => {
   const goBins = pathOf('go-release')

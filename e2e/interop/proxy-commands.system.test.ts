@@ -5,7 +5,7 @@ import type { CommandPath, OptionRules } from '../../packages/http/src/proxy/opt
 import { RELAYED_COMMANDS } from '../../packages/http/test/proxy/relayed-commands.ts'
 import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
+import { hasPin, hasStatus, proxyPort } from '../api/proxy.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'

@@ -5,8 +5,8 @@ import { TestCluster } from '../harness/cluster.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
-import { checkComposedCluster } from '../cluster/composed.shared.ts'
-import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
+import { checkComposedCluster } from '../api/composed.shared.ts'
+import { hasPin, hasStatus, proxyPort } from '../api/proxy.shared.ts'
 
 needs('go-release').describe('nested TypeScript and Go clusters', () => {
   const goBins = pathOf('go-release')

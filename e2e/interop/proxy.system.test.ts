@@ -13,7 +13,7 @@ import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
-import { hasPin, hasStatus, proxyPort } from '../cluster/proxy.shared.ts'
+import { hasPin, hasStatus, proxyPort } from '../api/proxy.shared.ts'
 
 needs('kubo').describe('the proxy in front of Kubo', () => {
   const kuboBin = pathOf('kubo')

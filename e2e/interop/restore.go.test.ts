@@ -3,7 +3,7 @@ import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { everyPin } from '../harness/replicas.ts'
 import { Namespace } from '../harness/namespace.ts'
-import { CIDS, TWO_REPLICAS, succeeds } from '../cluster/restore.shared.ts'
+import { CIDS, TWO_REPLICAS, succeeds } from '../removal/restore.shared.ts'
 
 needs('go-release').describe('restored pins', () => {
   const goBins = pathOf('go-release')

@@ -8,7 +8,7 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { ENV, spreads } from '../cluster/sharding.shared.ts'
+import { ENV, spreads } from '../content/sharding.shared.ts'
 
 needs('go-release', 'kubo').describe('a file sharded across TypeScript and Go peers', () => {
   describe('with Kubo nodes', () => {

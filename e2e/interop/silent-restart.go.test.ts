@@ -1,6 +1,6 @@
 import { it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { SilentRestarts } from '../faults/silent-restart.shared.ts'
+import { SilentRestarts } from '../network/silent-restart.shared.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 
 needs('go-release', 'namespaces', 'nftables').describe('a restart without closing the connections', () => {

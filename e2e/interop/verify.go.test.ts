@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { openVerifyBed } from '../faults/verify.shared.ts'
+import { openVerifyBed } from '../replication/verify.shared.ts'
 
 needs('root', 'kubo', 'go-release').describe('ipfs-cluster-ctl verify', () => {
   it('reports the replica of a Go peer as not checked', async () => {

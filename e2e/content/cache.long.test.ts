@@ -5,7 +5,7 @@ import { OUR_BINS } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
 import { addBytes, call } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
-import { scrape } from './metrics.shared.ts'
+import { scrape } from '../monitoring/metrics.shared.ts'
 
 const MB = 1_000_000
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { testRecovery } from '../faults/damage.shared.ts'
+import { testRecovery } from '../storage/damage.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { COMPACTING, compactStore, historyCheck, openStore, storeOf, syncState } from '../harness/history.ts'
 import type { Peer } from '../harness/peer.ts'
