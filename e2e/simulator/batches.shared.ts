@@ -8,8 +8,11 @@ export const FUZZ = join(SCENARIOS, 'fuzz.yaml')
 
 export const NETWORKS = ['model', 'libp2p'] as const
 
-/** Milliseconds for a batch on a busy machine. The runner itself ends a run that hangs. */
-export const BATCH_TIMEOUT = 60 * 60_000
+/** Milliseconds for a batch of a system test on a busy machine. The runner itself ends a run that hangs. */
+export const BATCH_TIMEOUT = 10 * 60_000
+
+/** Milliseconds for a batch of a long test, which has up to a thousand seeds. */
+export const LONG_BATCH_TIMEOUT = 60 * 60_000
 
 /** @throws Error with the report of each run that fails */
 export async function expectToPass(plan: Plan, options?: BatchOptions): Promise<Outcome[]> {

@@ -1,7 +1,7 @@
 import { loadPlan, Runner } from '@ipfs-cluster/simulator'
 import { afterAll, expect, it } from '@jest/globals'
 import { hookOf } from '../harness/mutation.ts'
-import { BATCH_TIMEOUT, SCENARIOS } from './batches.shared.ts'
+import { LONG_BATCH_TIMEOUT, SCENARIOS } from './batches.shared.ts'
 import { PLANTED_FAULTS } from './planted-faults.shared.ts'
 
 const control = new Runner()
@@ -27,5 +27,5 @@ it.each(PLANTED_FAULTS)(
     }
     throw new Error([`no seed violated "${invariant}"`, ...others].join('\n'))
   },
-  BATCH_TIMEOUT
+  LONG_BATCH_TIMEOUT
 )

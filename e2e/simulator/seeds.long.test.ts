@@ -4,7 +4,7 @@ import { loadPlan } from '@ipfs-cluster/simulator'
 import type { Plan } from '@ipfs-cluster/simulator'
 import { expect, it } from '@jest/globals'
 import { seeds } from '../harness/seeds.ts'
-import { BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS, SCENARIOS } from './batches.shared.ts'
+import { LONG_BATCH_TIMEOUT, expectToPass, FUZZ, NETWORKS, SCENARIOS } from './batches.shared.ts'
 import { expectCompaction, testFixedSeeds } from './seeds.shared.ts'
 
 const SEEDS = seeds({ first: randomInt(2 ** 31), count: 100 })
@@ -17,7 +17,7 @@ async function hashesBySeed(plan: Plan): Promise<Record<number, string>> {
   return Object.fromEntries(outcomes.map(({ run, hash }) => [run.scenario.seed, hash]))
 }
 
-testFixedSeeds({ model: 40, libp2p: 10, requests: 12 })
+testFixedSeeds({ model: 40, libp2p: 10, requests: 12 }, LONG_BATCH_TIMEOUT)
 
 it.each(NETWORKS)(
   `new seeds pass on the %s network, and have the same hashes in reverse order (first seed ${SEEDS[0]})`,
@@ -26,7 +26,7 @@ it.each(NETWORKS)(
     const hashes = await hashesBySeed(plan)
     expect(await hashesBySeed({ ...plan, runs: plan.runs.toReversed() })).toEqual(hashes)
   },
-  BATCH_TIMEOUT
+  LONG_BATCH_TIMEOUT
 )
 
 it.each(['pin-requests', 'policies', 'handovers', 'combined'])(
@@ -36,13 +36,13 @@ it.each(['pin-requests', 'policies', 'handovers', 'combined'])(
       jobs: JOBS
     })
   },
-  BATCH_TIMEOUT
+  LONG_BATCH_TIMEOUT
 )
 
 it(
   `new seeds of the compaction scenario pass (first seed ${SEEDS[0]})`,
   () => expectCompaction({ seed: SEEDS[0], seeds: 10 * SEEDS.length }, { jobs: JOBS }),
-  BATCH_TIMEOUT
+  LONG_BATCH_TIMEOUT
 )
 
 // These add uploads, the libp2p network, Raft and checks of the records.
@@ -52,5 +52,5 @@ it.each(['fuzz', 'pin-requests'])(
     const settings = { seed: SEEDS[0], seeds: Math.ceil(SEEDS.length / 2), history: ['8s', '16s', '8s', 'all'] }
     await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, settings), { jobs: JOBS })
   },
-  BATCH_TIMEOUT
+  LONG_BATCH_TIMEOUT
 )

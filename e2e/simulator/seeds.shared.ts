@@ -16,7 +16,10 @@ export async function expectCompaction(
 }
 
 /** Runs a number of fixed seeds on each network, and of the scenario with pin requests. */
-export function testFixedSeeds(counts: { model: number; libp2p: number; requests: number }): void {
+export function testFixedSeeds(
+  counts: { model: number; libp2p: number; requests: number },
+  timeout = BATCH_TIMEOUT
+): void {
   it.each([
     { network: 'model', seed: 11, seeds: counts.model },
     { network: 'libp2p', seed: 1, seeds: counts.libp2p }
@@ -30,7 +33,7 @@ export function testFixedSeeds(counts: { model: number; libp2p: number; requests
       const [alone] = await expectToPass({ ...plan, runs: plan.runs.slice(-1) }, { keepsTimeline: true })
       expect(alone!.hash).toBe(hashes.at(-1))
     },
-    BATCH_TIMEOUT
+    timeout
   )
 
   it(
@@ -40,6 +43,6 @@ export function testFixedSeeds(counts: { model: number; libp2p: number; requests
       expect(new Set(plan.runs.map(({ scenario }) => scenario.consensus)).size).toBe(2)
       await expectToPass(plan)
     },
-    BATCH_TIMEOUT
+    timeout
   )
 }

@@ -34,7 +34,6 @@ faultKinds:
     block-loss
   ]
 repairAfter: 10s
-uploadCleanup: skip
 config:
   access: { unpin_after: 5s }
   cluster:

@@ -26,7 +26,6 @@ pins: 0
 policyChanges: 30
 faultKinds: [partition, kill, power-loss, drain, drain, destroy]
 repairAfter: 10s
-uploadCleanup: skip
 config:
   cluster:
     state_sync_interval: 20s

@@ -135,6 +135,7 @@ export class Faults {
       const unsubscribe = this.#world.events.on('directory:erased', (erased) => {
         if (erased !== contacted) return
         unsubscribe()
+        this.#world.checks.applies('replication', { 'repeated-uncordon': true })
         void end()
       })
     }

@@ -27,7 +27,9 @@ const BOOTSTRAP_PEERS = 3
 /** Listeners run in the process that causes the event, so they must not wait for anything. */
 export interface WorldEvents {
   /** A restore may have brought back this content of a backup. */
-  'backup:restored': { cid: string; content: BackupContent }
+  'backup:restored': { cid: string; content: BackupContent; origin: Machine; hasFailed: boolean }
+  /** A peer has kept this pin when it gave up missing changes, because one of these may have pinned it. */
+  'loss:accepted': { cid: string; origin: Machine }
   added: Machine
   started: Machine
   exited: Machine

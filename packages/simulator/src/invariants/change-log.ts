@@ -3,6 +3,11 @@ import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
 import { WRITEBACK_DELAY } from '../storage/disk.ts'
 import { Checks } from './checks.ts'
+import { Revival } from './revival.ts'
+import type { RevivalSource } from './revival.ts'
+
+/** The exemptions for a pin that has returned after its removal. */
+type RevivalReason = 'restored-backup' | 'accepted-loss'
 
 /** A request to change a pin. Times are in virtual milliseconds. */
 export interface Change {
@@ -42,11 +47,9 @@ export class ChangeLog {
   /** Milliseconds from the start of a peer until it had applied the changes that it had missed. */
   readonly catchUpTimes: number[] = []
   readonly byCid = new Map<string, Change[]>()
-  /** The CIDs that a restore of a backup may have pinned again. */
-  readonly restored = new Set<string>()
-  /** The CIDs that a peer has kept when it gave up missing changes, because one of these may have pinned them. */
-  readonly keptAfterLoss = new Set<string>()
   readonly #world: World
+  /** The operations that may have pinned a CID again, each with the changes of that CID that certainly follow it. */
+  readonly #revivals: { cid: string; reason: RevivalReason; revival: Revival; later: Change[] }[] = []
   /** By the number of the pin. */
   readonly #changes = new Map<number, Change[]>()
   readonly #byName = new Map<string, Change>()
@@ -69,7 +72,8 @@ export class ChangeLog {
   constructor(world: World) {
     this.#world = world
     world.events.on('pinset', (event) => this.#onPinsetChange(event))
-    world.events.on('backup:restored', ({ cid }) => this.restored.add(cid))
+    world.events.on('backup:restored', (event) => this.#onRevived('restored-backup', event))
+    world.events.on('loss:accepted', (event) => this.#onRevived('accepted-loss', event))
     world.events.on('started', (machine) => this.#onStarted(machine))
     world.events.on('exited', (machine) => {
       this.#catchingUp.delete(machine)
@@ -113,6 +117,9 @@ export class ChangeLog {
       appliedOn: new Set<Machine>()
     }
     earlier.push(change)
+    for (const { cid, revival, later } of this.#revivals) {
+      if (this.byCid.get(cid) === earlier && revival.precedesRequestOn(machine)) later.push(change)
+    }
     if (kind === 'unpin' && !isRaft) this.#keepPredecessors(earlier, machine)
     this.#origins.set(change, machine)
     this.#byName.set(name, change)
@@ -162,10 +169,21 @@ export class ChangeLog {
     return changes.some(isRemoval) ? lastingPin(changes)?.acknowledgedAt : undefined
   }
 
+  /**
+   * Returns whether each exemption lets a CID be pinned despite its removal.
+   *
+   * @param ends - true for a change that ends the exemptions of the operations before it
+   */
+  revivalsOf(cid: string, ends: (change: Change) => boolean): Record<RevivalReason, boolean> {
+    const lasting = this.#revivals.filter((each) => each.cid === cid && !each.later.some(ends))
+    const has = (wanted: RevivalReason): boolean => lasting.some(({ reason }) => reason === wanted)
+    return { 'restored-backup': has('restored-backup'), 'accepted-loss': has('accepted-loss') }
+  }
+
   /** Yields the differences between a converged pinset and the acknowledged requests. */
   *check(pinset: ReadonlyMap<string, Pin>, checks = new Checks()): Generator<string, void> {
     for (const [cid, changes] of this.byCid) {
-      const reasons = { 'restored-backup': this.restored.has(cid), 'accepted-loss': this.keptAfterLoss.has(cid) }
+      const reasons = this.revivalsOf(cid, (each) => each.kind === 'unpin' && isAcknowledged(each))
       const mayBeBack = Object.values(reasons).includes(true) && pinset.has(cid) && changes.some(isRemoval)
       if (mayBeBack && !checks.applies('acknowledged', reasons)) continue
       const kept = pinset.has(cid) ? this.#kept.get(cid) : undefined
@@ -180,6 +198,10 @@ export class ChangeLog {
       const problem = checkPin(binding, name, checks)
       if (problem !== undefined) yield `${cid} ${problem}`
     }
+  }
+
+  #onRevived(reason: RevivalReason, source: RevivalSource & { cid: string }): void {
+    this.#revivals.push({ cid: source.cid, reason, revival: new Revival(this.#world, source, ['pinset']), later: [] })
   }
 
   #keepPredecessors(unpinned: readonly Change[], origin: Machine): void {

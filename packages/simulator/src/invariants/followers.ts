@@ -5,6 +5,7 @@ import type { World } from '../cluster/world.ts'
 import { storedSet } from '../storage/stored-set.ts'
 import { checkConvergence } from './pinsets.ts'
 import type { Pinset } from './pinsets.ts'
+import { keysBelow } from './revival.ts'
 
 const { missing: MISSING } = new CrdtKeys(DEFAULT_NAMESPACE)
 
@@ -23,8 +24,8 @@ export class Followers {
   }
 
   /** Call it before a trusted peer skips its missing changes. */
-  onAcceptLoss({ database }: Machine): void {
-    for (const [key] of database.tree.getRange(MISSING, `${MISSING}\xff`)) this.#skipped.add(key.slice(MISSING.length))
+  onAcceptLoss(machine: Machine): void {
+    for (const id of keysBelow(machine, MISSING)) this.#skipped.add(id)
   }
 
   /** @param pinset - that of `trusted` */

@@ -36,8 +36,7 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
       const isChecked = world.finalChecks.applies('replacement', {
         'lost-change': change.isLost === true,
         'failed-request': !isAcknowledged(change),
-        'restored-backup': log.restored.has(cid) && pinset.has(cid),
-        'accepted-loss': log.keptAfterLoss.has(cid) && pinset.has(cid),
+        ...(pinset.has(cid) && log.revivalsOf(cid, (each) => each === change)),
         'canceled-replacement':
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||

@@ -9,11 +9,23 @@ import type { Exemption } from '../result.ts'
 import type { Durability } from './durability.ts'
 import { CONFIRMATION_WINDOW } from './minimums.ts'
 import { tryRead } from './pinsets.ts'
-import { isBinding, isRemoval, keptUntil, lastingWrites, OPERATOR, restoredWrites } from './promises.ts'
+import { isBinding, isFinal, isRemoval, keptUntil, lastingWrites, OPERATOR } from './promises.ts'
 import type { Write } from './promises.ts'
+import { Revival } from './revival.ts'
+import type { RevivalSource } from './revival.ts'
 
 /** Milliseconds for which all peers must have had an owner, so that no earlier removal is still in progress. */
 const SETTLE_TIME = 5000
+
+/** A restore from a backup or from the trash. */
+interface Restore {
+  readonly reason: 'restored-backup' | 'restored-trash'
+  /** The owners that it may have brought back: {@link OPERATOR}, and the names of requests. */
+  readonly names: readonly string[]
+  readonly revival: Revival
+  /** The writes that certainly follow it. */
+  readonly later: Write[]
+}
 
 /**
  * Checks one shared CID against the promises to its owners: the IPFS nodes keep the bytes while an owner lives and for the
@@ -30,8 +42,8 @@ export class OwnedContent {
   readonly #pins = new Map<Machine, Pin | undefined>()
   /** The cuts at the start of each write. */
   readonly #cuts = new Map<Write, Cut[]>()
-  /** The owners without an expiry that a backup may have brought back: {@link OPERATOR}, and the names of requests. */
-  readonly #fromBackup = new Set<string>()
+  /** The restores that have ended. A pending one belongs to an unfinished run, which is not checked. */
+  readonly #restores: Restore[] = []
   /** The end of the guarantee for the bytes, and the reason why it does not cover an owner that lives longer. */
   #guarantee: { until: number; gap: Exemption } = { until: -Infinity, gap: 'late-owner' }
   /** The last time at which a disk with some of the bytes was lost. */
@@ -54,10 +66,11 @@ export class OwnedContent {
     world.events.on('directory:rollback', ({ machine, since }) => this.#forget(machine, since))
     world.events.on('directory:erased', (machine) => this.#forget(machine))
     world.events.on('node:erasing', (machine) => this.#checkLoss(machine))
-    world.events.on('backup:restored', ({ cid, content: { pin, requests } }) => {
+    world.events.on('backup:restored', ({ cid, content: { pin, requests }, ...source }) => {
       if (cid !== cidToText(root)) return
-      if (pin !== undefined && retentionOf(pin).claim === Infinity) this.#fromBackup.add(OPERATOR)
-      for (const { name, expireAt } of requests) if (expireAt.isZero) this.#fromBackup.add(name)
+      const names = requests.filter(({ expireAt }) => expireAt.isZero).map(({ name }) => name)
+      if (pin !== undefined && retentionOf(pin).claim === Infinity) names.push(OPERATOR)
+      this.#onRestored('restored-backup', names, source)
     })
     world.events.on('node:erased', () => this.#update())
   }
@@ -79,6 +92,7 @@ export class OwnedContent {
     if (owner === OPERATOR && kind === 'remove' && isBlind) this.#endGuarantee('concurrent-unpin')
     this.#cuts.set(write, [...this.#world.fabric.cuts])
     this.writes.push(write)
+    for (const { revival, later } of this.#restores) if (revival.precedesRequestOn(origin)) later.push(write)
     this.#update()
     return write
   }
@@ -92,6 +106,11 @@ export class OwnedContent {
     if (write.isAcknowledged) write.seenAt.set(origin, this.#now)
     // A Raft leader can still commit a forwarded request.
     if (write.isAcknowledged || scenario.consensus === 'crdt') write.endedAt = this.#now
+    if (write.kind === 'restore' && outcome !== 'rejected') {
+      const names = this.writes.map((each) => (each.owner === OPERATOR ? OPERATOR : each.name))
+      if (this.writes.some(({ isClusterVersion }) => isClusterVersion)) names.push(OPERATOR)
+      this.#onRestored('restored-trash', names, { origin, hasFailed: outcome === 'failed' })
+    }
     const separates = (cut: Cut, { host }: Machine): boolean =>
       fabric.cuts.has(cut) && cut(host, origin.host) && cut(origin.host, host)
     if (scenario.consensus === 'crdt')
@@ -122,9 +141,8 @@ export class OwnedContent {
       ({ owner, kind }) => owner !== OPERATOR && kind !== 'restore' && !listed.some((each) => each.owner === owner)
     )
     if (lost !== undefined) return `has lost the request ${lost.name}`
-    const allowed = [...lastingWrites(this.writes), ...restoredWrites(this.writes)]
-    const isDue = ({ name }: Write): boolean =>
-      this.#world.finalChecks.applies('owners', { 'restored-backup': this.#fromBackup.has(name) })
+    const allowed = lastingWrites(this.writes)
+    const isDue = (write: Write): boolean => this.#world.finalChecks.applies('owners', this.#revivalsOf(write))
     const ended =
       listed.find((write) => !allowed.includes(write) && isDue(write)) ?? requests.find(({ replacedBy }) => replacedBy)
     return ended && `still has the removed, replaced or expired request ${ended.name}`
@@ -145,12 +163,10 @@ export class OwnedContent {
     }
     const claims = lastingWrites(this.writes).filter((each) => each.owner === OPERATOR)
     const isClaimed = pin !== undefined && pin.expireAt.seconds <= 0
-    const isRestored = restoredWrites(this.writes).some((each) => each.owner === OPERATOR || each.isClusterVersion)
-    if (isClaimed && isRestored) return undefined
     const isDue = finalChecks.applies('owners', {
       'concurrent-claim': isClaimed && claims.some(isBinding),
       'failed-request': isClaimed && claims.length > 0,
-      'restored-backup': isClaimed && this.#fromBackup.has(OPERATOR)
+      ...(isClaimed && this.#revivalsOf({ name: OPERATOR, owner: OPERATOR }))
     })
     if (!isDue) return undefined
     if (pin !== undefined) return 'has no owner, but is still pinned'
@@ -161,6 +177,19 @@ export class OwnedContent {
 
   get #now(): number {
     return this.#world.scheduler.now
+  }
+
+  /** Returns whether each kind of restore may have brought back an owner, without a removal after that restore. */
+  #revivalsOf({ name, owner }: Pick<Write, 'name' | 'owner'>): Record<Restore['reason'], boolean> {
+    const removes = (write: Write): boolean =>
+      write.owner === owner && write.kind === 'remove' && isFinal(write, this.writes)
+    const lasting = this.#restores.filter(({ names, later }) => names.includes(name) && !later.some(removes))
+    const has = (wanted: Restore['reason']): boolean => lasting.some(({ reason }) => reason === wanted)
+    return { 'restored-trash': has('restored-trash'), 'restored-backup': has('restored-backup') }
+  }
+
+  #onRestored(reason: Restore['reason'], names: readonly string[], source: RevivalSource): void {
+    this.#restores.push({ reason, names, revival: new Revival(this.#world, source, ['pinset', 'records']), later: [] })
   }
 
   #checkRelease(peer: string): void {

@@ -69,7 +69,8 @@ export function checkReplication(
     const isDue = (cid: string): boolean =>
       finalChecks.applies('replication', {
         'orphaned-upload': mayKeepUpload(machine, cid),
-        'upload-cleanup': world.scenario.uploadCleanup === 'skip' && !everPinned.has(cid)
+        'upload-cleanup':
+          world.scenario.uploadCleanup === 'skip' && !everPinned.has(cid) && uploads.isFromFailure(machine, cid)
       })
     const stray = node.repository.pins.keys().find((cid) => !pinset.has(cid) && isDue(cid))
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`

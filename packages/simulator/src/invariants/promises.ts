@@ -53,19 +53,17 @@ export function keptUntil(write: Write, all: readonly Write[]): number {
 
 /** The writes that may keep their content forever. */
 export function lastingWrites(all: readonly Write[]): Write[] {
-  // A new request rewrites the pin, which preserves the claim of the operator against a concurrent unpin or expiry.
-  const isContested = (end: Write): boolean =>
-    end.owner === OPERATOR &&
-    all.some((each) => each.owner !== OPERATOR && !isRemoval(each) && !hadSeen(each, end) && !hadSeen(end, each))
-  const ends = (other: Write, write: Write): boolean =>
-    other.kind !== 'prune' && isBinding(other) && other.overrides.includes(write) && !isContested(other)
+  const ends = (other: Write, write: Write): boolean => other.overrides.includes(write) && isFinal(other, all)
   return all.filter((write) => write.until === Infinity && !all.some((other) => ends(other, write)))
 }
 
-/** The writes whose owners a restore may have brought back. */
-export function restoredWrites(all: readonly Write[]): Write[] {
-  const restores = all.filter(({ kind }) => kind === 'restore')
-  return all.filter(({ startedAt }) => restores.some(({ endedAt = Infinity }) => startedAt < endedAt))
+/** True if a write certainly replaces the versions of its owner that its peer has. */
+export function isFinal(write: Write, all: readonly Write[]): boolean {
+  // A new request rewrites the pin, which preserves the claim of the operator against a concurrent unpin or expiry.
+  const isContested =
+    write.owner === OPERATOR &&
+    all.some((each) => each.owner !== OPERATOR && !isRemoval(each) && !hadSeen(each, write) && !hadSeen(write, each))
+  return write.kind !== 'prune' && isBinding(write) && !isContested
 }
 
 function hadSeen({ origin, startedAt }: Write, { seenAt }: Write): boolean {

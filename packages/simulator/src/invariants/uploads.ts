@@ -3,12 +3,14 @@ import type { World } from '../cluster/world.ts'
 import type { Change } from './change-log.ts'
 import { CONFIRMATION_WINDOW } from './minimums.ts'
 
-/** Finds the uploads of destroyed peers. Other peers keep these for 30 days, in case the peer returns with their pins. */
+/** Finds failed uploads, and those of destroyed peers. Other peers keep the latter for 30 days, in case the peer returns with their pins. */
 export class Uploads {
   readonly #world: World
   readonly #requests: { pin: number; change: Change }[] = []
   /** The machines that may have uploaded a CID to a node, by the name of its machine and the CID. */
   readonly #senders = new Map<string, Machine[]>()
+  /** The requests that may have done so, by the same key. */
+  readonly #sources = new Map<string, Change[]>()
 
   constructor(world: World) {
     this.#world = world
@@ -24,12 +26,19 @@ export class Uploads {
     const { scenario, scheduler, members } = this.#world
     const requests = this.#requests.filter(({ pin }) => pins.length === 0 || pins.includes(pin))
     if (requests.length === 0) return
-    const senders = requests.flatMap(({ change: { origin, endedAt = Infinity } }) =>
-      endedAt > scheduler.now - CONFIRMATION_WINDOW ? origin : []
-    )
+    const recent = requests
+      .map(({ change }) => change)
+      .filter(({ endedAt = Infinity }) => endedAt > scheduler.now - CONFIRMATION_WINDOW)
+    this.#sources.set(`${name} ${cid}`, [...(this.#sources.get(`${name} ${cid}`) ?? []), ...recent])
+    const senders = recent.map(({ origin }) => origin)
     // Any peer can convert an upload for its policy.
     if (scenario.policies.some(({ redundancy }) => redundancy !== undefined)) senders.push(...members)
     this.#senders.set(`${name} ${cid}`, [...(this.#senders.get(`${name} ${cid}`) ?? []), ...senders])
+  }
+
+  /** True if a request that was not acknowledged may have uploaded a CID to the node of a machine. */
+  isFromFailure({ name }: Machine, cid: string): boolean {
+    return this.#sources.get(`${name} ${cid}`)?.some(({ acknowledgedAt }) => acknowledgedAt === undefined) === true
   }
 
   isOrphaned({ name }: Machine, cid: string): boolean {

@@ -57,6 +57,7 @@ export class BackupWorkload {
     const input = Readable.from(lines.map((text, i) => ({ number: i + 1, text })))
     /** A restore that fails may have written any entry. */
     let isUnchanged = (_entry: BackupEntry): boolean => false
+    let hasFailed = false
     try {
       await call(origin, async ({ backup }, signal) => {
         const changed = new Set<string>()
@@ -69,12 +70,13 @@ export class BackupWorkload {
         isUnchanged = (entry) => entry.versions.length === 0 && !changed.has(cidOf(entry))
       })
     } catch (error) {
+      hasFailed = true
       if (error instanceof ClusterError && error.code === 'ERR_NOT_SYNCED') isUnchanged = () => true
       throw error
     } finally {
       for (const entry of entries.filter((each) => each.key === '' && !isUnchanged(each)))
         for (const content of entry.versions.length > 0 ? entry.versions : [entry])
-          events.emit('backup:restored', { cid: cidOf(content), content })
+          events.emit('backup:restored', { cid: cidOf(content), content, origin, hasFailed })
     }
     return `backup${index}`
   }

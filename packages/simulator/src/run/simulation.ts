@@ -239,10 +239,12 @@ export class Simulation {
   async #acceptLoss(machine: Machine): Promise<void> {
     this.#lackingRecords.delete(machine)
     this.#followers.onAcceptLoss(machine)
+    const kept = new Set<string>()
     await machine.call(async ({ consensus, events }) => {
-      const stop = events.on('pin:put', ({ pin }) => void this.#changes.keptAfterLoss.add(cidToText(pin.cid)))
+      const stop = events.on('pin:put', ({ pin }) => void kept.add(cidToText(pin.cid)))
       await consensus.giveUpUnavailable?.().finally(stop)
     })
+    for (const cid of kept) this.#world.events.emit('loss:accepted', { cid, origin: machine })
   }
 
   /** The running members that lack changes. */

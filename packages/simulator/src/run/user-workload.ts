@@ -9,6 +9,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
+import type { Checks } from '../invariants/checks.ts'
 import type { Durability } from '../invariants/durability.ts'
 import { OwnedContent } from '../invariants/owned-content.ts'
 import type { Pinset } from '../invariants/pinsets.ts'
@@ -110,7 +111,7 @@ export class UserWorkload {
         if (problem) return `${cid} ${problem} (listed by ${machine.name})`
       }
       const aliases = await machine.call((cluster) => cluster.aliases.list())
-      const unpruned = aliases.find((alias) => !isPruned(alias))
+      const unpruned = aliases.find((alias) => !isPruned(alias, this.#world.finalChecks))
       if (unpruned !== undefined) return `${machine.name} still has a previous version of the alias ${unpruned.name}`
       const reverted = aliases.find((alias) => this.#isReverted(alias))
       if (reverted !== undefined) return `${machine.name} serves an outdated version of the alias ${reverted.name}`
@@ -320,13 +321,16 @@ export class UserWorkload {
  * Besides its current version, an alias keeps the concurrent ones, which have the same number and other content. It also
  * keeps one that was deployed later, but got a lower number.
  */
-function isPruned({ versions }: Alias): boolean {
+function isPruned({ versions }: Alias, checks: Checks): boolean {
   const current = versions.find(({ state }) => state === 'current')
   const isConcurrent = ({ version, cid }: Alias['versions'][number]): boolean =>
     Number.parseInt(version) === Number.parseInt(current?.version ?? '') && !cid.equals(current?.cid)
-  return versions
-    .filter((each) => each.state === 'previous' && !isConcurrent(each))
-    .every(({ created }, i) => i === 0 && created.seconds >= (current?.created.seconds ?? 0))
+  const previous = versions.filter(({ state }) => state === 'previous')
+  const newest = previous.find((each) => !isConcurrent(each))
+  const isLater = newest !== undefined && newest.created.seconds >= (current?.created.seconds ?? 0)
+  return !previous.some((each) =>
+    checks.applies('owners', { 'concurrent-version': isConcurrent(each) || (each === newest && isLater) })
+  )
 }
 
 function listRequests({ access }: Cluster): Promise<PinRequest[]> {

@@ -1,8 +1,14 @@
-import { expect, it } from '@jest/globals'
+import { emptyPin } from '@ipfs-cluster/api'
+import { rawBlock } from '@ipfs-cluster/dag'
+import { CrdtKeys, DEFAULT_NAMESPACE } from '@ipfs-cluster/merkle-crdt'
+import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { Machine } from '../../src/cluster/machine.ts'
-import { checkPin } from '../../src/invariants/change-log.ts'
+import { World } from '../../src/cluster/world.ts'
+import { ChangeLog, checkPin } from '../../src/invariants/change-log.ts'
 import type { Change } from '../../src/invariants/change-log.ts'
+import { SCENARIO } from '../../src/scenario/scenario.ts'
+import { serviceConfigOf } from '../../src/scenario/service-config.ts'
 
 /** An acknowledged change that is named after its time, such as `v1`. */
 function change(kind: Change['kind'], time: number, ...overrides: Change[]): Change {
@@ -75,4 +81,62 @@ it('allows only the result of the last of sequential changes', () => {
       expect(allowedStates(changes)).toEqual([kinds.at(-1) === 'pin' ? changes.at(-1)!.name : 'absent'])
     })
   )
+})
+
+describe('a removed pin that is back', () => {
+  const keys = new CrdtKeys(DEFAULT_NAMESPACE)
+  const cid = 'cid'
+
+  /** Acts out a history on two machines without peers. Both have had a pin, and its removal. */
+  async function isAccepted(consensus: string, history: string): Promise<boolean> {
+    const scenario = SCENARIO.parse({ consensus })
+    const world = new World(scenario, serviceConfigOf(scenario), {})
+    const log = new ChangeLog(world)
+    const [origin, other] = [await world.addMachine(), await world.addMachine()]
+    function request(kind: Change['kind'], machine: Machine): Change {
+      const made = log.begin(0, kind, machine)
+      log.acknowledge(0, made)
+      for (const each of [origin, other]) made.appliedOn.add(each)
+      return made
+    }
+    const restore = (hasFailed: boolean): void =>
+      world.events.emit('backup:restored', { cid, content: { requests: [] } as never, origin, hasFailed })
+    const steps: Record<string, () => unknown> = {
+      restore: () => restore(false),
+      failedRestore: () => restore(true),
+      acceptLoss: () => {
+        origin.database.tree.set(`${keys.skipped}lost`, '')
+        world.events.emit('loss:accepted', { cid, origin })
+      },
+      merge: () => other.database.tree.set(keys.processedBlock('head'), ''),
+      gap: () => other.database.tree.set(`${keys.missing}ancestor`, ''),
+      unpin: () => request('unpin', origin),
+      unpinElsewhere: () => request('unpin', other),
+      failedUnpin: () => log.fail(0, log.begin(0, 'unpin', origin))
+    }
+    for (const key of [keys.head('head'), keys.processedBlock('head')]) origin.database.tree.set(key, '')
+    log.identify(0, cid)
+    const { name } = request('pin', origin)
+    for (const step of ['unpin', ...history.split(' ')]) steps[step]!()
+    return [...log.check(new Map([[cid, { ...emptyPin(rawBlock(Uint8Array.of(0)).cid), name }]]))].length === 0
+  }
+
+  it.each([
+    ['raft', 'restore', true],
+    ['raft', 'restore unpinElsewhere', false],
+    ['raft', 'restore failedUnpin', true],
+    ['raft', 'restore unpin restore', true],
+    ['raft', 'failedRestore unpin', true],
+    ['crdt', 'merge', false],
+    ['crdt', 'restore unpin', false],
+    ['crdt', 'failedRestore unpin', false],
+    ['crdt', 'restore unpinElsewhere', true],
+    ['crdt', 'restore merge unpinElsewhere', false],
+    ['crdt', 'restore merge gap unpinElsewhere', true],
+    ['crdt', 'restore unpinElsewhere merge', true],
+    ['crdt', 'acceptLoss', true],
+    ['crdt', 'acceptLoss unpin', false]
+  ])('with %s, after "%s", is accepted: %s', async (consensus, history, expected) => {
+    expect(await isAccepted(consensus, history)).toBe(expected)
+  })
 })

@@ -37,6 +37,11 @@ async function actOut(history: string, trashRetention = '0s') {
     unpinElsewhere: () => write(OPERATOR, 'remove', 0, [c]),
     partition: () => world.fabric.cuts.add((from, to) => (from === c.host) !== (to === c.host)),
     rollback: () => world.events.emit('directory:erased', b),
+    restore: () => {
+      const content = { pin: emptyPin(cid), requests: [] } as never
+      world.events.emit('backup:restored', { cid: String(cid), content, origin: a, hasFailed: false })
+    },
+    undo: () => write('trash', 'restore', Infinity),
     wait: () => wait(2 * MINUTE),
     release: () => a.node.events.emit('unpinned', a.node.repository.unpin(String(cid))!)
   }
@@ -85,4 +90,13 @@ it('requires the request, the pin and the blocks to go after the last owner', as
   expect(await content.check(a, undefined, [])).toContain('still pins its blocks')
   a.node.repository.erase()
   expect(await content.check(a, undefined, [])).toBeUndefined()
+})
+
+it.each([
+  ['unpin undo unpin', 'has no owner, but is still pinned'],
+  ['unpin restore', undefined],
+  ['unpin restore unpin', 'has no owner, but is still pinned']
+])('lets a restore bring back a claim only until the next removal: "%s"', async (history, expected) => {
+  const { content, a } = await actOut(history)
+  expect(await content.check(a, emptyPin(cid), [])).toBe(expected)
 })

@@ -8,6 +8,13 @@
 export { findWebhookError } from './check-webhook.ts'
 export * from './kinds.ts'
 export { LOSS_ADVICE, MARK_SIZE } from './loss-watch.ts'
-export { RECORD_BATCH_SIZE, Records, RECORDS_DIRECTORY, RECORDS_PROTOCOL, recordsTopic } from './records.ts'
+export {
+  RECORD_BATCH_SIZE,
+  Records,
+  RECORDS_DIRECTORY,
+  RECORDS_NAMESPACE,
+  RECORDS_PROTOCOL,
+  recordsTopic
+} from './records.ts'
 export type { RecordsComponents } from './records.ts'
 export type { DueEntry, RecordIndex } from './record-index.ts'

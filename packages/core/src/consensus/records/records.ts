@@ -35,7 +35,10 @@ export const RECORD_BATCH_SIZE = 128
 /** Milliseconds for which a request waits for missing changes, and between two checks. */
 const COMPLETION = { timeout: 10_000, interval: 50 }
 
-const KEYS = new CrdtKeys('/records')
+/** Prefix of the keys of the records in their datastore. */
+export const RECORDS_NAMESPACE = '/records'
+
+const KEYS = new CrdtKeys(RECORDS_NAMESPACE)
 
 /** Pubsub topic for the heads of the records. Its messages contain only hashes. */
 export function recordsTopic(clusterName: string): string {
