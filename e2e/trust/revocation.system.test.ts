@@ -1,4 +1,4 @@
-import { expect, it } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createIdentity } from '@ipfs-cluster/config'
@@ -11,27 +11,58 @@ import { until } from '../harness/until.ts'
 
 // These tests follow docs/how-to/secure.md and the guides that it links to.
 
-it('CRDT: revokes a peer without a restart although all are trusted', async () => {
-  await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
-  const [own, third, other] = [await cluster.add(), await cluster.add(), await cluster.add()]
-  await replicate(other, own, 'before')
+describe('three CRDT peers that trust all others', () => {
+  const cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
+  let own: Peer
+  let third: Peer
+  let other: Peer
 
-  await revoke(own, other.id)
-  await third.daemon.waitFor(/is now revoked/)
-  const refused = rawCid('refused').toString()
-  const expectRefused = async (name: string): Promise<void> => {
-    // The peer refuses the pin itself once it has learned of its revocation.
-    await pin(other, refused).catch(() => {})
-    // The revoked peer still follows. Its earlier change would have arrived by then.
-    const followed = await replicate(own, other, name)
-    expect(await pinnedCids(own)).not.toContain(refused)
-    expect((await other.ctl('status', followed)).stdout).not.toContain('peer0')
-  }
-  await expectRefused('after')
-  await own.stop()
-  await cluster.join(own)
-  await expectRefused('after the restart')
-  expect((await own.ctl('peers', 'set', '--trust', other.id)).stderr).toContain('permanent')
+  beforeAll(async () => {
+    own = await cluster.add()
+    third = await cluster.add()
+    other = await cluster.add()
+  })
+  afterAll(() => cluster[Symbol.asyncDispose]())
+
+  it('revoke a peer without a restart', async () => {
+    await replicate(other, own, 'before')
+
+    await revoke(own, other.id)
+    await third.daemon.waitFor(/is now revoked/)
+    const refused = rawCid('refused').toString()
+    const expectRefused = async (name: string): Promise<void> => {
+      // The peer refuses the pin itself once it has learned of its revocation.
+      await pin(other, refused).catch(() => {})
+      // The revoked peer still follows. Its earlier change would have arrived by then.
+      const followed = await replicate(own, other, name)
+      expect(await pinnedCids(own)).not.toContain(refused)
+      expect((await other.ctl('status', followed)).stdout).not.toContain('peer0')
+    }
+    await expectRefused('after')
+    await own.stop()
+    await cluster.join(own)
+    await expectRefused('after the restart')
+    expect((await own.ctl('peers', 'set', '--trust', other.id)).stderr).toContain('permanent')
+  })
+
+  it('keep all revocations of commands that run at the same time', async () => {
+    const ids = await Promise.all(Array.from({ length: 8 }, async () => (await createIdentity()).id))
+    await Promise.all(ids.map((id) => revoke(own, id)))
+    const revoked = readFileSync(join(own.directory, 'peer', 'facts.json'), 'utf8')
+    expect(ids.filter((id) => !revoked.includes(id))).toEqual([])
+  })
+
+  it('remove a stopped peer with an incomplete drain only by a revocation', async () => {
+    const pinTwice = ['pin', 'add', '--wait', '-r', '2', rawCid('twice').toString()]
+    await until(async () => (await own.ctl(...pinTwice)).code === 0)
+    await third.stop()
+    await until(async () => (await own.ctl('peers', 'ls', '--all')).stdout.includes('| peer1 | Down'))
+    await own.ctl('peers', 'drain', third.id)
+
+    const { code, stdout, stderr } = await own.ctl('peers', 'rm', third.id)
+    expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('its drain is incomplete')])
+    expect(await own.ctl('peers', 'rm', '--revoke', third.id)).toMatchObject({ code: 0 })
+  })
 })
 
 it('CRDT: applies trust to a running peer, and keeps its pins with a new secret and identity', async () => {
@@ -53,77 +84,73 @@ it('CRDT: applies trust to a running peer, and keeps its pins with a new secret 
   expect(await pinnedCids(first)).toContain(kept)
 })
 
-it('Raft: a revoked member cannot return, until it has the new secret and a new identity', async () => {
-  await using cluster = new TestCluster()
-  const raft = { init: ['--consensus', 'raft'] }
-  const add = (): Promise<Peer> => cluster.add(OUR_BINS, raft)
-  const [a, b, revoked] = [await add(), await add(), await add()]
-  const kept = await replicate(revoked, a, 'kept')
+// Each test leaves the three members running, and only the last one changes them.
+describe('three Raft members', () => {
+  const cluster = new TestCluster({ env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '10s' } })
+  let a: Peer
+  let b: Peer
+  let c: Peer
 
-  await revoke(a, revoked.id)
-  await expect(pin(revoked, rawCid('refused'))).rejects.toThrow()
-  await revoked.dispose()
-  await revoked.start('rest', ['--bootstrap', a.swarmAddress])
-  await revoked.daemon.waitFor(/was not added: it is revoked/)
-  await revoked.stop()
+  beforeAll(async () => {
+    const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
+    a = await add()
+    b = await add()
+    c = await add()
+  })
+  afterAll(() => cluster[Symbol.asyncDispose]())
 
-  await replaceSecret([a, b])
-  await replicate(a, b, 'new secret')
+  it('revoke no member while the others are too few for a quorum', async () => {
+    await b.stop()
+    const removal = await a.ctl('peers', 'rm', '--revoke', c.id)
+    expect(removal.stdout + removal.stderr).toContain('the remaining peers would have no quorum')
+    await replicate(c, a, 'it still votes')
 
-  await replaceIdentity(revoked)
-  setSecret(revoked)
-  expect(await revoked.service(['state', 'cleanup', '-f'])).toMatchObject({ code: 0 })
-  await cluster.join(revoked)
-  await replicate(revoked, a, 'new identity')
-  expect(await pinnedCids(revoked)).toContain(kept)
-  expect((await pinnedCids(a)).size).toBe(3)
-})
+    await c.stop()
+    // A leader would still append the removal, which takes effect when the quorum returns.
+    await a.daemon.waitFor(/there is no leader: quorum requires 2 of 3 peers, and 1 can be reached/)
 
-it('Raft: revokes no member while the others are too few for a quorum', async () => {
-  await using cluster = new TestCluster({ env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '10s' } })
-  const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
-  const [a, b, c] = [await add(), await add(), await add()]
-  await b.stop()
-  const removal = await a.ctl('peers', 'rm', '--revoke', c.id)
-  expect(removal.stdout + removal.stderr).toContain('the remaining peers would have no quorum')
-  await replicate(c, a, 'it still votes')
+    const { code, stdout, stderr } = await a.ctl('peers', 'rm', '--revoke', c.id)
+    expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('the peer was not revoked')])
+    await Promise.all([b.start(), c.start()])
+    await replicate(c, a, 'it is still a member')
+  })
 
-  await c.stop()
-  // A leader would still append the removal, which takes effect when the quorum returns.
-  await a.daemon.waitFor(/there is no leader: quorum requires 2 of 3 peers, and 1 can be reached/)
+  it('do not leave on shutdown while the others are too few for a quorum', async () => {
+    await c.stop()
+    await c.start('rest', ['--leave'])
+    await replicate(c, a, 'it is ready')
+    await b.stop()
 
-  const { code, stdout, stderr } = await a.ctl('peers', 'rm', '--revoke', c.id)
-  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('the peer was not revoked')])
-  await Promise.all([b.start(), c.start()])
-  await replicate(c, a, 'it is still a member')
-})
+    await c.stop()
+    await c.start()
+    await replicate(c, a, 'it has not left')
+    await b.start()
+    await cluster.settled()
+  })
 
-it('Raft: a peer does not leave on shutdown while the others are too few for a quorum', async () => {
-  await using cluster = new TestCluster()
-  const add = (): Promise<Peer> => cluster.add(OUR_BINS, { init: ['--consensus', 'raft'] })
-  const [a, b, c] = [await add(), await add(), await add()]
-  await c.stop()
-  await c.start('rest', ['--leave'])
-  await replicate(c, a, 'it is ready')
-  await b.stop()
+  it('admit a revoked member again only with the new secret and a new identity', async () => {
+    const revoked = c
+    const kept = await replicate(revoked, a, 'kept')
+    const before = await pinnedCids(a)
 
-  await c.stop()
-  await c.start()
-  await replicate(c, a, 'it is still a member')
-})
+    await revoke(a, revoked.id)
+    await expect(pin(revoked, rawCid('refused'))).rejects.toThrow()
+    await revoked.dispose()
+    await revoked.start('rest', ['--bootstrap', a.swarmAddress])
+    await revoked.daemon.waitFor(/was not added: it is revoked/)
+    await revoked.stop()
 
-it('removes a stopped peer with an incomplete drain only by a revocation', async () => {
-  await using cluster = new TestCluster({ env: { CLUSTER_CRDT_TRUSTEDPEERS: '*' } })
-  const [a, b] = [await cluster.add(), await cluster.add()]
-  const pinTwice = ['pin', 'add', '--wait', '-r', '2', rawCid('twice').toString()]
-  await until(async () => (await a.ctl(...pinTwice)).code === 0)
-  await b.stop()
-  await until(async () => (await a.ctl('peers', 'ls', '--all')).stdout.includes('Down'))
-  await a.ctl('peers', 'drain', b.id)
+    await replaceSecret([a, b])
+    await replicate(a, b, 'new secret')
 
-  const { code, stdout, stderr } = await a.ctl('peers', 'rm', b.id)
-  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('its drain is incomplete')])
-  expect(await a.ctl('peers', 'rm', '--revoke', b.id)).toMatchObject({ code: 0 })
+    await replaceIdentity(revoked)
+    setSecret(revoked)
+    expect(await revoked.service(['state', 'cleanup', '-f'])).toMatchObject({ code: 0 })
+    await cluster.join(revoked)
+    await replicate(revoked, a, 'new identity')
+    expect(await pinnedCids(revoked)).toContain(kept)
+    expect((await pinnedCids(a)).difference(before).size).toBe(2)
+  })
 })
 
 async function replicate(from: Peer, to: Peer, name: string): Promise<string> {
@@ -154,12 +181,3 @@ function setSecret(peer: Peer): void {
   writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<="secret": ")\w+/, '5a'.repeat(32)))
   delete peer.env['CLUSTER_SECRET']
 }
-
-it('keeps all revocations of commands that run at the same time', async () => {
-  await using cluster = new TestCluster()
-  const peer = await cluster.add()
-  const ids = await Promise.all(Array.from({ length: 8 }, async () => (await createIdentity()).id))
-  await Promise.all(ids.map((id) => revoke(peer, id)))
-  const revoked = readFileSync(join(peer.directory, 'peer', 'facts.json'), 'utf8')
-  expect(ids.filter((id) => !revoked.includes(id))).toEqual([])
-})
