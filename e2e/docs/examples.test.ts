@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { findExamples, isStep, outputPattern, parseExamples } from './examples.ts'
-import { MIGRATION_GUIDE, SCENARIOS } from './scenarios.ts'
+import { DEPLOYMENT_GUIDE, MIGRATION_GUIDE, SCENARIOS, SETUP, stepsIn } from './scenarios.ts'
 
 describe('findExamples', () => {
   it('searches all directories', () => {
@@ -63,4 +65,20 @@ describe('parseExamples', () => {
     expect(pattern?.test('12 ms (max)\n')).toBe(true)
     expect(pattern?.test('12 ms (max)\nerror\n')).toBe(false)
   })
+})
+
+it.each(Object.keys(SCENARIOS))('a system test runs the guides about %s', (name) => {
+  const source = readFileSync(join(import.meta.dirname, `guides-${name}.system.test.ts`), 'utf8')
+  expect(source).toContain(`testGuides('${name}')`)
+})
+
+it.each([
+  [DEPLOYMENT_GUIDE, SETUP, 13],
+  ['how-to/peers', ['Remove the failed peer', 'Add the new machine'], 4]
+])('%s needs few commands, and no edit or restart', (guide, sections, count) => {
+  const lines = stepsIn(guide, sections).flatMap(({ code }) => code.replaceAll('\\\n', '').split('\n'))
+  const commands = lines.filter((line) => !/^(#|$)/.test(line))
+  expect(commands).toHaveLength(count)
+  for (const command of commands)
+    expect(command).toMatch(/^(ipfs-cluster-ctl|runuser .* init|systemctl enable) [^;&|]*$/)
 })

@@ -1,15 +1,21 @@
+import { readSteps } from '../harness/guide.ts'
+import type { Example } from './examples.ts'
+
 /** The guide that `e2e/interop/guide.go.test.ts` runs, because it needs the Go release. */
 export const MIGRATION_GUIDE = 'get-started/migrate-from-go'
 
 /** The guide that most other guides build on. */
 export const DEPLOYMENT_GUIDE = 'get-started/three-machines'
 
+/** The sections of the deployment guide that create the cluster. */
+export const SETUP = ['Create the first peer', 'Invite the other peers', 'Add users and a default policy']
+
 /**
- * Sequences of guides for `guide.system.test.ts`. Each sequence starts on new machines. `examples.test.ts` fails if a
+ * Sequences of guides. Each starts on new machines, in the file `guides-NAME.system.test.ts`. `examples.test.ts` fails if a
  * page with steps is missing here.
  */
-export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
-  'first steps': ['get-started/one-machine', 'get-started/install'],
+export const SCENARIOS = {
+  'first-steps': ['get-started/one-machine', 'get-started/install'],
   content: [
     DEPLOYMENT_GUIDE,
     ...howTo('pin-content', 'deploy-site', 'snapshots', 'erasure-coding', 'gateway', 'users')
@@ -20,7 +26,17 @@ export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
   operations: [DEPLOYMENT_GUIDE, ...howTo('peers', 'capacity', 'monitoring', 'troubleshoot')],
   backups: [DEPLOYMENT_GUIDE, ...howTo('backup')],
   security: [DEPLOYMENT_GUIDE, ...howTo('secure', 'networks')],
-  Raft: howTo('raft')
+  raft: howTo('raft')
+} satisfies Record<string, readonly string[]>
+
+export type Scenario = keyof typeof SCENARIOS
+
+/** @throws Error if the guide has no step in one of the sections */
+export function stepsIn(guide: string, sections: readonly string[]): Example[] {
+  const steps = readSteps(guide).filter(({ section }) => sections.includes(section))
+  const absent = sections.find((wanted) => !steps.some(({ section }) => section === wanted))
+  if (absent !== undefined) throw new Error(`${guide} has no step in the section "${absent}"`)
+  return steps
 }
 
 function howTo(...names: readonly string[]): string[] {

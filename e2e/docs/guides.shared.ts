@@ -1,14 +1,14 @@
 /** Runs the commands of the guides on simulated machines, and compares their output with the pages. */
 import { dirname } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { root } from '../../scripts/lib/project.ts'
 import { GuideMachines } from '../harness/guide-machines.ts'
 import { readSteps } from '../harness/guide.ts'
 import { until } from '../harness/until.ts'
 import { readExamples } from './examples.ts'
-import type { Example } from './examples.ts'
-import { DEPLOYMENT_GUIDE, SCENARIOS } from './scenarios.ts'
+import { DEPLOYMENT_GUIDE, SCENARIOS, SETUP, stepsIn } from './scenarios.ts'
+import type { Scenario } from './scenarios.ts'
 
 const NODES = ['node1', 'node2', 'node3']
 
@@ -22,9 +22,6 @@ const CLOSED_FIREWALL = `
 const OTHER_SECRET = `
   sed -i 's/"secret": ".*"/"secret": "${'0123'.repeat(16)}"/' /var/lib/ipfs-cluster/service.json
   systemctl restart ipfs-cluster-service`
-
-/** The sections of the deployment guide that create the cluster. */
-const SETUP = ['Create the first peer', 'Invite the other peers', 'Add users and a default policy']
 
 /** Provides a DNS name and a trusted certificate for the reverse proxy. */
 const PROXY_HOST = `
@@ -221,14 +218,16 @@ const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
   'how-to/backup': checkRecovery
 }
 
-needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar').describe('guides', () => {
-  describe.each(Object.entries(SCENARIOS))('about %s', (_, guides) => {
+/** Declares a test for each guide of a scenario. Each scenario has its own file, so that they can run in parallel. */
+export function testGuides(scenario: Scenario): void {
+  const { describe } = needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar')
+  describe(`the guides about ${scenario}`, () => {
     beforeAll(async () => {
       machines = await GuideMachines.open([dirname(pathOf('kubo'))])
     })
     afterAll(() => machines[Symbol.asyncDispose]())
 
-    it.each([...guides])(
+    it.each([...SCENARIOS[scenario]])(
       'runs %s',
       async (guide) => {
         const pending = new Map(Object.entries(PREPARATIONS[guide] ?? {}))
@@ -244,23 +243,6 @@ needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'ope
       TIMEOUT
     )
   })
-})
-
-it.each([
-  [DEPLOYMENT_GUIDE, SETUP, 13],
-  ['how-to/peers', ['Remove the failed peer', 'Add the new machine'], 4]
-])('%s needs few commands, and no edit or restart', (guide, sections, count) => {
-  const lines = stepsIn(guide, sections).flatMap(({ code }) => code.replaceAll('\\\n', '').split('\n'))
-  const commands = lines.filter((line) => !/^(#|$)/.test(line))
-  expect(commands).toHaveLength(count)
-  for (const command of commands)
-    expect(command).toMatch(/^(ipfs-cluster-ctl|runuser .* init|systemctl enable) [^;&|]*$/)
-})
-
-function stepsIn(guide: string, sections: readonly string[]): Example[] {
-  const steps = readSteps(guide).filter(({ section }) => sections.includes(section))
-  expect(new Set(steps.map(({ section }) => section))).toEqual(new Set(sections))
-  return steps
 }
 
 /** @param substitutes - machines to use, by those that the guide names */
