@@ -9,6 +9,7 @@ import { cpus } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { OUR_BINS } from '../e2e/harness/peer.ts'
+import { GO_DEFAULTS } from '../e2e/harness/safeguards.ts'
 import { rowsOf } from './lib/rows.ts'
 import type { Row, Run } from './lib/rows.ts'
 import type { Scenario } from './lib/scenario.ts'
@@ -124,9 +125,10 @@ async function runOnce(scenario: Scenario): Promise<Run> {
           pins: pinCount,
           env: theirEnv
         })
-  const env = profile === undefined ? undefined : profiled(join(profile, scenario.name))
+  // Both sides do the same work, without the shortened timers of the tests.
+  const env = { ...GO_DEFAULTS, ...(profile !== undefined && profiled(join(profile, scenario.name))) }
   return {
-    ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, pins: pinCount, keep, ...(env && { env }) }),
+    ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, pins: pinCount, keep, env }),
     theirs
   }
 }

@@ -23,7 +23,8 @@ export const repairs: Scenario = {
   async run({ bins, scale, env }) {
     if (bins !== OUR_BINS) return []
     const size = (scale === 'small' ? 64 : 512) * MIB
-    await using cluster = new TestCluster({ env: { ...TWO_TO_THREE_REPLICAS, ...LONG_LIVED_METRICS, ...env } })
+    const repair = { ...TWO_TO_THREE_REPLICAS, CLUSTER_REPAIR_AFTER: '0s' }
+    await using cluster = new TestCluster({ env: { ...env, ...repair, ...LONG_LIVED_METRICS } })
     for (let i = 0; i < PEERS; i++) await cluster.make(bins, { ipfsPort: undefined })
     await cluster.joinAll(cluster.peers)
     const first = cluster.at(0)

@@ -6,6 +6,7 @@ import { CID } from 'multiformats/cid'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
@@ -70,6 +71,7 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   expect(await others(denied, 410)).toEqual([])
 
   await ctl(second, 'ipfs', 'gc')
+  await discardUnpinned(cluster.peers)
   await ctl(second, 'denylist', 'rm', secret)
   await until(async () => (await others(urlsOf([secret]), 200)).length === 0)
 

@@ -5,8 +5,10 @@ import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { shell } from '../cli/encryption.shared.ts'
-import { clientOf, MIB, uploadBlocks } from '../content/incremental.shared.ts'
+import { MIB, uploadBlocks } from '../content/incremental.shared.ts'
+import { clientOf } from '../harness/client.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { Link } from '../harness/link.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
@@ -54,6 +56,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     expect(bytes).toBeGreaterThan(size)
     expect(bytes).toBeLessThan(1.2 * size)
     expect(removedBytes).toBeLessThan(0.1 * size)
+    await discardUnpinned([peer])
     expect(await run('$CTL get -o - @home@3/notes; $CTL get -o home2 @home; diff -r home home2')).toBe('3')
     await client.aliases.remove('home')
     expect((await usage()).bytes).toBe(0)

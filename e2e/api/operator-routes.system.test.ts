@@ -18,6 +18,8 @@ const MIB = 1024 * 1024
 /** What the REST API offers beyond the Go release, over the programs as they are built. */
 describe('the REST API of a three-peer cluster', () => {
   const cluster = new TestCluster({
+    // Shortened metrics can expire during a batch.
+    intervals: 'default',
     env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' }
   })
   const clients: ClusterClient[] = []

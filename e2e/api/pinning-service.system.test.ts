@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
+import { NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 interface Results {
@@ -16,7 +17,8 @@ describe('the pinning service of three peers', () => {
     env: {
       CLUSTER_REPLICATIONFACTORMIN: '1',
       CLUSTER_REPLICATIONFACTORMAX: '1',
-      CLUSTER_DISABLEREPINNING: 'true'
+      // A pin stays allocated to a peer that the test stops.
+      ...NO_REPAIR
     }
   })
   const cids = Array.from({ length: PINS }, (_, n) => rawCid(`pin ${n}`).toString())

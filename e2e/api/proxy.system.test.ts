@@ -6,6 +6,7 @@ import { create } from 'kubo-rpc-client'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
+import { NO_AUDIT } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 import { hasPin, hasStatus, proxyPort } from './proxy.shared.ts'
 
@@ -14,7 +15,8 @@ const CLOSE = { CLUSTER_PEERWATCHINTERVAL: '100ms', CLUSTER_IPFSHTTP_CONNECTSWAR
 
 describe('a cluster whose IPFS node is the proxy of another cluster', () => {
   const lower = new TestCluster({ env: CLOSE })
-  const upper = new TestCluster()
+  // A pin that the inner cluster loses must stay lost until the test recovers it.
+  const upper = new TestCluster({ env: NO_AUDIT })
   const directory = temporaryDirectory()
   let top: Peer
 

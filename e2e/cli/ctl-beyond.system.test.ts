@@ -30,6 +30,9 @@ const SLOW_READER = `
 describe('ipfs-cluster-ctl extensions to the Go release', () => {
   const directory = temporaryDirectory()
   const cluster = new TestCluster({
+    // Shortened metrics expire if a busy machine stalls a peer for three seconds. The peer then refuses the rest of a batch,
+    // and only some of the 300 pins exist.
+    intervals: 'default',
     env: { CLUSTER_REPLICATIONFACTORMIN: '1', CLUSTER_REPLICATIONFACTORMAX: '1', CLUSTER_STATESYNCINTERVAL: '30s' }
   })
 
@@ -47,8 +50,7 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     const { code, stdout, stderr } = await cluster
       .at(0)
       .ctlWithInput(lines, ['pin', 'add', '-', '--name', 'listed', '-r', '2'])
-    expect(code).toBe(1)
-    expect(stderr).toMatch(/^error : line 301: nonsense: .*\n$/)
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(/^error : line 301: nonsense: .*\n$/) })
     expect(stdout.split('\n').slice(0, -1)).toEqual(
       CIDS.map((cid) => expect.stringMatching(new RegExp(`^${cid} \\| listed \\| PIN \\| Repl. Factor: 2--2 `)))
     )

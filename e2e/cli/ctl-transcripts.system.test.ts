@@ -12,6 +12,7 @@ import type { ReplayOptions } from '../harness/ctl-replay.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
+import { GO_DEFAULTS } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const EXPIRING = rawCid('expires in a day').toString()
@@ -93,7 +94,8 @@ const AFTERWARDS: Readonly<Record<string, readonly string[]>> = {
 describe('the transcripts of ipfs-cluster-ctl', () => {
   const directory = temporaryDirectory()
   const fix = join(directory.path, 'fix')
-  const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s' } })
+  // The transcripts were recorded with these defaults. Repair would give a pin its maximum of replicas.
+  const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s', ...GO_DEFAULTS } })
   let placeholders: Placeholders
 
   beforeAll(async () => {

@@ -7,6 +7,7 @@ import { appendFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import type { TestCluster } from '../harness/cluster.ts'
+import { emptyTrash } from '../harness/garbage.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins, pin, pinMany, pinnedCids, unpin } from '../harness/pins.ts'
@@ -24,6 +25,9 @@ interface Context {
 }
 
 type Step = (context: Context) => Promise<void>
+
+/** The messages of both releases for a change that has met an election. */
+const ELECTION_ERROR = /waiting for leader|not the leader|leadership (lost|transfer)/
 
 const BOTH = ['raft', 'leveldb'] as const
 
@@ -82,6 +86,7 @@ async function removeData({ make, store }: Context): Promise<void> {
   if (peer.bins === OUR_BINS) await state(peer, 'cleanup', '-f')
   await peer.start()
   await expectPins([peer], [await pinOne(peer)])
+  await emptyTrash(peer)
   expect(await ipfsPins(peer.ipfsRpc)).toEqual(expect.arrayContaining(cids))
 }
 
@@ -259,13 +264,16 @@ async function bootstrap(peer: Peer, to: Peer): Promise<void> {
   await peer.start('ready', ['--bootstrap', to.swarmAddress])
 }
 
-/** Retries, because a busy machine can cause an election. */
+/** Retries after the errors of an election, which a busy machine can cause. */
 async function pinOne(peer: Peer, label = 'one more'): Promise<string> {
   const cid = rawCid(label).toString()
   await until(() =>
     pin(peer, cid).then(
       () => true,
-      () => false
+      (error: Error) => {
+        if (!ELECTION_ERROR.test(error.message)) throw error
+        return false
+      }
     )
   )
   return cid

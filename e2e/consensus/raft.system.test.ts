@@ -8,7 +8,7 @@ import { makeRaftPeers } from '../harness/raft.ts'
 import { Registers } from '../harness/registers.ts'
 import { until } from '../harness/until.ts'
 
-/** More of them: `IPFS_CLUSTER_TEST_KILLS=20 npm test -- cluster/raft.system.test.ts`. */
+/** More of them: `IPFS_CLUSTER_TEST_KILLS=20 npm run test:system -- consensus/raft.system`. */
 const KILLS = Number(process.env.IPFS_CLUSTER_TEST_KILLS ?? 3)
 
 describe('three Raft peers', () => {

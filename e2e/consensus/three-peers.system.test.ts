@@ -7,6 +7,7 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
+import { NO_TRASH } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 interface Status {
@@ -29,7 +30,9 @@ describe('three peers', () => {
         CLUSTER_SECRET: secret,
         CLUSTER_PEERNAME: `peer${index}`,
         CLUSTER_TRACING_OTLPENDPOINT: collector.url,
-        OTEL_BSP_SCHEDULE_DELAY: '20'
+        OTEL_BSP_SCHEDULE_DELAY: '20',
+        // With the trash, the call that unpins is not part of the trace of the request.
+        ...NO_TRASH
       }
       const peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port, env })
       await peer.start('ready', [

@@ -8,7 +8,9 @@ import { ConsolePage } from '../harness/console-page.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
+import { pinset } from '../harness/pins.ts'
 import { PrefixProxy } from '../harness/prefix-proxy.ts'
+import { NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 interface Pin {
@@ -32,7 +34,8 @@ const HOSTILE = {
 needs('chromium').describe('the web console of three peers, behind the path /a/b/', () => {
   const chromium = pathOf('chromium')
   const cluster = new TestCluster({
-    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
+    // The screens show pins that stay under-replicated.
+    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', ...NO_REPAIR }
   })
   let proxy: PrefixProxy
   let browser: ConsolePage
@@ -70,10 +73,15 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await isAccessible()
     await browser.goTo('Overview')
     await shows('2 pins are fully replicated.')
-    await page
-      .getByRole('cell', { name: /under-replicated|would have|no pins at risk/ })
-      .nth(2)
-      .waitFor()
+    const lines = await pinset(cluster.at(0))
+    for (const [index, { id }] of cluster.peers.entries()) {
+      const { length } = lines.filter((line) => (JSON.parse(line) as Pin).allocations.includes(id))
+      const verdict = ['no pins at risk', '1 pin would be under-replicated', '2 pins would be under-replicated'][length]
+      await page
+        .getByRole('row', { name: `peer${index}` })
+        .getByRole('cell', { name: verdict! })
+        .waitFor()
+    }
     await shows('all health checks passed')
     expect(await page.textContent('main')).not.toMatch(/[▲■≥]/)
   })

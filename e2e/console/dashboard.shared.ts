@@ -10,6 +10,7 @@ import { ConsolePage, simulatePeers } from '../harness/console-page.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
+import { LONG_GRACE_PERIOD, LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const HOSTILE = '<img src=x onerror=alert(1)>'
@@ -19,7 +20,13 @@ const MAX_TABS = 300
 export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
   needs('chromium').describe(`the dashboard of five peers, by ${input}`, () => {
     const cluster = new TestCluster({
-      env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_TRASHRETENTION: '1h' }
+      env: {
+        CLUSTER_REPLICATIONFACTORMIN: '2',
+        CLUSTER_REPLICATIONFACTORMAX: '2',
+        // The operator acts before the timers do.
+        ...LONG_GRACE_PERIOD,
+        ...LONG_TRASH_RETENTION
+      }
     })
     let client: ClusterClient
     let browser: ConsolePage

@@ -3,23 +3,17 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defaultAddParams, parseCid } from '@ipfs-cluster/api'
-import { clusterClient, endpointOf } from '@ipfs-cluster/client'
 import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
-import { socketTransport } from '@ipfs-cluster/client/socket'
 import { cborBlock, encodeCarHeader, encodeSectionHeader, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { beforeAll, expect, it } from '@jest/globals'
 import { shell } from '../cli/encryption.shared.ts'
+import { clientOf } from '../harness/client.ts'
 import { Link } from '../harness/link.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
 export const MIB = 1 << 20
-
-export function clientOf(peer: Peer, token?: string): ClusterClient {
-  const transport = socketTransport({ endpoint: endpointOf(new URL(peer.rest)) })
-  return clusterClient(token === undefined ? {} : { auth: { token } })({ transport })
-}
 
 /** Uploads blocks with the format `blocks`. The last one is the root. */
 export function uploadBlocks(client: ClusterClient, blocks: readonly Block[]): Promise<unknown> {

@@ -12,7 +12,8 @@ import { needs } from '../../scripts/jest/needs.ts'
 import { shell } from '../cli/encryption.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Link } from '../harness/link.ts'
-import { clientOf, MIB, skipsStoredBlocks } from './incremental.shared.ts'
+import { MIB, skipsStoredBlocks } from './incremental.shared.ts'
+import { clientOf } from '../harness/client.ts'
 
 /** Has every kind of entry that a snapshot keeps. */
 const TREE = `

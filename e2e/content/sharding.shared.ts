@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
 export const ENV = {
   CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s',
-  CLUSTER_PEERWATCHINTERVAL: '1s',
-  CLUSTER_DISABLEREPINNING: 'true'
+  CLUSTER_PEERWATCHINTERVAL: '1s'
 }
 
 const SHARD_SIZE = 4_000_000
@@ -64,7 +64,7 @@ export function spreads(open: () => Promise<Setting>): void {
   it('stores only the allocated shards on each peer', async () => {
     const sum = pins.reduce((total, { shard_size: size }) => total + size, 0)
     expect(sum).toBeLessThan(CONTENT.length * 1.01)
-    await collectGarbage()
+    await discardUnpinned(setting.peers)
     const grown = await Promise.all(
       setting.nodes.map(async (node, i) => (await contentOf(node)).bytes - (before[i]?.bytes ?? 0))
     )
@@ -92,7 +92,7 @@ export function spreads(open: () => Promise<Setting>): void {
     expect(await pinsOf(at(0), 'all')).toEqual([])
     for (const peer of setting.peers) await until(async () => (await pinsOf(peer, 'all')).length === 0)
     for (const node of setting.nodes) await until(async () => !(await holdsAnyOf(node, parts)))
-    await collectGarbage()
+    await discardUnpinned(setting.peers)
     for (const [i, node] of setting.nodes.entries()) {
       const { blocks } = await contentOf(node)
       expect([...blocks].filter((block) => before[i]?.blocks.has(block) !== true)).toEqual([])
@@ -103,10 +103,6 @@ export function spreads(open: () => Promise<Setting>): void {
     const peer = setting.peers[index]
     if (peer === undefined) throw new Error(`there is no peer ${index}`)
     return peer
-  }
-
-  async function collectGarbage(): Promise<void> {
-    for (const node of setting.nodes) await rpcLines(node, 'repo/gc')
   }
 }
 

@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { everyPin, shardPins, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -92,6 +93,7 @@ describe('an erasure-coded file that tolerates losing two of five peers', () => 
   )
 
   it('is readable from the surviving IPFS nodes', async () => {
+    await discardUnpinned(cluster.peers)
     const answer = await fetch(`${cluster.at(0).ipfsRpc}/cat?arg=${root}`, { method: 'POST' })
     expect(CONTENT.equals(Buffer.from(await answer.arrayBuffer()))).toBe(true)
   })

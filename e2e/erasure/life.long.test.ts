@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
 import { TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
@@ -172,6 +173,7 @@ describe('erasure coding on four peers', () => {
     await upload.more()
     const { cid, redundancy } = await upload.end()
     expect(redundancy).toContain('being rebuilt on other peers')
+    await discardUnpinned(cluster.peers)
     const content = await fetch(`${adder.rest}/content/${cid}`)
     expect(hash('sha256', Buffer.from(await content.arrayBuffer()))).toBe(upload.digest)
     await adder.ctl('pin', 'rm', cid)

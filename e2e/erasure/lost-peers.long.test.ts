@@ -4,6 +4,7 @@ import { needs } from '../../scripts/jest/needs.ts'
 import { everyPin, shardPins } from '../harness/replicas.ts'
 import type { ShardPin } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { digestOf } from '../harness/outsider.ts'
 import type { Peer } from '../harness/peer.ts'
 import { digestOfFile, FILE_MIB, writeLargeFile } from './large-file.ts'
@@ -78,6 +79,7 @@ for (const { nodes, name, limit } of KINDS) {
         'is read without peers %d and %d',
         async (...lost) => {
           await without(lost, async (reader) => {
+            await discardUnpinned(peers.running)
             const ways: (readonly [string, () => Promise<string>])[] = [
               ['ctl get', () => readByCtl(reader)],
               ['proxy', () => readByProxy(reader)]
@@ -127,17 +129,11 @@ for (const { nodes, name, limit } of KINDS) {
       expect(read / shardBytes).toBeGreaterThan((DATA_SHARDS - 1) * 0.95)
       expect(read / shardBytes).toBeLessThan(DATA_SHARDS * 1.02)
 
-      const after = await shardPins(at(0))
-      const moved = new Set(newAllocations(before, after))
+      const moved = new Set(newAllocations(before, await shardPins(at(0))))
       for (const [i, peer] of left.entries()) {
         if (moved.has(peer.id)) continue
-        const { objects, bytes, pins } = await repositoryOf(peer)
-        // A replica of an index shard is replaced if its peer misses some pings, and is then surplus.
-        const surplus = after.filter(({ allocations }) => allocations.length > 1 && !allocations.includes(peer.id))
-        const released = atFirst[i]?.pins.filter((cid) => !pins.includes(cid)) ?? []
-        expect(surplus.map(({ cid }) => cid)).toEqual(expect.arrayContaining(released))
-        if (released.length === 0) expect(objects).toBe(atFirst[i]?.objects)
-        else expect(objects).toBeLessThan(atFirst[i]?.objects ?? 0)
+        const { objects, bytes } = await repositoryOf(peer)
+        expect(objects).toBe(atFirst[i]?.objects)
         expect(Math.abs(bytes - (atFirst[i]?.bytes ?? 0))).toBeLessThan(OWN_BYTES)
       }
     }, 600_000)
@@ -145,6 +141,7 @@ for (const { nodes, name, limit } of KINDS) {
     it('is repaired after a second loss and stays readable by ordinary IPFS nodes', async () => {
       await peers.kill([at(4)])
       await allWhole()
+      await discardUnpinned(peers.running)
       expect(await readByCtl(at(0))).toBe(digest)
       expect(await peers.readOutside(root)).toBe(digest)
     }, 900_000)

@@ -1,17 +1,16 @@
 import { EXTENSION_PROTOCOL, PERSISTENT_PREFIX } from '@ipfs-cluster/gorpc'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Peer } from '../harness/peer.ts'
 
 /** Protocols of the calls that read blocks of shards. */
 const PROTOCOLS = [EXTENSION_PROTOCOL, PERSISTENT_PREFIX + EXTENSION_PROTOCOL]
 
-/** Size and recursive pins of a peer's IPFS repository after garbage collection. */
-export async function repositoryOf({ ipfsRpc }: Peer): Promise<{ objects: number; bytes: number; pins: string[] }> {
-  await (await fetch(`${ipfsRpc}/repo/gc?quiet=true`, { method: 'POST' })).text()
-  const answer = await fetch(`${ipfsRpc}/repo/stat`, { method: 'POST' })
+/** Size of a peer's IPFS repository after garbage collection. */
+export async function repositoryOf(peer: Peer): Promise<{ objects: number; bytes: number }> {
+  await discardUnpinned([peer])
+  const answer = await peer.callNode('repo/stat')
   const { NumObjects, RepoSize } = (await answer.json()) as { NumObjects: number; RepoSize: number }
-  const listing = await fetch(`${ipfsRpc}/pin/ls?type=recursive`, { method: 'POST' })
-  const { Keys = {} } = (await listing.json()) as { Keys?: object }
-  return { objects: NumObjects, bytes: RepoSize, pins: Object.keys(Keys) }
+  return { objects: NumObjects, bytes: RepoSize }
 }
 
 /** Bytes that peers have given to others who read shards. */

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -21,7 +22,8 @@ const ROOM = 65 * 1024 * 1024
 /** Three shards are enough to read the file. */
 needs('root').describe('the shards of a file on five peers', () => {
   const directory = temporaryDirectory()
-  const cluster = new TestCluster({ env: ENV })
+  // Without a grace period, only maintenance delays a rebuild.
+  const cluster = new TestCluster({ env: { ...ENV, CLUSTER_REPAIR_AFTER: '0s' } })
   let disk: SmallDisk | undefined
   let root: string
   let shards: string[]
@@ -66,6 +68,7 @@ needs('root').describe('the shards of a file on five peers', () => {
     await until(async () => new Set([...(await holders()).values()].flat()).size === SHARDS)
     await everyPin(shards, view(), ({ allocations, live }) => allocations.length === 1 && live === 1)
 
+    await discardUnpinned(cluster.peers)
     const copy = join(directory.path, 'copy')
     expect(await at(0).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })
     expect(CONTENT.equals(readFileSync(copy))).toBe(true)

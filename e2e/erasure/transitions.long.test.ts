@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { ctl, inRegion, isPinnedAt, read, untilTagged } from '../replication/policies.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { shardPins } from '../harness/replicas.ts'
 import { until } from '../harness/until.ts'
@@ -26,8 +27,7 @@ async function add(command: string): Promise<{ cid: string; verify: () => Promis
   await writeFile(path, content)
   const cid = await ctl(peer, `${command} --quieter ${path}`)
   async function verify(): Promise<void> {
-    // Otherwise, cached blocks would hide a loss.
-    for (const { rest } of cluster.peers) await (await fetch(`${rest}/ipfs/gc?local=true`, { method: 'POST' })).text()
+    await discardUnpinned(cluster.peers)
     const response = await fetch(`${peer.rest}/content/${cid}`)
     expect([response.status, content.equals(await response.bytes())]).toEqual([200, true])
   }

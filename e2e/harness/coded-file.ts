@@ -3,16 +3,19 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from './cluster.ts'
 import { temporaryDirectory } from './directory.ts'
+import { discardUnpinned } from './garbage.ts'
 import type { Namespace } from './namespace.ts'
 import { OUR_BINS } from './peer.ts'
 import type { Peer } from './peer.ts'
+import { LONG_GRACE_PERIOD } from './safeguards.ts'
 import { until } from './until.ts'
 
 /** An erasure-coded file on five peers with embedded IPFS nodes. Each has a shard, and any three are enough. */
 export class CodedFile implements AsyncDisposable {
   readonly content: Buffer = randomBytes(6 * 1024 * 1024 + 1234)
   // If a short-lived metric expired during the add, one peer would get two shards.
-  readonly #cluster = new TestCluster({ intervals: 'default' })
+  // Reads must work before the lost shards are rebuilt.
+  readonly #cluster = new TestCluster({ intervals: 'default', env: LONG_GRACE_PERIOD })
   #root = ''
 
   /** Starts the peers and adds the file. */
@@ -56,6 +59,7 @@ export class CodedFile implements AsyncDisposable {
       const pin = await call<{ allocations: string[] }>(`${rest}/allocations/${manifest[shard]?.['/']}`, 'GET')
       lost.push(...pin.allocations)
     }
+    await discardUnpinned(this.#cluster.peers)
     const peers = this.#cluster.peers.filter(({ id }) => lost.includes(id))
     await Promise.all(peers.map(async (peer) => peer.killWithNode()))
   }

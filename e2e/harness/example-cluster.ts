@@ -38,7 +38,7 @@ export async function exampleCluster(): Promise<TestCluster> {
     env: {
       CLUSTER_REPLICATIONFACTORMIN: '2',
       CLUSTER_REPLICATIONFACTORMAX: '3',
-      CLUSTER_DISABLEREPINNING: 'false',
+      // The screenshots show the shipped periods.
       CLUSTER_REPAIR_AFTER: '10m',
       CLUSTER_LIMITS_STORAGE: STORAGE_MAX,
       CLUSTER_TRASHRETENTION: '24h',

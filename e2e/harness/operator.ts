@@ -17,7 +17,7 @@ export async function startOperator(location: string, cluster: TestCluster): Pro
   const { id: peerId, privateKey } = await createIdentity()
   const peer = createPeer({
     peerId,
-    cluster: { peername: 'operator', monitorPingInterval: 1000 },
+    cluster: { peername: 'operator', monitorPingInterval: 1000, disableRepinning: false, repair: { after: 5000 } },
     datastore: { location },
     crdt: { trustedPeers: ['*'], rebroadcastInterval: 2000 },
     ipfsHttp: { nodeMultiaddress: `/ip4/127.0.0.1/tcp/${ipfs.port}`, connectSwarmsDelay: 0 },

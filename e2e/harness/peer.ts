@@ -5,6 +5,7 @@ import { freePorts } from './ports.ts'
 import type { Outcome, RunOptions } from './process.ts'
 import { Program, runProgram } from './process.ts'
 import { killAllIn } from './processes.ts'
+import { SAFEGUARDS } from './safeguards.ts'
 
 /** Directory with the programs of this repository. */
 export const OUR_BINS: string = join(import.meta.dirname, '../../dist/bin')
@@ -95,13 +96,9 @@ export class Peer {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs,
-      // Tests that unpin behind the back of a peer need it to stay that way until they recover.
-      CLUSTER_STATELESS_AUDITINTERVAL: '0s',
-      CLUSTER_REPAIR_RELEASEAFTER: '1s',
+      ...((options.bins ?? OUR_BINS) === OUR_BINS && SAFEGUARDS),
       ...(options.ipfsPort === undefined && {
-        // As beside another IPFS node: tests turn repair and the trash on, and free space does not depend on the machine.
-        CLUSTER_DISABLEREPINNING: 'true',
-        CLUSTER_TRASHRETENTION: '0s',
+        // Free space does not depend on the machine.
         CLUSTER_LIMITS_STORAGE: '10GB',
         CLUSTER_IPFSNODE_APIMULTIADDRESS: tcp(rpc),
         CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: tcp(gateway),
@@ -109,8 +106,6 @@ export class Peer {
         // Networks of the tests are isolated, so `online` does not reach the public network.
         CLUSTER_IPFSNODE_PROFILE: options.host === undefined ? 'loopback' : 'online'
       }),
-      // A test that turns repair on does not wait for a grace period, unless it sets one.
-      ...(options.env?.['CLUSTER_DISABLEREPINNING'] === 'false' && { CLUSTER_REPAIR_AFTER: '0s' }),
       ...options.env
     }
     const forwarded = {
@@ -146,6 +141,14 @@ export class Peer {
   /** Where the commands of its IPFS node are. */
   get ipfsRpc(): string {
     return `http://127.0.0.1:${this.#forwarded.ipfsRpc}/api/v0`
+  }
+
+  /** Sends a command to its IPFS node, with the credentials that `init --production` has generated, if any. */
+  async callNode(command: string, { signal }: { signal?: AbortSignal | undefined } = {}): Promise<Response> {
+    const config = readFileSync(join(this.directory, 'peer', 'service.json'), 'utf8')
+    const secret = /"auth_secret": *"bearer:(\w+)"/.exec(config)?.[1]
+    const headers = secret === undefined ? {} : { authorization: `Bearer ${secret}` }
+    return await fetch(`${this.ipfsRpc}/${command}`, { method: 'POST', headers, ...(signal && { signal }) })
   }
 
   /** URL of the IPFS proxy of the peer. */

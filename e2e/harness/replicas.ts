@@ -6,6 +6,7 @@ import type { Peer } from './peer.ts'
 
 /** Environment variables of peers that keep two to three replicas of each pin and replace lost ones quickly. */
 export const TWO_TO_THREE_REPLICAS: Record<string, string> = {
+  // For Go peers.
   CLUSTER_DISABLEREPINNING: 'false',
   CLUSTER_PEERWATCHINTERVAL: '1s',
   CLUSTER_STATESYNCINTERVAL: '5s',

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { addRandomFile } from '../harness/replicas.ts'
 import { BEHAVIORS, HostileFollower } from '../harness/hostile-follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -81,10 +82,13 @@ export async function attackWithFollowers(count: number, duration: number): Prom
   while (performance.now() < endsAt)
 
   // The followers have no IPFS nodes, so only trusted peers can serve the content.
-  for (const [cid, content] of files) {
+  for (const cid of files.keys()) {
     await until(async () =>
       (await Promise.all([victim, late].map(({ ipfsRpc }) => ipfsPins(ipfsRpc)))).flat().includes(cid)
     )
+  }
+  await discardUnpinned([victim, late])
+  for (const [cid, content] of files) {
     const response = await fetch(`${victim.rest}/content/${cid}`)
     expect(Buffer.from(await response.arrayBuffer()).equals(content)).toBe(true)
   }

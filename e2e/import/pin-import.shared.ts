@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { expect } from '@jest/globals'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
@@ -40,7 +41,7 @@ export async function namesIn(peer: Peer): Promise<Record<string, string>> {
 
 /** Reads files from the IPFS node of a peer, after a garbage collection and without the network. */
 export async function storedText(peer: Peer, cids: readonly string[]): Promise<string> {
-  await rpc(peer.ipfsRpc, 'repo/gc')
+  await discardUnpinned([peer])
   let text = ''
   for (let start = 0; start < cids.length; start += 100)
     text += (await rpc(peer.ipfsRpc, `cat?offline=true&arg=${cids.slice(start, start + 100).join('&arg=')}`)).text

@@ -6,6 +6,7 @@ import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -64,6 +65,7 @@ needs('go-release').describe('erasure-coded files on three TypeScript peers and 
         await everyPin(await shardPins(), view, ({ allocations, live }) => isWhole(allocations, live), 180_000)
         return await areApart()
       }, 240_000)
+      await discardUnpinned(cluster.peers)
       for (const [i, root] of roots.entries()) {
         const copy = join(directory.path, `copy ${i}`)
         expect(await at(1).ctl('get', root, '-o', copy)).toMatchObject({ code: 0 })

@@ -65,7 +65,7 @@ export const ALERT_SCENARIOS: readonly AlertScenario[] = [
 ]
 
 async function killedPeer(testbed: AlertTestbed): Promise<Fault> {
-  const env = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '5s' }
+  const env = { CLUSTER_REPAIR_AFTER: '5s' }
   const { peer: survivor } = await testbed.addPeer(env)
   const { peer, node } = await testbed.addPeer(env)
   await pin(survivor, rawCid('two replicas'), replicasOn(survivor, peer))

@@ -6,6 +6,7 @@ import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
+import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
 
 /** Owns the peers, IPFS nodes and disks of one alert scenario. All peers serve metrics. */
@@ -13,7 +14,8 @@ export class AlertTestbed implements AsyncDisposable {
   // With shortened intervals, metrics expire on a busy machine, which triggers alerts without a fault.
   readonly cluster: TestCluster = new TestCluster({
     intervals: 'default',
-    env: { CLUSTER_METRICS_ENABLESTATS: 'true' }
+    // An alert must fire before a repair hides its fault.
+    env: { CLUSTER_METRICS_ENABLESTATS: 'true', ...LONG_GRACE_PERIOD }
   })
   readonly #directory = temporaryDirectory()
   readonly #cleanups: (() => unknown)[] = []

@@ -24,7 +24,7 @@ export const GO_FAMILIES: Readonly<Record<string, string>> = {
 /** Starts three peers that serve metrics before the tests of the enclosing block, and stops them afterwards. */
 export function useMonitoredCluster(): { cluster: TestCluster } {
   const cluster = new TestCluster({
-    env: { CLUSTER_METRICS_ENABLESTATS: 'true', CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '5s' }
+    env: { CLUSTER_METRICS_ENABLESTATS: 'true' }
   })
   beforeAll(async () => {
     for (const port of await freePorts(3)) {

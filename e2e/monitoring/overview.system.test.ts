@@ -7,6 +7,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { addRandomFile, replicasOf } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
+import { NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 /** Each pin has two replicas on peers that are named, so one peer has the only replicas of none and one of each of some. */
@@ -20,7 +21,8 @@ const PLACES = [
 describe('an overview of three peers with embedded IPFS nodes', () => {
   const directory = temporaryDirectory()
   const cluster = new TestCluster({
-    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', CLUSTER_DISABLEREPINNING: 'true' }
+    // The overview must report pins that stay under-replicated.
+    env: { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2', ...NO_REPAIR }
   })
   let client: ClusterClient
   const cids: string[] = []

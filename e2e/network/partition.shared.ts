@@ -59,7 +59,7 @@ export async function makeHalves(
 
 /** Environment of peers that give a pin to another peer as soon as one of its two does not answer. */
 export const TWO_REPLICAS: Record<string, string> = {
-  CLUSTER_DISABLEREPINNING: 'false',
+  CLUSTER_REPAIR_AFTER: '0s',
   CLUSTER_PEERWATCHINTERVAL: '1s',
   CLUSTER_REPLICATIONFACTORMIN: '2',
   CLUSTER_REPLICATIONFACTORMAX: '2'

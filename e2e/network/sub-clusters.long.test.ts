@@ -11,7 +11,7 @@ import type { Peer } from '../harness/peer.ts'
 import { call, failingChecks } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 
-const ENV = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '5s', CLUSTER_IPFSNODE_PROFILE: 'private' }
+const ENV = { CLUSTER_IPFSNODE_PROFILE: 'private' }
 const CONTENT = randomBytes(1_000_000)
 /** Four leaves and their root. */
 const BLOCKS = 5

@@ -5,11 +5,11 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { runDns } from '../harness/dns.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
-import { call } from '../harness/public-network.ts'
 import { until } from '../harness/until.ts'
 
 /** Adds a peer with an embedded IPFS node and a short grace period. */
@@ -88,8 +88,8 @@ it.each(['crdt', 'raft'])(
     const numbers = seen.map((version) => Number(version.slice(1)))
     expect(numbers).toEqual(numbers.toSorted((a, b) => a - b))
 
+    await discardUnpinned(cluster.peers)
     for (const peer of cluster.peers) {
-      await call(peer.ipfsRpc, 'repo/gc')
       expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'show', 'www')).versions).toHaveLength(5)
     }
     expect((await ctl(reader, 'get', '-o', '-', '@archive/index.html')) === pageOf('v0').trim()).toBe(true)
@@ -127,13 +127,14 @@ needs('namespaces').describe('across networks', () => {
     left.breakConnections('10.0.0.2')
     const concurrent = await deploy(first, 'left', '--local', '--keep', '1')
     await untilNodesHold(majority, [concurrent])
-    for (const { ipfsRpc } of majority) await call(ipfsRpc, 'repo/gc')
+    await discardUnpinned(majority)
     const previous = await deploy(second, 'right', '--local')
     await ctl(second, 'alias', 'rollback', 'www', '--wait')
     right.setCable('up')
 
     // Neither of two concurrent versions supersedes the other, so both stay.
     for (const peer of cluster.peers) await untilNodesHold([peer], [original, previous, concurrent])
+    await discardUnpinned(cluster.peers)
     expect(await Promise.all(cluster.peers.map(read))).toEqual(['v1', 'v1', 'v1'])
   }, 600_000)
 

@@ -6,6 +6,7 @@ import { describe, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
@@ -101,6 +102,7 @@ needs('kubo', 'namespaces').describe('a Kubo that has lost its blocks but kept i
     expect(await isPinnedOn(a)).toBe(true)
     await a.ctl('verify', cid)
     await until(async () => !(await isPinnedOn(a)))
+    await discardUnpinned(cluster.peers)
     const content = await fetch(`${b.ipfsRpc}/cat?arg=${cid}&offline=true`, { method: 'POST' })
     expect((await content.bytes()).length).toBe(300_000)
   })

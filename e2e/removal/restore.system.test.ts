@@ -3,11 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { everyPin } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { Publisher, templateOf } from '../harness/publisher.ts'
+import { NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 import { CIDS, TWO_REPLICAS, succeeds } from './restore.shared.ts'
 
@@ -27,7 +29,8 @@ it('imports an export on new peers that start sequentially', async () => {
     await succeeds(first.service(['state', 'export', '--file', backup]))
   }
 
-  await using cluster = new TestCluster({ env: TWO_REPLICAS })
+  // The import itself must reallocate the pins.
+  await using cluster = new TestCluster({ env: { ...TWO_REPLICAS, ...NO_REPAIR } })
   const first = await cluster.make()
   const second = await cluster.make()
   for (const peer of [first, second]) await succeeds(peer.service(['state', 'import', '-f', backup]))
@@ -46,7 +49,7 @@ it('stores imported pins that have no allocations, also without repair', async (
     file,
     CIDS.map((cid, i) => JSON.stringify({ cid, type: 'pin', max_depth: -1, ...factors[i % 2] })).join('\n')
   )
-  await using cluster = new TestCluster({ env: { ...TWO_REPLICAS, CLUSTER_DISABLEREPINNING: 'true' } })
+  await using cluster = new TestCluster({ env: { ...TWO_REPLICAS, ...NO_REPAIR } })
   const [first, second] = [await cluster.make(), await cluster.make()]
   await succeeds(first.service(['state', 'import', '-f', file]))
   await cluster.join(first)
@@ -82,6 +85,7 @@ it('restores the content from the follower of a pinning ring', async () => {
   await succeeds(peer.ctl('recover', '--local'))
   await until(async () => (await peer.ctl('status', cid)).stdout.includes('PINNED'))
   await follower.stop()
+  await discardUnpinned([peer])
   await succeeds(peer.ctl('verify', '--all'))
   expect(await (await rpc(`cat?arg=${cid}`)).text()).toBe(content)
 })

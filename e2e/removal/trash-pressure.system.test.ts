@@ -4,6 +4,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { call } from '../harness/public-network.ts'
+import { LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const MB = 1_000_000
@@ -27,7 +28,7 @@ it('does not serve trash, and evicts it for an upload that exceeds the free spac
   await using cluster = new TestCluster()
   const env = {
     CLUSTER_LIMITS_STORAGE: '50MB',
-    CLUSTER_TRASHRETENTION: '24h',
+    ...LONG_TRASH_RETENTION,
     CLUSTER_IPFSNODE_GATEWAY_SERVE: 'pinned'
   }
   const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env })

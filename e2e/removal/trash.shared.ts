@@ -5,12 +5,11 @@ import { Readable } from 'node:stream'
 import { inspect } from 'node:util'
 import { clientMetadata, Time } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
-import { clusterClient, endpointOf } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { socketTransport } from '@ipfs-cluster/client/node'
 import { expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { clientOf } from '../harness/client.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
@@ -18,10 +17,11 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
+import { LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const ENV = {
-  CLUSTER_TRASHRETENTION: '24h',
+  ...LONG_TRASH_RETENTION,
   CLUSTER_REPLICATIONFACTORMIN: '2',
   CLUSTER_REPLICATIONFACTORMAX: '2',
   CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '1s',
@@ -135,11 +135,6 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
 
 function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   return Readable.from(items).map(work, { concurrency: 8 }).toArray()
-}
-
-function clientOf(peer: Peer, token?: string): ClusterClient {
-  const transport = socketTransport({ endpoint: endpointOf(new URL(peer.rest)) })
-  return clusterClient(token === undefined ? {} : { auth: { token } })({ transport })
 }
 
 async function add(client: ClusterClient, kind: Kind, name: string): Promise<Content> {

@@ -1,19 +1,25 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { emptyTrash } from '../harness/garbage.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
 import { pinMany, unpin } from '../harness/pins.ts'
+import { NO_TRASH, SAFEGUARDS } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
-describe('an IPFS node eventually unpins', () => {
+// The pending unpins are in the trash, or else in the outbox.
+describe.each([
+  ['with', SAFEGUARDS],
+  ['without', NO_TRASH]
+])('%s a trash, an IPFS node eventually unpins', (_, env) => {
   const directory = temporaryDirectory()
   let ipfs: MockIpfs
   let peer: Peer
 
   beforeAll(async () => {
     ipfs = await startMockIpfs()
-    peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port })
+    peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port, env })
     await peer.start()
   })
   afterAll(async () => {
@@ -38,7 +44,7 @@ describe('an IPFS node eventually unpins', () => {
     const statuses = await Promise.all(cids.map(statusOf))
     expect(['unpinning', 'unpin_queued']).toEqual(expect.arrayContaining(statuses))
     ipfs.resume()
-    await until(async () => ipfs.pinned === 0, 10_000)
+    await until(async () => ipfs.pinned === 0)
     await until(async () => (await statusOf(cids[0] ?? '')) === 'unpinned')
   })
 
@@ -54,6 +60,7 @@ describe('an IPFS node eventually unpins', () => {
     // Any unpin from the start would precede this one.
     await unpin(peer, kept)
     await until(async () => (await statusOf(kept)) === 'unpinned' && ipfs.pinned < 50)
+    await emptyTrash(peer)
     expect(ipfs.pinned).toBe(49)
   })
 })

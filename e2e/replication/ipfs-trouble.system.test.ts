@@ -9,6 +9,7 @@ import { rawCid } from '../harness/cids.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
+import { NO_AUDIT } from '../harness/safeguards.ts'
 
 const IPFS_ID = '12D3KooWAk2z2zZL2UeA69uzy7WHGC9JFJ4LHuJy27BhWwGppLXw'
 
@@ -126,7 +127,8 @@ describe('a peer with a faulty IPFS node', () => {
     const [port = 0] = await freePorts(1)
     ipfs = new SlowIpfs(port)
     await ipfs.start()
-    const env = { CLUSTER_STATELESS_CONCURRENTPINS: String(concurrentPins) }
+    // The audit would queue a pin again between two looks at its status.
+    const env = { CLUSTER_STATELESS_CONCURRENTPINS: String(concurrentPins), ...NO_AUDIT }
     peer = await Peer.init({ directory: directory.path, ipfsPort: port, env })
     await peer.start()
   }

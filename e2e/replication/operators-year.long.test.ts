@@ -9,6 +9,7 @@ import { Machines } from '../harness/machines.ts'
 import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { pinset } from '../harness/pins.ts'
+import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const FILES = 6
@@ -27,7 +28,8 @@ needs('namespaces').describe('the operational lifecycle of a cluster', () => {
 
   beforeAll(async () => {
     machines = await Machines.open()
-    cluster = new TestCluster({ env: SOON })
+    // The commands of the operator must do the work.
+    cluster = new TestCluster({ env: { ...SOON, ...LONG_GRACE_PERIOD } })
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()

@@ -56,8 +56,8 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
   }
 
   /** Creates a policy on peer 0, and uses it on peer 2. */
-  async function addInEurope(policy: string): Promise<string> {
-    await ctl(at(0), `policy add ${policy} --rmin 1 --rmax 3 --require region=eu`)
+  async function addInEurope(policy: string, maxReplicas: number): Promise<string> {
+    await ctl(at(0), `policy add ${policy} --rmin 1 --rmax ${maxReplicas} --require region=eu`)
     await until(async () => (await read(at(2), `/policies/${policy}`)).includes('"version"'))
     const cid = await addRandomFile(at(2), join(at(2).directory, policy), ['--policy', policy, '--wait'])
     expect(await holdersOf(cid)).toEqual([1])
@@ -65,7 +65,7 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
   }
 
   it('places a pin by a policy from another peer, and moves it when it gets another policy', async () => {
-    const cid = await addInEurope('eu')
+    const cid = await addInEurope('eu', 3)
     await ctl(at(2), 'policy add us --rmin 1 --require region=us')
     await ctl(at(2), `pin set --policy us --wait ${cid}`)
     expect(await holdersOf(cid)).toContain(0)
@@ -73,7 +73,8 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
   })
 
   it('reports a changed policy, and moves its pins by rebalancing', async () => {
-    const cid = await addInEurope('edited')
+    // With a higher maximum, repair would add the new replica before the rebalancing does.
+    const cid = await addInEurope('edited', 1)
     const change = 'policy set edited --rmin 1 --require region=us'
     expect(await ctl(at(2), `${change} --dry-run`)).toContain('would make 1 move.')
     await ctl(at(2), change)

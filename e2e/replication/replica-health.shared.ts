@@ -19,6 +19,7 @@ import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ipfsPins, pin, pinset } from '../harness/pins.ts'
 import { Prometheus } from '../harness/prometheus.ts'
+import { NO_REPAIR } from '../harness/safeguards.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
 
 const ALERTS = join(import.meta.dirname, '../../deploy/helm/ipfs-cluster/monitoring/alerts.yml')
@@ -63,7 +64,8 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   beforeAll(async () => {
     namespace = await Namespace.open()
     const factors = { CLUSTER_REPLICATIONFACTORMIN: '2', CLUSTER_REPLICATIONFACTORMAX: '2' }
-    const env = { ...factors, CLUSTER_STATELESS_AUDITINTERVAL: intervals === 'quick' ? '1s' : '10s' }
+    // Health must report replicas that stay lost.
+    const env = { ...factors, ...NO_REPAIR, ...(intervals === 'default' && { CLUSTER_STATELESS_AUDITINTERVAL: '10s' }) }
     // Room for the unprovided pins and others: a Go peer does not start a pin while all its slots wait.
     cluster = new TestCluster({ namespace, intervals, env: { ...env, CLUSTER_STATELESS_CONCURRENTPINS: '20' } })
     disk = new SmallDisk(join(directory.path, 'disk'), 200)

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { join } from 'node:path'
+import { parseCid } from '@ipfs-cluster/api'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Replicas } from '../harness/replicas.ts'
 import { addRandomFile, replicasOf, everyPin, TWO_TO_THREE_REPLICAS } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
@@ -8,6 +10,7 @@ import { startOperator } from '../harness/operator.ts'
 import type { Operator } from '../harness/operator.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
+import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 
 const PINS = 8
@@ -47,6 +50,7 @@ describe('pins with two to three replicas on five peers', () => {
     await everyPinIs(({ live }) => live >= 2)
     await Promise.all(dead.map(async (peer) => cluster.join(peer)))
     await everyPinIs(({ allocations, live, held }) => allocations.length === 3 && live === 3 && held === 3)
+    await expectIntact(3)
   })
 
   it('move off a drained peer without losing replicas', async () => {
@@ -67,6 +71,7 @@ describe('pins with two to three replicas on five peers', () => {
     })
     expect(fewest).toBe(3)
     await until(async () => (await operator.repair.drainProgress(leaving.id)).left === 0)
+    await expectIntact(3)
     // The peer receives no new pins.
     const cid = await add(at(1), PINS)
     expect((await look(cid)).allocations).not.toContain(leaving.id)
@@ -82,6 +87,15 @@ describe('pins with two to three replicas on five peers', () => {
 
   async function everyPinIs(condition: (replicas: Replicas) => boolean): Promise<void> {
     await everyPin(cids, { peers: cluster.peers, asked: at(1) }, condition)
+  }
+
+  /** Hashes the replicas that remain after a garbage collection. */
+  async function expectIntact(replicas: number): Promise<void> {
+    await discardUnpinned(cluster.peers)
+    for (const cid of cids) {
+      const results = await Promise.all(cluster.peers.map((peer) => storesIntact(peer, parseCid(cid))))
+      expect(results.filter(Boolean).length).toBeGreaterThanOrEqual(replicas)
+    }
   }
 
   async function look(cid: string, first?: Peer): Promise<Replicas> {

@@ -12,7 +12,7 @@ import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins, pin } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
-import { BATCH_TIMEOUT, expectToPass, SCENARIOS } from './batches.shared.ts'
+import { LONG_BATCH_TIMEOUT, expectToPass, SCENARIOS } from './batches.shared.ts'
 
 const TOLERANCE = 0.25
 
@@ -43,7 +43,7 @@ needs('namespaces', 'nftables').describe('the simulator', () => {
       console.log(figures, { real, simulated })
       expect(Object.keys(real).filter((key) => !(Math.abs(simulated[key]! / real[key]! - 1) <= TOLERANCE))).toEqual([])
     },
-    BATCH_TIMEOUT
+    LONG_BATCH_TIMEOUT
   )
 })
 
@@ -67,7 +67,6 @@ async function simulate(plan: Plan): Promise<Figures> {
 async function measure(scenario: Scenario): Promise<Figures> {
   const { warmup, duration, rmin, rmax, repairAfter } = scenario
   const env = {
-    CLUSTER_DISABLEREPINNING: 'false',
     CLUSTER_REPAIR_AFTER: `${repairAfter}ms`,
     CLUSTER_REPLICATIONFACTORMIN: String(rmin),
     CLUSTER_REPLICATIONFACTORMAX: String(rmax)

@@ -3,12 +3,15 @@ import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
+import { NO_AUDIT } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 describe('a peer with a flipped bit in its embedded IPFS node', () => {
-  const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '10ms' } })
+  // The audit would do the work of `recover`.
+  const cluster = new TestCluster({ env: { CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '10ms', ...NO_AUDIT } })
   const content = randomBytes(3_000_000)
   let hit: Peer
   let other: Peer
@@ -39,6 +42,7 @@ describe('a peer with a flipped bit in its embedded IPFS node', () => {
     await cluster.join(other)
     expect((await hit.ctl('recover', '--local', cid)).code).toBe(0)
     await until(async () => (await statuses(['--local'])).join() === 'pinned')
+    await discardUnpinned(cluster.peers)
     expect(content.equals(await download(hit))).toBe(true)
     expect(await call(hit, 'pin/verify')).toBe('')
   })

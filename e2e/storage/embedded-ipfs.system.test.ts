@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { childOf } from '../harness/processes.ts'
 import { Peer } from '../harness/peer.ts'
 
@@ -40,6 +41,7 @@ describe('a peer with its embedded IPFS node', () => {
     // Whichever came first, the end of the add or the kill: what it says must be so.
     if (outcome.code === 0) await pinned(addedCid(outcome.stdout))
     await pinned(cid)
+    await discardUnpinned([peer])
     expect((await download(cid)).equals(kept.content)).toBe(true)
     await pinned(await add(path))
   })
@@ -52,6 +54,7 @@ describe('a peer with its embedded IPFS node', () => {
     await ended(ipfs)
     await peer.start()
     await pinned(cid)
+    await discardUnpinned([peer])
     expect((await download(cid)).equals(content)).toBe(true)
   })
 

@@ -8,6 +8,7 @@ import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fix
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { OUR_BINS, Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
@@ -113,7 +114,7 @@ needs('root').describe('a peer that cannot merge changes on a full disk', () => 
     const root = join(directory.path, 'member')
     using disk = new SmallDisk(root, MEGABYTES)
     await using cluster = new TestCluster({
-      env: { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_PEERWATCHINTERVAL: '1s' }
+      env: { CLUSTER_PEERWATCHINTERVAL: '1s' }
     })
     const healthy = [await cluster.add(), await cluster.add()] as const
     const full = await cluster.add(OUR_BINS, { directory: root })
@@ -167,6 +168,8 @@ needs('root').describe('a peer whose IPFS node runs out of disk space', () => {
     expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe('before')
     disk.free()
     await untilAdded(peer, 'after')
+    await discardUnpinned([peer])
+    expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe('before')
   })
 })
 

@@ -37,9 +37,6 @@ interface Cell {
   keeps: ('old' | 'recent')[]
 }
 
-/** The harness turns the audit off. It finds the pins that the node reports as lost after the peer has started. */
-const env = { CLUSTER_STATELESS_AUDITINTERVAL: '1s' }
-
 const ALL: Cell['keeps'] = ['old', 'recent']
 
 const CELLS: Record<StoreName, Record<State, Cell>> = {
@@ -111,7 +108,7 @@ function directoryStore(path: string, otherPath: string, stack: AsyncDisposableS
 }
 
 async function embeddedBed(name: string, stack: AsyncDisposableStack): Promise<Bed> {
-  const cluster = stack.use(new TestCluster({ env }))
+  const cluster = stack.use(new TestCluster())
   const make = async (): Promise<string> =>
     join((await cluster.make(OUR_BINS, { ipfsPort: undefined })).directory, 'peer/ipfs', name)
   return { cluster, store: directoryStore(await make(), await make(), stack) }
@@ -123,7 +120,7 @@ async function bucketBed(state: State, stack: AsyncDisposableStack): Promise<Bed
   const environment = process.env
   process.env = { ...environment, ...credentials }
   stack.defer(() => void (process.env = environment))
-  const cluster = stack.use(new TestCluster({ env }))
+  const cluster = stack.use(new TestCluster())
   const make = async (prefix: string): Promise<S3Bucket> => {
     const s3 = {
       ...credentials,
@@ -169,7 +166,7 @@ async function kuboBed(stack: AsyncDisposableStack): Promise<Bed> {
     return stack.adopt(await startKubo(pathOf('kubo'), join(path, name), namespace), (node) => node.stop())
   }
   const [kubo, other] = [await start('own'), await start('other')]
-  const cluster = stack.use(new TestCluster({ namespace, env }))
+  const cluster = stack.use(new TestCluster({ namespace }))
   for (const { port } of [kubo, other]) await cluster.make(OUR_BINS, { ipfsPort: port })
   const repo = join(path, 'own/ipfs')
   const files = directoryStore(repo, join(path, 'other/ipfs'), stack)

@@ -4,10 +4,12 @@ import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins, pinnedCids } from '../harness/pins.ts'
 import { call } from '../harness/public-network.ts'
+import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 const STORES = { pinset: 'leveldb', records: 'records', raft: 'raft' }
@@ -24,7 +26,8 @@ export const ALL_CELLS: readonly Cell[] = (Object.keys(STORES) as Store[]).flatM
 
 export function testPeerStores(cells: readonly Cell[]): void {
   it.each(cells)('%s: %s, in a cluster of %i', async (store, state, count) => {
-    await using cluster = new TestCluster()
+    // The only replica must stay on the peer while it is down.
+    await using cluster = new TestCluster({ env: LONG_GRACE_PERIOD })
     const options = { ipfsPort: undefined, init: store === 'raft' ? ['--consensus', 'raft'] : [] }
     // The founder of a Raft cluster has no --bootstrap.
     const peer = await cluster.add(OUR_BINS, options)
@@ -103,8 +106,8 @@ function untilComplete(peer: Peer, contents: ReadonlyMap<string, Buffer>, token:
   })
 }
 
-async function expectStored({ ipfsRpc }: Peer, contents: ReadonlyMap<string, Buffer>): Promise<void> {
-  await call(ipfsRpc, 'repo/gc')
+async function expectStored(peer: Peer, contents: ReadonlyMap<string, Buffer>): Promise<void> {
+  await discardUnpinned([peer])
   for (const [cid, content] of contents)
-    expect([cid, content.equals(await call(ipfsRpc, `cat?offline=true&arg=${cid}`))]).toEqual([cid, true])
+    expect([cid, content.equals(await call(peer.ipfsRpc, `cat?offline=true&arg=${cid}`))]).toEqual([cid, true])
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { ListObjectVersionsCommand } from '@aws-sdk/client-s3'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { Garage, Minio } from '../harness/s3.ts'
 import type { S3Service } from '../harness/s3.ts'
 import { OUR_BINS } from '../harness/peer.ts'
@@ -113,7 +114,7 @@ needs('garage', 'minio').describe('blocks in S3', () => {
       for (const { cid } of files.splice(1))
         await (await fetch(`${peer.rest}/pins/${cid}`, { method: 'DELETE' })).text()
       await until(async () => (await pinCount(peer)) === 1)
-      await (await fetch(`${peer.ipfsRpc}/repo/gc`, { method: 'POST' })).text()
+      await discardUnpinned([peer])
       // One segment, its manifest, and the lease.
       await untilUploaded(peer)
       await until(async () => /Objects:\s+3\b/.test(garage.admin('bucket info blocks')))
@@ -158,6 +159,7 @@ needs('garage', 'minio').describe('blocks in S3', () => {
       }
       garage.fault = undefined
       await untilUploaded(peer)
+      await discardUnpinned([peer])
       await expectReadable(peer, [file])
       for (const command of [['config', 'show'], ['doctor']])
         expect(JSON.stringify(await peer.service(command))).not.toContain(garage.secret)
@@ -205,7 +207,7 @@ needs('garage', 'minio').describe('blocks in S3', () => {
     async () => {
       await using garage = await Garage.start()
       await using cluster = new TestCluster()
-      const env = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '1s' }
+      const env = { CLUSTER_REPAIR_AFTER: '1s' }
       const peer = await makePeer(cluster, garage, env)
       const other = await cluster.make(OUR_BINS, { ipfsPort: undefined, env })
       await cluster.joinAll([peer, other])
@@ -227,6 +229,7 @@ needs('garage', 'minio').describe('blocks in S3', () => {
       expect([await pinCount(peer), await pinCount(other)]).toEqual([1, 1])
       garage.fault = undefined
       await until(async () => (await pinCount(other)) === 0)
+      await discardUnpinned(cluster.peers)
       await expectReadable(peer, [{ cid, hash }])
     },
     TIMEOUT
@@ -257,6 +260,7 @@ needs('garage', 'minio').describe('blocks in S3', () => {
         await killed
         await peer.start()
       }
+      await discardUnpinned([peer])
       await expectReadable(peer, files)
       await untilUploaded(peer)
       if (service instanceof Minio) {

@@ -6,6 +6,7 @@ import type { Peer } from '../harness/peer.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { ipfsPins, pin, pinnedCids } from '../harness/pins.ts'
 import { Program } from '../harness/process.ts'
+import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 /** A peer that was made with `init --peers ADDRESS` trusts that one alone, though all of them trust it. */
@@ -17,7 +18,7 @@ describe('a peer that trusts only one of the others', () => {
   let careful: Peer
 
   beforeAll(async () => {
-    cluster = new TestCluster({ env: { CLUSTER_PEERWATCHINTERVAL: '1s', CLUSTER_REPAIR_AFTER: '10m' } })
+    cluster = new TestCluster({ env: { CLUSTER_PEERWATCHINTERVAL: '1s', ...LONG_GRACE_PERIOD } })
     friend = await cluster.add()
     untrusted = await cluster.add()
     leaving = await cluster.add()

@@ -1,21 +1,26 @@
-/** The failures of a production cluster. `e2e/docs/guide.system.test.ts` creates one by its guide, with TLS. */
+/** The failures of a production cluster. `e2e/docs/guides.shared.ts` creates one by its guide, with TLS. */
 import { randomBytes } from 'node:crypto'
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseCid } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Follower } from '../harness/follower.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { Machines } from '../harness/machines.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import type { Outcome } from '../harness/process.ts'
+import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
+import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import { ipfsPins } from '../harness/pins.ts'
 
-const ENV = { CLUSTER_DISABLEREPINNING: 'false', CLUSTER_REPAIR_AFTER: '1h', CLUSTER_PEERWATCHINTERVAL: '1s' }
+/** Only the commands of the operator move replicas. */
+const ENV = { ...LONG_GRACE_PERIOD, CLUSTER_PEERWATCHINTERVAL: '1s' }
 
 /** Runs `ipfs-cluster-ctl` as the account of a peer, without a host or credentials. */
 function tryCtl(peer: Peer, ...args: string[]): Promise<Outcome> {
@@ -36,6 +41,15 @@ async function accept(cluster: TestCluster, token: string, options: Partial<Peer
   const peer = await cluster.make(OUR_BINS, { ...options, init: ['--join', token] })
   await peer.start()
   return peer
+}
+
+/** Calls {@link discardUnpinned} with the token of a new user. */
+async function discardAsAdministrator(peers: readonly [Peer, ...Peer[]]): Promise<void> {
+  await ctl(peers[0], 'user', 'add', 'operator', '--role=admin')
+  const token = await ctl(peers[0], 'token', 'add', '--user=operator')
+  const headers = { authorization: `Bearer ${token}` }
+  for (const { rest } of peers) await until(async () => (await fetch(`${rest}/whoami`, { headers })).ok)
+  await discardUnpinned(peers, token)
 }
 
 function untilHealthy(peer: Peer): Promise<void> {
@@ -117,6 +131,7 @@ for (const consensus of ['crdt', 'raft'])
       await untilHealthy(absent)
       await until(async () => (await tryCtl(first, 'verify', cid)).code === 0)
       expect((await absent.service(['doctor'])).stdout).not.toMatch(/^(warn|fail) +(peers|trust)/m)
+      await discardAsAdministrator([first, absent, spare])
       await first.killWithNode()
       expect(content.equals(await (await fetch(`${spare.gateway}/ipfs/${cid}`)).bytes())).toBe(true)
     })
@@ -166,6 +181,8 @@ describe('a revocation', () => {
       await founder.start('rest')
       await ctl(other, 'peers', 'cordon', '--cancel', 'peer1')
       await until(async () => (await tryCtl(other, 'verify', cid)).code === 0)
+      await discardAsAdministrator([other])
+      expect(await storesIntact(other, parseCid(cid))).toBe(true)
     }
   )
 })
