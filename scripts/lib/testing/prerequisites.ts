@@ -59,6 +59,8 @@ const PREREQUISITES = {
   },
   /** Network, mount and process namespaces. */
   namespaces: { isPossible: isLinux, implies: ['root'], locate: locateNamespaces },
+  /** File systems in images. Python makes the system call that cuts their power. */
+  'loop-devices': { implies: ['namespaces', 'python'], locate: locateLoopDevices },
   // Kubo and Go peers probe the network for gateways, so they only run in a namespace.
   kubo: { implies: ['namespaces'], locate: locateKubo },
   'go-release': { implies: ['namespaces'], locate: locateGoRelease },
@@ -246,6 +248,14 @@ function locateNamespaces(): string | Missing {
   return {
     problem: `network namespaces cannot be created (${stderr.trim()})`,
     advice: 'if this is a container, start it with --privileged'
+  }
+}
+
+function locateLoopDevices(): string | Missing {
+  if (existsSync('/dev/loop-control')) return debian('e2fsprogs', 'mkfs.ext4').locate()
+  return {
+    problem: 'loop devices are not available',
+    advice: 'run "modprobe loop". If this is a container, start it with --privileged'
   }
 }
 
