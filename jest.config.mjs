@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { readTable } from './scripts/lib/testing/tiers.ts'
 
 // Texts of the Go release were recorded in this zone, and times are written in the local one.
 process.env.TZ = 'UTC'
@@ -13,11 +14,14 @@ const rootDir = import.meta.dirname
 
 const cores = availableParallelism()
 
-/** Files and number of workers of each suite (scripts/lib/testing/suites.ts). */
+const gateFiles = [...readTable()].filter(([, { tier }]) => tier === 'gate').map(([file]) => `<rootDir>/${file}`)
+
+/** Files and number of workers of each suite (scripts/lib/testing/suites.ts), and of the gate. */
 const SUITES = {
   default: { testMatch: ['**/*.test.ts', '!**/*.{system,go,long}.test.ts'], maxWorkers: cores },
   // Most of these wait for programs or timers.
   system: { testMatch: ['**/*.system.test.ts'], maxWorkers: cores + 1 },
+  gate: { testMatch: gateFiles, maxWorkers: cores + 1 },
   go: { testMatch: ['**/*.go.test.ts'], maxWorkers: cores },
   // Some of these measure durations, or use the same container names.
   long: { testMatch: ['**/*.long.test.ts'], maxWorkers: 1 }

@@ -5,14 +5,16 @@
 import { failWith, restoreOwner, run } from './lib/project.ts'
 import type { Missing } from './lib/testing/prerequisites.ts'
 import { describeMissing, findMissing, findProgram, installPackages } from './lib/testing/prerequisites.ts'
-import { allTestFiles, needsOf, suiteOf, SUITES } from './lib/testing/suites.ts'
+import { COMMANDS, selectFiles } from './lib/testing/selection.ts'
+import { needsOf } from './lib/testing/suites.ts'
 
-const suites = process.argv.slice(2)
-if (suites.length === 0 || !suites.every((name) => SUITES.some((suite) => suite === name))) {
-  failWith(`usage: npm run install-tools -- SUITE ...\nSuites: ${SUITES.join(', ')}`)
+const names = new Set(process.argv.slice(2))
+const suites = COMMANDS.filter((command) => names.has(command))
+if (names.size === 0 || suites.length < names.size) {
+  failWith(`usage: npm run install-tools -- SUITE ...\nSuites: ${COMMANDS.join(', ')}`)
 }
 
-const needs = needsOf(allTestFiles().filter((file) => suites.includes(suiteOf(file))))
+const needs = needsOf(suites.flatMap((suite) => selectFiles(suite, {})))
 process.on('exit', restoreOwner)
 await installPackages(needs)
 const missing = findMissing(needs)

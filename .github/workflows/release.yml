@@ -6,6 +6,8 @@ on:
 permissions:
   contents: read
 jobs:
+  system:
+    uses: ./.github/workflows/system.yml
   make:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -43,7 +45,7 @@ jobs:
         env:
           IPFS_CLUSTER_RELEASE: dist/tried
   publish:
-    needs: try
+    needs: [try, system]
     runs-on: ubuntu-latest
     timeout-minutes: 120
     environment: release

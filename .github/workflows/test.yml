@@ -9,16 +9,18 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
-  # The static checks, `npm test` and `npm run test:system`. Namespaces and mounts need root.
+  # The static checks, `npm test` and `npm run test:gate`. Namespaces and mounts need root.
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       # Some tests run the programs as another user, who must be able to reach the checkout.
       - run: chmod o+x "$HOME"
       - run: sudo env "PATH=$PATH" .ci/run
+  system:
+    uses: ./.github/workflows/system.yml
   # `npm test` as a new contributor runs it: without root, and with the oldest supported Node.
   unprivileged:
     strategy:

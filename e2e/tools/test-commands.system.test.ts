@@ -3,6 +3,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, SOURCE_CONDITION, toolPath } from '../../scripts/lib/project.ts'
+import { selectFiles } from '../../scripts/lib/testing/selection.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Outcome } from '../harness/process.ts'
@@ -42,6 +43,23 @@ describe('a test command', () => {
     const outcome = await test(['default', 'api/test/duration', 'web-pages'])
     expect(outcome).toMatchObject({ code: 1, stdout: '' })
     expect(outcome.stderr).toContain('npm run test:system -- e2e/console/web-pages.system.test.ts')
+  })
+
+  it('splits the system tests into shards that have each file once', async () => {
+    const list = async (...args: string[]): Promise<string[]> => {
+      const options = { cwd: root, env: { IPFS_CLUSTER_TEST_SUITE: 'system' } }
+      const jest = [toolPath('jest/bin/jest.js'), '--listTests', ...args]
+      return (await runProgram(process.execPath, jest, options)).stdout.trim().split('\n')
+    }
+    const files = selectFiles('system', {}).map((file) => join(root, file))
+    expect([...(await list('--shard=1/2')), ...(await list('--shard=2/2'))].sort()).toEqual(files.sort())
+  })
+
+  it('names the files that fail, and the command that runs only them', async () => {
+    const file = 'packages/api/test/rfc3339.test.ts'
+    const outcome = await test(['unit', file, '--setupFilesAfterEnv', join(root, 'README.md')])
+    expect(outcome).toMatchObject({ code: 1, stdout: expect.stringMatching(/\n0 passed, 1 failed, 0 skipped\n$/) })
+    expect(outcome.stderr).toContain(`Failed files:\n  ${file}\nTo run only these:\n  npm test -- ${file}\n`)
   })
 
   it('counts the tests, whatever reporter is chosen', async () => {

@@ -1,11 +1,13 @@
 // Runs tests with the real global object of the worker, which runtime.mjs requires. It seeds `Math.random` for each
 // test file, and afterward undoes what the file and Jest have changed in the process.
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { appendFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import process from 'node:process'
 import { ModernFakeTimers } from '@jest/fake-timers'
 import { ModuleMocker } from 'jest-mock'
 import { Random } from '../../packages/simulator/src/platform/random.ts'
+import { startCpuMeter } from './cpu-meter.mjs'
 
 /** @type {WeakRef<NodeJS.Timeout>[]} */
 const timers = []
@@ -39,22 +41,34 @@ class FileTimers extends ModernFakeTimers {
   }
 }
 
+/** For `--record`. Returns a function that appends the CPU time of a test file to the log that scripts/test.ts reads. */
+function recordCpuTime(path) {
+  const { IPFS_CLUSTER_TEST_CGROUP: cgroup, IPFS_CLUSTER_TEST_CPU_LOG: log } = process.env
+  if (cgroup === undefined || log === undefined) return undefined
+  const readMeter = startCpuMeter(cgroup)
+  return () => appendFileSync(log, `${JSON.stringify([path, readMeter()])}\n`)
+}
+
 export default class {
   global = globalThis
   moduleMocker = new ModuleMocker(globalThis)
   fakeTimers = null
   #saved = { console, random: Math.random, exit: process.exit, env: { ...process.env } }
+  #logCpuTime
 
   constructor({ projectConfig }, { testPath }) {
+    const path = relative(projectConfig.rootDir, testPath)
+    this.#logCpuTime = recordCpuTime(path)
     this.fakeTimersModern = new FileTimers({ config: projectConfig, global: globalThis })
     owner.enterWith(this.fakeTimersModern)
-    const random = new Random(`${process.env.IPFS_CLUSTER_RUN_SEED} ${relative(projectConfig.rootDir, testPath)}`)
+    const random = new Random(`${process.env.IPFS_CLUSTER_RUN_SEED} ${path}`)
     Math.random = () => random.uniform()
   }
 
   async setup() {}
 
   async teardown() {
+    this.#logCpuTime?.()
     this.fakeTimersModern.dispose()
     // A stopped libp2p host keeps timers for up to ten seconds (docs/upstream/gossipsub-heartbeat.md), and Jest reports
     // workers that do not exit within half a second.

@@ -1,11 +1,14 @@
 import { join } from 'node:path'
 import { TestPathPatterns } from '@jest/pattern'
 import { root } from '../project.ts'
-import { allTestFiles, projectOf, suiteOf } from './suites.ts'
+import { allTestFiles, projectOf, suiteOf, SUITES } from './suites.ts'
 import type { Suite } from './suites.ts'
+import { readTable } from './tiers.ts'
 
-/** A test command: a suite, or only the unit tests of the default suite. */
-export type Command = Suite | 'unit'
+/** The test commands: the suites, the unit tests of the default suite, and the gate of the system suite. */
+export const COMMANDS: readonly Command[] = ['unit', 'gate', ...SUITES]
+
+export type Command = Suite | 'unit' | 'gate'
 
 /** The part of Jest's command line that selects files. */
 export interface Selection {
@@ -25,8 +28,7 @@ export function selectFiles(command: Command, { patterns = [], projects }: Selec
   const candidates = allTestFiles()
     .filter((file) => projects?.includes(projectOf(file)) ?? true)
     .sort()
-  const isOwn = (file: string): boolean =>
-    command === 'unit' ? projectOf(file) === 'unit' && suiteOf(file) === 'default' : suiteOf(file) === command
+  const isOwn = membership(command)
   const selected = (patterns.length > 0 ? patterns : ['.']).flatMap((pattern) => {
     const executor = new TestPathPatterns([pattern]).toExecutor({ rootDir: root })
     const matching = candidates.filter((file) => executor.isMatch(join(root, file)))
@@ -36,6 +38,19 @@ export function selectFiles(command: Command, { patterns = [], projects }: Selec
     throw new Error(`No test file of '${scriptOf(command)}' matches '${pattern}'.${hint}`)
   })
   return [...new Set(selected)]
+}
+
+/** Text that names failed test files, with the command that runs only them. They must belong to one suite. */
+export function describeFailures(files: readonly [string, ...string[]]): string {
+  const list = files.map((file) => `  ${file}\n`).join('')
+  return `Failed files:\n${list}To run only these:\n  ${scriptOf(suiteOf(files[0]))} -- ${files.join(' ')}\n`
+}
+
+function membership(command: Command): (file: string) => boolean {
+  if (command === 'unit') return (file) => projectOf(file) === 'unit' && suiteOf(file) === 'default'
+  if (command !== 'gate') return (file) => suiteOf(file) === command
+  const table = readTable()
+  return (file) => table.get(file)?.tier === 'gate'
 }
 
 function scriptOf(command: Command): string {

@@ -5,7 +5,7 @@ import { root } from '../project.ts'
 import type { Need } from './prerequisites.ts'
 import { declaredNeeds, expand, findImpossible } from './prerequisites.ts'
 
-/** The suites of test files. Except for `default`, each is also the suffix of its files: `guide.system.test.ts`. */
+/** The suites of test files. Except for `default`, each is also the suffix of its files: `trash.system.test.ts`. */
 export const SUITES = ['default', 'system', 'go', 'long'] as const
 
 export type Suite = (typeof SUITES)[number]

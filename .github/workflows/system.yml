@@ -1,0 +1,22 @@
+name: system
+# All of `npm run test:system`, in shards of about ten minutes. The workflows `test` and `release` call it.
+on:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  shard:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5]
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      # Some tests run the programs as another user, who must be able to reach the checkout.
+      - run: chmod o+x "$HOME"
+      - run: npm ci --ignore-scripts
+      - run: sudo env "PATH=$PATH" npm run install-tools -- system
+      - run: sudo env "PATH=$PATH" npm run test:system -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
