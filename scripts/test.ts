@@ -39,6 +39,7 @@ if (records && !runsSystemTests) failWith('Only system tests have recorded times
 const args = words.filter((word) => word !== '--record')
 // Exits after --help.
 const argv = await buildArgv(args).catch(failWith)
+if (records && argv.testNamePattern !== undefined) failWith('--record measures complete files. Remove -t.')
 if (argv.shard !== undefined && !isShard(argv.shard)) {
   failWith(`--shard=${argv.shard} is not a shard. Use INDEX/COUNT with an index from 1 to the count, such as 2/5.`)
 }

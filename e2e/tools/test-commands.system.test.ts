@@ -62,6 +62,11 @@ describe('a test command', () => {
     expect(outcome.stderr).toContain(`Failed files:\n  ${file}\nTo run only these:\n  npm test -- ${file}\n`)
   })
 
+  it('refuses to record the times of only some tests of a file', async () => {
+    const outcome = await test(['system', '--record', 'storage/segment', '-t', 'some'])
+    expect(outcome).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('Remove -t') })
+  })
+
   it('counts the tests, whatever reporter is chosen', async () => {
     const outcome = await test(['unit', 'api/test/duration', '--reporters=summary'])
     expect(outcome).toMatchObject({

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { recordTimes } from './tiers.ts'
+import type { Times } from './tiers.ts'
 
 /** Collects the CPU times that scripts/jest/cpu-meter.mjs measures in the workers of one run of Jest. */
 export class Recording implements Disposable {
@@ -27,9 +28,13 @@ export class Recording implements Disposable {
     if (!existsSync(this.#log)) return
     const lines = readFileSync(this.#log, 'utf8').trim().split('\n')
     const cpuTimes = new Map(lines.map((line) => JSON.parse(line) as [string, number]))
-    recordTimes(
-      new Map(Object.entries(wallTimes).map(([file, wall]) => [file, { wall, cpu: cpuTimes.get(file) ?? 0 }]))
-    )
+    const times = new Map<string, Times>()
+    for (const [file, wall] of Object.entries(wallTimes)) {
+      const cpu = cpuTimes.get(file)
+      if (cpu === undefined) throw new Error(`The CPU time of ${file} was not measured, so no times were recorded.`)
+      times.set(file, { wall, cpu })
+    }
+    recordTimes(times)
   }
 
   [Symbol.dispose](): void {
