@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { INVITATION_PREFIX, isLocalAddress } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, Prompt, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import {
   createIdentity,
@@ -24,7 +24,6 @@ import { configureMachine, machineFlags } from '../init/machine-flags.ts'
 import { enableRepairAndTrash, protectNode, refuseOtherOrigins, requireInvitations } from '../init/presets.ts'
 import { peersOf, readPeerAddress } from '../peer-address.ts'
 import type { PeerAddress } from '../peer-address.ts'
-import { Prompt } from '../prompt.ts'
 
 const OVERWRITE = 'The configuration file will be overwritten. Continue? [y/n]:'
 const CONSENSUS = ['raft', 'crdt'] as const

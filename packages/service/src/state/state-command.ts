@@ -1,3 +1,4 @@
+import type { Prompt } from '@ipfs-cluster/cli-kit'
 import { consensusOf, loadPeerConfig } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
@@ -5,7 +6,6 @@ import type { PinState } from '@ipfs-cluster/core/state'
 import { during } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
-import type { Prompt } from '../prompt.ts'
 import { openStoppedCrdt, openStoppedPeer } from './stopped-peer.ts'
 import type { StoppedPeer, StoppedPeerOptions } from './stopped-peer.ts'
 

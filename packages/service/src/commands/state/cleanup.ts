@@ -1,7 +1,6 @@
-import { bool } from '@ipfs-cluster/cli-kit'
+import { bool, Prompt } from '@ipfs-cluster/cli-kit'
 import { keepUnpins, RETRY_PREFIX } from '@ipfs-cluster/core/pintracker'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
-import { Prompt } from '../../prompt.ts'
 import { StateCommand } from '../../state/state-command.ts'
 import type { StoppedPeer } from '../../state/stopped-peer.ts'
 

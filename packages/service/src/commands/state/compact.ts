@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, Prompt } from '@ipfs-cluster/cli-kit'
 import type { CompactionResult } from '@ipfs-cluster/core/consensus/crdt'
 import { Records, RECORDS_DIRECTORY } from '@ipfs-cluster/core/records'
 import { during } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { Prompt } from '../../prompt.ts'
 import { StateCommand } from '../../state/state-command.ts'
 
 const QUESTION = {

@@ -1,6 +1,5 @@
-import { bool } from '@ipfs-cluster/cli-kit'
+import { bool, Prompt } from '@ipfs-cluster/cli-kit'
 import { during } from '@ipfs-cluster/daemon'
-import { Prompt } from '../../../prompt.ts'
 import { StateCommand } from '../../../state/state-command.ts'
 import { openStoppedRaft } from '../../../state/stopped-peer.ts'
 

@@ -1,4 +1,4 @@
-import type { Io } from '@ipfs-cluster/cli-kit'
+import type { Io } from './io.ts'
 
 const ATTEMPTS = 3
 
