@@ -73,6 +73,28 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
       await expect(request()).rejects.toMatchObject({ status: 403 })
   })
 
+  it('upload only their changes with a deploy token', async () => {
+    const { run, client } = await addUser('job', { encrypt: false })
+    const add = `CLUSTER_TOKEN=${(await client.access.createToken({ scope: 'deploy' })).token} $CTL add -r -Q --wait --alias site site`
+    await run(`mkdir site; head -c ${4 * MIB} /dev/urandom > site/large; ${add}`)
+    expect((await link.count(() => run(`echo new > site/small; ${add}`))).up).toBeLessThan(0.1 * MIB)
+    await discardUnpinned([peer])
+    await run('$CTL get -o site2 @site; diff -r site site2')
+  })
+
+  it('do not replace the unseen version of another writer', async () => {
+    const [dave, erin] = [await addUser('dave'), await addUser('erin')]
+    const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --alias dave:team team'
+    await dave.run(`mkdir team; ${add}; $CTL alias share team erin --write; ${add}`)
+    await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
+    await erin.run(`$CTL get -o team2 @dave:team; ${add}; ${add}`)
+    await expect(dave.run(add)).rejects.toThrow('erin')
+    await dave.run(`${add} --force; ${add}`)
+    expect((await dave.client.aliases.get('team')).versions.map(({ author }) => author).join()).toBe(
+      'dave,dave,erin,erin,dave'
+    )
+  })
+
   it('are shared only as far as the owner allows', async () => {
     const [bob, carol] = [await addUser('bob'), await addUser('carol')]
     const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
@@ -86,11 +108,11 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
 
     await bob.run('$CTL alias share docs carol --write')
     const { cid: before } = await bob.client.aliases.get('docs')
-    const cid = await carol.run(add('bob:docs'))
+    const cid = await carol.run(add('bob:docs --force'))
     await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
-    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm bob:docs', '$CTL alias share bob:docs ann'])
+    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm -f bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow(/Code: 403|only the owner/)
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
@@ -102,7 +124,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
 
     await bob.run('$CTL alias share docs carol --cancel')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')
-    await bob.run(`$CTL alias share docs carol; $CTL alias rm docs; ${add('docs')}`)
+    await bob.run(`$CTL alias share docs carol; $CTL alias rm -f docs; ${add('docs')}`)
     expect(await carol.client.aliases.list()).toEqual([])
   })
 })

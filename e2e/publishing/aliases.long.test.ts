@@ -128,12 +128,12 @@ needs('namespaces').describe('across networks', () => {
     const concurrent = await deploy(first, 'left', '--local', '--keep', '1')
     await untilNodesHold(majority, [concurrent])
     await discardUnpinned(majority)
-    const previous = await deploy(second, 'right', '--local')
+    await deploy(second, 'right', '--local')
     await ctl(second, 'alias', 'rollback', 'www', '--wait')
     right.setCable('up')
 
-    // Neither of two concurrent versions supersedes the other, so both stay.
-    for (const peer of cluster.peers) await untilNodesHold([peer], [original, previous, concurrent])
+    // The rollback is the latest run, and the other side has lowered the retention.
+    for (const peer of cluster.peers) await untilNodesHold([peer], [original])
     await discardUnpinned(cluster.peers)
     expect(await Promise.all(cluster.peers.map(read))).toEqual(['v1', 'v1', 'v1'])
   }, 600_000)

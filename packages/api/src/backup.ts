@@ -4,6 +4,7 @@
  */
 import type { CID } from 'multiformats/cid'
 import { PinRequest } from './access/records.ts'
+import { AliasRules } from './content/alias.ts'
 import { absentable, list, text, unsigned, word } from './json/codec.ts'
 import { cid, peerId, time } from './json/kinds.ts'
 import { field, optional, struct } from './json/struct.ts'
@@ -48,7 +49,9 @@ export const BackupEntry = struct('BackupEntry', {
   value: optional('value', text),
   ...BackupContent.fields,
   /** The versions of an alias, newest first. Each has one request. */
-  versions: optional('versions', list(BackupContent))
+  versions: optional('versions', list(BackupContent)),
+  /** The rules of that alias. */
+  rules: optional('rules', absentable(AliasRules))
 })
 
 /** The last line of a backup. */

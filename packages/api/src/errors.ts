@@ -28,7 +28,7 @@ export const ERRORS = {
     status: 500,
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
-  /** An alias does not have the expected content or version, or it needs the pin that you tried to change. */
+  /** An alias does not have the expected version, has too many pending ones, or needs the pin that you tried to change. */
   ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show`.' },
   /** A placement policy has an unknown or invalid setting. */
   ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
@@ -283,6 +283,8 @@ export const ERRORS = {
   },
   /** The CID is already pinned with a type or mode that does not allow the change. */
   ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it with the new options.' },
+  /** The alias or the user accepts only encrypted content. */
+  ERR_PLAINTEXT: { status: 403, next: 'Upload the content with `ipfs-cluster-ctl add --encrypt`.' },
   /** The change conflicts with another owner of the CID: the operator, a user or an alias. */
   ERR_PIN_OWNED: { status: 409, next: 'Ask the owners that the message names to change or remove their pins.' },
   /** The content was never in the trash, or has been purged. */
@@ -380,7 +382,7 @@ export const ERRORS = {
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },
   /** The specified token does not exist, or belongs to another user. */
   ERR_UNKNOWN_TOKEN: { status: 404, next: 'List the tokens with `ipfs-cluster-ctl token ls`.' },
-  /** The alias does not exist, has no current version, or has not reached this peer yet. */
+  /** The alias or the version does not exist, the alias has no current version, or it has not reached this peer yet. */
   ERR_UNKNOWN_ALIAS: { status: 404, next: 'List the aliases with `ipfs-cluster-ctl alias ls`.' },
   /** The placement policy does not exist, was removed, or has not reached this peer yet. */
   ERR_UNKNOWN_POLICY: { status: 400, next: 'List the policies with `ipfs-cluster-ctl policy ls`.' },

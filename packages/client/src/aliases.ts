@@ -1,7 +1,13 @@
-import { Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import { Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
 import { listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
+
+/** Options of a change of an alias. */
+export interface AliasChangeOptions extends AbortOptions {
+  /** Changes nothing, and returns the alias as it would be. @default false */
+  dryRun?: boolean | undefined
+}
 
 /**
  * Manages aliases, which are names with a current CID and a history. Use `USER:NAME` for the alias of another user. To
@@ -21,7 +27,7 @@ export class AliasClient {
   }
 
   /**
-   * Returns an alias, and the reason why its newest version is pending.
+   * Returns an alias, with the sizes of its versions, and why they are kept or pending.
    *
    * @throws ApiError with status 404 if it does not exist
    */
@@ -34,11 +40,27 @@ export class AliasClient {
    *
    * @throws ApiError with status 409 if the alias does not match `ifCid`
    */
-  async set(name: string, version: NewAliasVersion, options: AbortOptions = {}): Promise<Alias> {
-    return this.#requester.document('PUT', pathOf(name), Alias, {
-      ...options,
-      content: NewAliasVersion.toJSON(version)
-    })
+  async set(name: string, version: NewAliasVersion, { dryRun, ...options }: AliasChangeOptions = {}): Promise<Alias> {
+    const content = NewAliasVersion.toJSON(version)
+    return this.#requester.document('PUT', pathOf(name) + queryOf(dryRun), Alias, { ...options, content })
+  }
+
+  /**
+   * Changes the retention or the encryption rule at once.
+   *
+   * @returns the alias with the new rules. They remove the versions whose `keptBy` is empty
+   */
+  async change(name: string, settings: AliasSettings, { dryRun, ...options }: AliasChangeOptions = {}): Promise<Alias> {
+    const content = AliasSettings.toJSON(settings)
+    return this.#requester.document('PATCH', pathOf(name) + queryOf(dryRun), Alias, { ...options, content })
+  }
+
+  /**
+   * Starts a run. Call it before you read the content, and pass the result as `alias.run` to `ClusterClient.add`. A slow run
+   * then does not replace the content of one that has started later.
+   */
+  async startRun(name: string, options: AbortOptions = {}): Promise<string> {
+    return (await this.#requester.document('POST', `${pathOf(name)}/runs`, AliasRun, options)).run
   }
 
   /**
@@ -69,17 +91,38 @@ export class AliasClient {
   }
 
   /**
-   * Removes an alias with all versions.
+   * Moves an alias with all versions to the trash.
    *
    * @throws ApiError with status 404 if it does not exist
    */
   async remove(name: string, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', pathOf(name), nothing, options)
   }
+
+  /**
+   * Moves one version to the trash.
+   *
+   * @param version - its number or ID
+   * @throws ApiError with status 404 if it does not exist, or 409 if it is current
+   */
+  async removeVersion(name: string, version: string, options: AbortOptions = {}): Promise<void> {
+    // A URL would drop these segments, and name the whole alias.
+    if (/^\.*$/.test(version)) throw new RangeError('the version must be a number or an ID')
+    await this.#requester.document(
+      'DELETE',
+      `${pathOf(name)}/versions/${encodeURIComponent(version)}`,
+      nothing,
+      options
+    )
+  }
 }
 
 function pathOf(name: string): string {
   return `/aliases/${encodeURIComponent(name)}`
+}
+
+function queryOf(dryRun = false): string {
+  return dryRun ? '?dry-run=true' : ''
 }
 
 function sharePath(name: string, user: string): string {

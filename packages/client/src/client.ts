@@ -29,7 +29,7 @@ import {
   Overview,
   PeerApi,
   PeerChanges,
-  Pin,
+  PinResult,
   pinChangesToJSON,
   PinCountsInfo,
   pinOptionsToQuery,
@@ -376,7 +376,7 @@ export class ClusterClient {
    * Pins a CID. Resolves as soon as the pin is in the pinset. Use {@link ClusterClient.status} to check whether the
    * peers have fetched the content.
    */
-  async pin(cid: CID, pinOptions: Partial<PinOptions> = {}, options: PinCallOptions = {}): Promise<Pin> {
+  async pin(cid: CID, pinOptions: Partial<PinOptions> = {}, options: PinCallOptions = {}): Promise<PinResult> {
     return this.pinPath(`/ipfs/${cidToText(cid)}`, pinOptions, options)
   }
 
@@ -385,14 +385,14 @@ export class ClusterClient {
     path: string,
     pinOptions: Partial<PinOptions> = {},
     { keep = false, unpin = false, ...options }: PinCallOptions = {}
-  ): Promise<Pin> {
+  ): Promise<PinResult> {
     const query = keep
       ? `keep=true&${givenPinOptionsToQuery(pinOptions)}`
       : pinOptionsToQuery({ ...defaultPinOptions(), ...pinOptions })
     return this.#requester.document(
       'POST',
       `/pins${escapePath(path)}?${query}${unpin ? '&unpin=true' : ''}`,
-      Pin,
+      PinResult,
       options
     )
   }
@@ -405,9 +405,9 @@ export class ClusterClient {
   }
 
   /** Changes the given options of a pin. Not available on Go peers. */
-  async pinSet(cid: CID, changes: PinChanges, options: AbortOptions = {}): Promise<Pin> {
+  async pinSet(cid: CID, changes: PinChanges, options: AbortOptions = {}): Promise<PinResult> {
     const content = pinChangesToJSON(changes)
-    return this.#requester.document('PATCH', `/pins/${cidToText(cid)}`, Pin, { ...options, content })
+    return this.#requester.document('PATCH', `/pins/${cidToText(cid)}`, PinResult, { ...options, content })
   }
 
   /**

@@ -1,4 +1,4 @@
-import { cidToText, EmptiedTrash, Pin, TrashEntry } from '@ipfs-cluster/api'
+import { cidToText, EmptiedTrash, PinResult, TrashEntry } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import { listOf } from './decoders.ts'
@@ -23,8 +23,8 @@ export class TrashClient {
    *
    * @throws ApiError with status 404 if the CID is not in the trash, or 410 if it is denied
    */
-  async restore(cid: CID, options: AbortOptions = {}): Promise<Pin> {
-    return this.#requester.document('POST', `/trash/${cidToText(cid)}/restore`, Pin, options)
+  async restore(cid: CID, options: AbortOptions = {}): Promise<PinResult> {
+    return this.#requester.document('POST', `/trash/${cidToText(cid)}/restore`, PinResult, options)
   }
 
   /** Unpins trash from the IPFS nodes, which cannot be undone. Check the `error` of each peer in the result. */

@@ -14,6 +14,8 @@ export interface PinResultOptions {
   /** Names of the flags on the command line. */
   readonly given: ReadonlySet<string>
   readonly target: WaitTarget
+  /** The minimum number of replicas on the command line. @default that of the pin */
+  readonly asked?: number
   /** Shows the progress while waiting, if it is a terminal. */
   readonly stderr: TextSink
 }
@@ -48,7 +50,8 @@ export async function printPinResult(
     )
 }
 
-function limitOf(pin: Pin, { flags, given, target }: PinResultOptions): number {
+function limitOf(pin: Pin, { flags, given, target, asked = 0 }: PinResultOptions): number {
   if (given.has('wait-limit')) return flags['wait-limit']
-  return target === 'pinned' ? pin.replicationFactorMin : 0
+  // Another owner of the CID can have raised the minimum of the pin.
+  return target === 'pinned' ? (asked > 0 ? asked : pin.replicationFactorMin) : 0
 }

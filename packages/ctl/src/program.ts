@@ -25,6 +25,9 @@ socket if your account can open one, or else at /ip4/127.0.0.1/tcp/9094. Use
 addresses, or a host name has several, the program tries each one until a peer
 responds.
 
+To back up a directory, add snapshots with "add --archive --alias NAME". List
+them with "alias show NAME", and restore one with "get @NAME@VERSION".
+
 Commands that exist in the Go release print the same text as that release.
 Add "--enc table" for tables, or "--enc json" for scripts.
 `,
@@ -140,7 +143,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     },
     ours({
       name: 'alias',
-      summary: 'Manage named deployments and their history',
+      summary: 'List and manage snapshots, deployments and their retention',
       commands: [
         { name: 'set', load: async () => (await import('./commands/alias/set.ts')).AliasSetCommand },
         { name: 'ls', load: async () => (await import('./commands/alias/ls.ts')).AliasLsCommand },

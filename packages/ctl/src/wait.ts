@@ -51,6 +51,15 @@ export function isReached(info: GlobalPinInfo, { target, limit }: WaitOptions): 
   return statuses.every((status) => status === target || (status === 'remote' && target === 'pinned'))
 }
 
+/**
+ * The `limit` for a new pin. Another owner of the CID can have raised its minimum.
+ *
+ * @param asked - the minimum on the command line; 0 for the default
+ */
+export function replicasToAwait(pin: Pin | undefined, asked: number): number {
+  return asked > 0 ? asked : (pin?.replicationFactorMin ?? asked)
+}
+
 /** True if the pin failed on some peer. */
 export function hasFailed(info: GlobalPinInfo): boolean {
   return Object.values(info.peerMap).some(({ status }) => FAILED.includes(status))

@@ -91,7 +91,7 @@ export class FakeCluster implements Cluster {
   readonly as = (): Cluster => this
   readonly audit = (): void => {}
   /** A test that needs users, tokens or policies assigns those of a real peer. */
-  declare access: Cluster['access']
+  access = { whoami: async () => ({}) } as Cluster['access']
   declare webhooks: Cluster['webhooks']
   declare policies: Cluster['policies']
   declare missingBlocks: Cluster['missingBlocks']

@@ -1,9 +1,10 @@
-import { AliasTag } from '../content/alias.ts'
+import { AliasRules, AliasTag } from '../content/alias.ts'
 import { absentable, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, multiaddr, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import type { PinOptions } from '../pins/pin.ts'
+import { Placement } from '../policies/placement.ts'
 
 /** Bytes of memory for a metadata entry or an origin, apart from its text. */
 const LABEL_OVERHEAD = 64
@@ -29,6 +30,8 @@ export const PinRequest = struct('PinRequest', {
   expireAt: optional('expire_at', time),
   /** CID that replaces this one. The request is removed when that CID has its minimum number of replicas. */
   replacedBy: optional('replaced_by', absentable(cid)),
+  /** The redundancy that the owner needs. Omitted once an operator has replaced a default with `pin set`. */
+  placement: optional('placement', absentable(Placement)),
   /** Set if the request is a version of an alias. */
   alias: optional('alias', absentable(AliasTag)),
   /** Reason why the request has failed permanently. A failed request does not keep the content pinned. */
@@ -52,13 +55,21 @@ export const ReleaseRecord = struct('ReleaseRecord', {
   takedown: optional('takedown', absentable(cid))
 })
 
-/** A record of the removal of an alias. */
-export interface RemovedAlias extends Infer<typeof RemovedAlias> {}
-export const RemovedAlias = struct('RemovedAlias', {
-  /** Number of its newest version. */
-  number: field('number', unsigned),
-  /** ID of the request of its current version. */
-  current: optional('current', text)
+/** A version that its owner has removed, as the trash keeps it. */
+export interface RemovedVersion extends Infer<typeof RemovedVersion> {}
+export const RemovedVersion = struct('RemovedVersion', {
+  /** Time of the removal, which all versions of a removed alias share. */
+  at: field('at', time),
+  version: field('version', PinRequest),
+  /** The rules of the alias, if it was removed as a whole. */
+  rules: optional('rules', absentable(AliasRules))
+})
+
+/** A record with one number. */
+export interface NumberRecord extends Infer<typeof NumberRecord> {}
+export const NumberRecord = struct('NumberRecord', {
+  /** The number. */
+  value: field('value', unsigned)
 })
 
 /** The size of pinned content. */

@@ -55,7 +55,7 @@ export const User = struct('User', {
   policy: optional('policy', absentable(text)),
   /** Other placement policies that the user can select. */
   allowedPolicies: optional('allowed_policies', absentable(list(text))),
-  /** True if `ipfs-cluster-ctl add` encrypts by default for this user. */
+  /** True if the peers refuse plaintext from this user, and in their aliases. */
   encrypt: optional('encrypt', absentable(boolean)),
   /** Time when the user was created. */
   created: field('created', time),
@@ -85,7 +85,7 @@ export const UserSettings = struct('UserSettings', {
   policy: optional('policy', absentable(text)),
   /** Other placement policies that the user can select. The default is none. */
   allowedPolicies: optional('allowed_policies', absentable(list(text))),
-  /** Makes `ipfs-cluster-ctl add` encrypt by default. Other clients ignore it. The default is false. */
+  /** Makes the peers refuse plaintext from the user, and `ipfs-cluster-ctl add` encrypt. The default is false. */
   encrypt: optional('encrypt', absentable(boolean))
 })
 

@@ -1,8 +1,8 @@
-import type { CID } from 'multiformats/cid'
 import { absentable, list, nullable, text, unsigned } from '../json/codec.ts'
 import { cid, peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
+import type { AliasTarget } from './alias.ts'
 import type { ImportOptions } from './import-options.ts'
 import type { PinOptions } from '../pins/pin.ts'
 import type { PeerId } from '../identifiers/peer.ts'
@@ -26,7 +26,7 @@ export const AddedOutput = struct('AddedOutput', {
    * the first object.
    */
   redundancy: optional('redundancy', absentable(text)),
-  /** Set near the end of the response if the content was pinned already, and now expires sooner. */
+  /** Set near the end of the response if the result differs from the request, or shortens the expiry of a pin. */
   warning: optional('warning', absentable(text))
 })
 
@@ -115,9 +115,9 @@ export interface AddParams extends PinOptions, ImportOptions {
    */
   sizeHint?: number | undefined
   /**
-   * Makes the root a new version of an alias. See `NewAliasVersion` for `keep` and `ifCid`. Go peers ignore it.
+   * Makes the root a new version of an alias. Go peers ignore it.
    *
    * @default none
    */
-  alias?: { name: string; keep?: number | undefined; ifCid?: CID | undefined } | undefined
+  alias?: AliasTarget | undefined
 }

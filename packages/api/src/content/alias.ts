@@ -8,7 +8,97 @@ export const ALIAS_NAME = /^(?!.*\.\.)[a-z0-9][a-z0-9._-]{0,62}$/
 
 /** Number of versions that a new alias keeps, including the current one. */
 export const DEFAULT_KEEP = 5
-export const MAX_KEEP = 100
+
+/** Highest number in a retention rule. It allows a daily version for a year. */
+export const MAX_KEEP = 400
+
+/** The versions that an alias keeps. Any rule can keep a version. Periods are in UTC, and count only if they have a version. */
+export interface RetentionRules extends Infer<typeof RetentionRules> {}
+export const RetentionRules = struct('RetentionRules', {
+  /** Number of newest versions to keep, including the current one. */
+  keep: field('keep', unsigned),
+  /** Number of days whose newest version is kept. */
+  keepDaily: optional('keep_daily', unsigned),
+  /** Number of weeks whose newest version is kept. A week begins on Monday. */
+  keepWeekly: optional('keep_weekly', unsigned),
+  /** Number of months whose newest version is kept. */
+  keepMonthly: optional('keep_monthly', unsigned),
+  /** Number of years whose newest version is kept. */
+  keepYearly: optional('keep_yearly', unsigned)
+})
+
+export type RetentionRule = keyof RetentionRules
+
+export const RETENTION_RULES = ['keep', 'keepDaily', 'keepWeekly', 'keepMonthly', 'keepYearly'] as const
+
+/** The name of each rule as a flag and as a query parameter. */
+export const RETENTION_OPTIONS = {
+  keep: 'keep',
+  keepDaily: 'keep-daily',
+  keepWeekly: 'keep-weekly',
+  keepMonthly: 'keep-monthly',
+  keepYearly: 'keep-yearly'
+} as const satisfies Record<RetentionRule, string>
+
+/** Changes of retention rules. An omitted rule stays as it is. */
+export interface RetentionChanges extends Infer<typeof RetentionChanges> {}
+export const RetentionChanges = struct('RetentionChanges', {
+  /** Number of newest versions to keep, from 1 to 400. The default is the existing rule, or 5 for a new alias. */
+  keep: optional('keep', absentable(unsigned)),
+  /** Number of days whose newest version is kept, up to 400, or 0 for none. The default is the existing rule. */
+  keepDaily: optional('keep_daily', absentable(unsigned)),
+  /** The same for weeks. */
+  keepWeekly: optional('keep_weekly', absentable(unsigned)),
+  /** The same for months. */
+  keepMonthly: optional('keep_monthly', absentable(unsigned)),
+  /** The same for years. */
+  keepYearly: optional('keep_yearly', absentable(unsigned))
+})
+
+/** The stored rules of an alias. */
+export interface AliasRules extends Infer<typeof AliasRules> {}
+export const AliasRules = struct('AliasRules', {
+  ...RetentionRules.fields,
+  /** True if the alias refuses plaintext versions. An encrypted version turns it on. */
+  encrypt: optional('encrypt', boolean)
+})
+
+/** Changes of the rules of an alias. An omitted rule stays as it is. */
+export interface AliasSettings extends Infer<typeof AliasSettings> {}
+export const AliasSettings = struct('AliasSettings', {
+  ...RetentionChanges.fields,
+  /** True to refuse plaintext versions, or false to accept them again. */
+  encrypt: optional('encrypt', absentable(boolean))
+})
+
+/** Collects a value for each retention rule. Omits the rules for which it is undefined. */
+export function retentionChanges(valueOf: (rule: RetentionRule) => number | undefined): RetentionChanges {
+  const changes: RetentionChanges = {}
+  for (const rule of RETENTION_RULES) {
+    const value = valueOf(rule)
+    if (value !== undefined) changes[rule] = value
+  }
+  return changes
+}
+
+/** Why a version is kept: as the current one, by one of the retention rules, or for a day after a restore. */
+export const KEEP_REASONS = ['current', 'last', 'daily', 'weekly', 'monthly', 'yearly', 'restored'] as const
+export type KeepReason = (typeof KEEP_REASONS)[number]
+
+/** The word for the versions that each rule keeps. */
+export const RULE_REASONS = {
+  keep: 'last',
+  keepDaily: 'daily',
+  keepWeekly: 'weekly',
+  keepMonthly: 'monthly',
+  keepYearly: 'yearly'
+} as const satisfies Record<RetentionRule, KeepReason>
+
+/** Describes retention for people, such as `last 5, 30 daily, 12 monthly`. */
+export function retentionText(rules: RetentionRules): string {
+  const calendar = RETENTION_RULES.filter((rule) => rule !== 'keep' && rules[rule] > 0)
+  return [`last ${rules.keep}`, ...calendar.map((rule) => `${rules[rule]} ${RULE_REASONS[rule]}`)].join(', ')
+}
 
 /** A name that an alias follows. */
 export interface FollowedName extends Infer<typeof FollowedName> {}
@@ -30,6 +120,15 @@ export const VersionBase = struct('VersionBase', {
   addedBytes: field('added_bytes', unsigned)
 })
 
+/** The place of a run in the history of an alias. The higher epoch wins, and then the later start. */
+export interface RunOrder extends Infer<typeof RunOrder> {}
+export const RunOrder = struct('RunOrder', {
+  /** Increases when the clock of a peer is not ahead of the newest version, so that a run still beats that version. */
+  epoch: field('epoch', unsigned),
+  /** Start of the run on the clock of the peer, in Unix milliseconds. */
+  started: field('started', unsigned)
+})
+
 /** Makes a pin request a version of an alias. */
 export interface AliasTag extends Infer<typeof AliasTag> {}
 export const AliasTag = struct('AliasTag', {
@@ -37,20 +136,34 @@ export const AliasTag = struct('AliasTag', {
   name: field('name', text),
   /** One more than the highest number that the creating peer had seen. */
   number: field('number', unsigned),
-  /** Peer that created the version. */
+  /** Place of the latest run that has added this content. */
+  order: field('order', RunOrder),
+  /** Peer that received that run. */
   peer: field('peer', peerId),
-  /** Number of versions to keep while this one is current. */
-  keep: field('keep', unsigned),
+  /** User who created the version. */
+  author: optional('author', text),
+  /** True if the content is encrypted. */
+  isEncrypted: optional('encrypted', boolean),
+  /** Retention rules to lower once the version has its replicas. */
+  lowered: optional('lowered', absentable(RetentionChanges)),
   /** Requested minimum number of replicas. Omitted for the default. */
   replicationFactorMin: optional('replication_factor_min', integer),
   /** Requested maximum number of replicas. Omitted for the default. */
   replicationFactorMax: optional('replication_factor_max', integer),
   /** Name to follow while this version is the newest. */
   follow: optional('follow', absentable(FollowedName)),
-  /** Earlier version with some of the same blocks. Omitted if there is none. */
+  /** The version before it, with the bytes that both have. Omitted if they were not measured. */
   base: optional('base', absentable(VersionBase)),
-  /** Time when the content had its minimum number of replicas. Omitted until then. */
-  readyAt: optional('ready_at', time)
+  /** Time when the content first had its minimum number of replicas. Omitted until then. */
+  readyAt: optional('ready_at', time),
+  /** Time when the replicas were last confirmed for a run. */
+  succeededAt: optional('succeeded_at', time),
+  /** True while an unchanged run waits for that confirmation. */
+  isRepeated: optional('repeated', boolean),
+  /** Time of the latest unchanged run or restore. Either wins over a removal that has not seen it. */
+  renewedAt: optional('renewed_at', time),
+  /** End of the day for which a restore protects the version from retention. */
+  sparedUntil: optional('spared_until', time)
 })
 
 /** The reason why an alias cannot follow its name. */
@@ -74,13 +187,21 @@ export const AliasVersion = struct('AliasVersion', {
    * then becomes `current`, and later `previous`. A `failed` version never becomes current.
    */
   state: field('state', choice('a state', ['pending', 'retrying', 'current', 'previous', 'failed'])),
-  /** Time when the version was created. */
+  /** Time when the version was created, on the clock of the peer. It decides the day, week, month and year. */
   created: field('created', time),
+  /** User who created the version. */
+  author: optional('author', text),
+  /** Bytes of the content. Omitted if unknown, and in the list of all aliases. */
+  size: optional('size', absentable(unsigned)),
+  /** Bytes that the version adds to the one before it. Omitted like `size`. */
+  addedBytes: optional('added_bytes', absentable(unsigned)),
+  /** Why the version is kept. Empty if it has failed or is about to be removed. Omitted in the list of all aliases. */
+  keptBy: optional('kept_by', absentable(list(choice('a reason', KEEP_REASONS)))),
   /** Description of the version, such as a commit hash. */
   name: optional('name', text),
   /** Metadata of the version. */
   metadata: optional('metadata', record(text)),
-  /** Reason why the version has failed or is still pending. */
+  /** Reason why the version has failed, or why its latest run still waits for replicas. */
   reason: optional('reason', text)
 })
 
@@ -108,8 +229,9 @@ export const Alias = struct('Alias', {
   version: optional('version', absentable(text)),
   /** CID of the current version. */
   cid: optional('cid', absentable(cid)),
-  /** Number of versions to keep, including the current one. */
-  keep: field('keep', unsigned),
+  ...AliasRules.fields,
+  /** Time of the last run whose content has its replicas, even if it was unchanged. Omitted if there is none. */
+  lastSuccess: optional('last_success', time),
   /** Name that the alias follows. */
   follow: optional('follow', absentable(FollowedName)),
   /** Reason why the alias cannot follow that name. */
@@ -120,8 +242,17 @@ export const Alias = struct('Alias', {
   writers: optional('writers', list(text)),
   /** In the response to a change, the CID of the version that the request has added. */
   requested: optional('requested', absentable(cid)),
+  /** In the response to a change, how the result differs from the request. */
+  warning: optional('warning', absentable(text)),
   /** All versions, newest first. */
   versions: field('versions', list(AliasVersion))
+})
+
+/** The start of an upload to an alias. */
+export interface AliasRun extends Infer<typeof AliasRun> {}
+export const AliasRun = struct('AliasRun', {
+  /** Opaque value for the parameter `run` of the upload. Of two overlapping runs, the one that started later wins. */
+  run: field('run', text)
 })
 
 /** The current version of an alias has changed. */
@@ -140,8 +271,7 @@ export interface NewAliasVersion extends Infer<typeof NewAliasVersion> {}
 export const NewAliasVersion = struct('NewAliasVersion', {
   /** CID, IPFS path or IPNS path of the content. */
   target: field('target', text),
-  /** Number of versions to keep, from 1 to 100. The default is the existing setting, or 5 for a new alias. */
-  keep: optional('keep', absentable(unsigned)),
+  ...RetentionChanges.fields,
   /** Seconds between two lookups of an IPNS target. By default, the target is resolved only once. */
   follow: optional('follow', absentable(unsigned)),
   /** CID that the alias must have. The request also fails while a version with another CID is pending. */
@@ -162,3 +292,18 @@ export const AliasRollback = struct('AliasRollback', {
   /** A version, or only its number. The default is the newest previous version with other content. */
   to: optional('to', absentable(text))
 })
+
+/** Makes the root of an upload a version of an alias. */
+export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'ifCid'> {
+  /** `NAME` or `USER:NAME`. */
+  name: string
+  /** See {@link AliasRun}. @default the run starts with the upload */
+  run?: string | undefined
+  /**
+   * The ID of the version that the client has last read or written, or `none`. If the alias is shared for writing, the
+   * upload fails if another user has added a version since.
+   *
+   * @default no condition
+   */
+  ifSeen?: string | undefined
+}

@@ -10,6 +10,8 @@ import type { CID } from 'multiformats/cid'
 import { cidToText } from '../identifiers/cid-text.ts'
 import { tryParseCid } from '../identifiers/cid.ts'
 import type { PeerId } from '../identifiers/peer.ts'
+import type { Placement } from '../policies/placement.ts'
+import type { PolicyReplicas } from '../policies/policy.ts'
 import type { Pin } from './pin.ts'
 
 /** Prefix of the metadata keys that clients cannot set. */
@@ -28,6 +30,10 @@ export interface ControlState {
   readonly isImported?: boolean | undefined
   /** Unix seconds at which the claim of the operator expires. Replaces `expireAt` while the pin has other owners too. */
   readonly claimedUntil?: number | undefined
+  /** The placement that an operator has chosen, if other owners need another one, or if the pin has only pin requests. */
+  readonly claimedPlacement?: Placement | undefined
+  /** The replicas that the owners need, if that is more than the policy of the pin has. */
+  readonly raised?: PolicyReplicas | undefined
   /** The untrusted peers that a client has chosen as the only ones. The pinset does not store `user_allocations`. */
   readonly chosen?: readonly PeerId[] | undefined
   /** Allocations to remove once the others have the content. */
@@ -79,6 +85,24 @@ const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<No
   isRequested: { key: 'requested', ...flag },
   isImported: { key: 'imported', ...flag },
   claimedUntil: { key: 'claimed-until', ...count },
+  claimedPlacement: {
+    key: 'claimed-placement',
+    read(value) {
+      const [, min, max, policy = ''] = /^(-?\d{1,9}) (-?\d{1,9})(?: (\S+))?$/.exec(value) ?? []
+      return min === undefined
+        ? undefined
+        : { policy, replicationFactorMin: Number(min), replicationFactorMax: Number(max) }
+    },
+    write: ({ policy, replicationFactorMin: min, replicationFactorMax: max }) => `${min} ${max} ${policy}`.trimEnd()
+  },
+  raised: {
+    key: 'raised',
+    read(value) {
+      const [, min, max] = /^(\d{1,9}) (\d{1,9})$/.exec(value) ?? []
+      return min === undefined ? undefined : { min: Number(min), max: Number(max) }
+    },
+    write: ({ min, max }) => `${min} ${max}`
+  },
   chosen: { key: 'chosen', ...peers },
   leaving: { key: 'leaving', ...peers },
   replicas: { key: 'replicas', ...count },

@@ -15,10 +15,18 @@ export const PinOwner = struct('PinOwner', {
   name: optional('name', text)
 })
 
+/** Result of pinning, changing or restoring a pin. */
+export interface PinResult extends Infer<typeof PinResult> {}
+export const PinResult = struct('PinResult', {
+  ...Pin.fields,
+  /** How the result differs from the request, for example because of another owner of the CID. */
+  warning: optional('warning', absentable(text))
+})
+
 /** Result of an unpin. */
 export interface RemovedPin extends Infer<typeof RemovedPin> {}
 export const RemovedPin = struct('RemovedPin', {
-  ...Pin.fields,
+  ...PinResult.fields,
   /** Up to 100 other owners. The CID stays pinned for them, unless the unpin was forced. Omitted if there are none. */
   owners: optional('owners', absentable(list(PinOwner)))
 })

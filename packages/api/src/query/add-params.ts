@@ -1,6 +1,7 @@
 import { defaultAddParams } from '../content/add-defaults.ts'
 import type { AddParams } from '../content/add.ts'
 import { REDUNDANCIES, REDUNDANCY_CODES } from '../content/add.ts'
+import { RETENTION_OPTIONS, retentionChanges } from '../content/alias.ts'
 import { chooseRedundancy } from '../pins/choose-redundancy.ts'
 import { ClusterError } from '../errors.ts'
 import {
@@ -64,11 +65,13 @@ export function addParamsFromQuery(query: QueryParams): AddParams {
 function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   const name = getText(query, 'alias')
   if (name === '') return {}
-  const keep = getText(query, 'keep') === '' ? undefined : getInteger(query, 'keep', 0)
-  if (getText(query, 'if-cid') === '') return { alias: { name, keep } }
+  const optional = (key: string): string | undefined => getText(query, key) || undefined
+  const count = (key: string): number | undefined =>
+    optional(key) === undefined ? undefined : getInteger(query, key, 0)
   const ifCid = tryParseCid(getText(query, 'if-cid'))
-  if (ifCid === undefined) throw invalidParameter('if-cid')
-  return { alias: { name, keep, ifCid } }
+  if (ifCid === undefined && optional('if-cid') !== undefined) throw invalidParameter('if-cid')
+  const retention = retentionChanges((rule) => count(RETENTION_OPTIONS[rule]))
+  return { alias: { name, ...retention, ifCid, ifSeen: optional('if-seen'), run: optional('run') } }
 }
 
 function readHolders(query: QueryParams): Pick<AddParams, 'holders'> {

@@ -1,4 +1,6 @@
 import type { AddParams } from '../content/add.ts'
+import { RETENTION_OPTIONS, RETENTION_RULES } from '../content/alias.ts'
+import type { AliasTarget } from '../content/alias.ts'
 import { importOptionsToParams } from '../content/import-options.ts'
 import { encodeQuery } from './query.ts'
 import { pinOptionsToParams } from './write.ts'
@@ -29,9 +31,8 @@ export function addParamsToQuery(params: AddParams): string {
   // Go peers do not know these parameters.
   for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
   const { redundancy, sizeHint = 0, alias, holders = [] } = params
-  if (alias !== undefined) query.set('alias', alias.name)
-  if (alias?.keep !== undefined) query.set('keep', String(alias.keep))
-  if (alias?.ifCid !== undefined) query.set('if-cid', cidToText(alias.ifCid))
+  for (const [name, value] of alias === undefined ? [] : aliasToParams(alias))
+    if (value !== undefined) query.set(name, String(value))
   if (holders.length > 0) query.set('holders', holders.join())
   if (sizeHint !== 0) query.set('size-hint', String(sizeHint))
   if (typeof redundancy === 'object') {
@@ -42,4 +43,14 @@ export function addParamsToQuery(params: AddParams): string {
     query.set('redundancy', redundancy)
   }
   return encodeQuery(query)
+}
+
+function aliasToParams(alias: AliasTarget): (readonly [name: string, value: string | number | undefined])[] {
+  return [
+    ['alias', alias.name],
+    ['if-cid', alias.ifCid && cidToText(alias.ifCid)],
+    ['if-seen', alias.ifSeen],
+    ['run', alias.run],
+    ...RETENTION_RULES.map((rule) => [RETENTION_OPTIONS[rule], alias[rule]] as const)
+  ]
 }

@@ -21,6 +21,11 @@ export function notify(text: string, isError = false): void {
   if (!isError) setTimeout(() => dismiss(notice), SHOWN_TIME)
 }
 
+/** Shows how a result differs from its request, until the user closes that. */
+export function notifyOfWarning({ warning }: { warning?: string | undefined }): void {
+  if (warning !== undefined) notify(`Warning: ${warning}.`, true)
+}
+
 export function dismiss(notice: Notice): void {
   notices.value = notices.value.filter((each) => each !== notice)
 }

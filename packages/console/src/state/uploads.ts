@@ -7,6 +7,7 @@ import { messageOf } from '../logic/message.ts'
 import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
+import { notifyOfWarning } from './notices.ts'
 
 /** Content to add, with the options that were chosen for it. */
 interface Job extends UploadSource {
@@ -113,7 +114,10 @@ async function add(id: number, { name, entries, size, params: chosen }: Job, sig
   )
   let root: CID | null = null
   const params = { ...chosen, name, streamChannels: false, sizeHint: size }
-  for await (const { cid } of client.add(entries, params, { signal })) root = cid ?? root
+  for await (const output of client.add(entries, params, { signal })) {
+    root = output.cid ?? root
+    notifyOfWarning(output)
+  }
   if (root === null) throw new Error('the peer has added nothing')
   return root
 }

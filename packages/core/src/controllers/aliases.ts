@@ -1,25 +1,28 @@
 /**
  * Activates and prunes the versions of aliases, and follows names.
  *
- * States: a version is *pending* until its content is replicated, then *current*, and *obsolete* once enough newer ones are
- * ready. An alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that
+ * States: a version is *pending* until its content is replicated, then *ready*, and *obsolete* once no retention rule keeps
+ * it. The newest ready one is *current*. A version that its owner has removed can be restored for a while. An alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that
  * created the newest version acts first: it has the version first, and its IPFS node can resolve the name.
  *
  * Invariant: the current version is never pruned, and only replicated content that a gateway can serve becomes current.
  *
  * Restart: the versions are records. Only the result of the previous lookup is lost.
  */
-import type { FollowedName } from '@ipfs-cluster/api'
+import type { FollowedName, RemovedVersion } from '@ipfs-cluster/api'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { FOLLOW_FAILURES } from '../consensus/records/index.ts'
+import { FOLLOW_FAILURES, REMOVED_VERSIONS, removedVersionKey, REQUESTS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
-import { optionsOf } from '../operations/aliases/aliases.ts'
-import { versionId } from '../operations/aliases/history.ts'
-import type { Version } from '../operations/aliases/history.ts'
-import { parseAliasName } from '../operations/aliases/index.ts'
+import type { RemovalGate } from '../members/removal-gate.ts'
+import { optionsOf } from '../operations/aliases/deployment.ts'
+import { fullName, parseAliasName } from '../operations/aliases/index.ts'
 import type { Aliases, AliasTable } from '../operations/aliases/index.ts'
+import { isVersion, versionId } from '../operations/aliases/version.ts'
+import type { Version } from '../operations/aliases/version.ts'
+import { RELEASE_RETENTION } from '../operations/pin/defaults.ts'
 import type { Pinning } from '../operations/pin/pinning.ts'
+import type { PinRequests } from '../operations/requests/index.ts'
 import type { Controller } from './runtime/index.ts'
 
 /** Milliseconds until the first lookup after a start, and until the lookup that confirms a change, at most. */
@@ -31,16 +34,23 @@ const MAX_ERROR_LENGTH = 500
 /** Followed aliases stay in the queue, so it must have space for those of the cluster and of many users. */
 const MAX_FOLLOWED = 100_000
 
+/** Milliseconds that the peer which removes a version has to finish that. */
+const REMOVAL_DELAY = 3000
+
 export interface AliasComponents {
   records: Records
   table: AliasTable
-  aliases: Pick<Aliases, 'reconcile' | 'deploy'>
+  aliases: Pick<Aliases, 'hasWork' | 'reconcile' | 'deploy'>
   pinning: Pick<Pinning, 'resolve'>
 }
 
+export interface RemovedVersionComponents extends Pick<AliasComponents, 'records' | 'table'> {
+  requests: Pick<PinRequests, 'update'>
+  removalGate: Pick<RemovalGate, 'allows'>
+}
+
 export function aliasController({ table, aliases }: Pick<AliasComponents, 'table' | 'aliases'>): Controller {
-  const hasWork = (name: string): boolean =>
-    table.history(name).pending.length + table.history(name).obsolete.length > 0
+  const hasWork = (name: string): boolean => aliases.hasWork(name)
   const backoff = { initial: 50, max: 10_000 }
   return {
     name: 'aliases',
@@ -53,11 +63,64 @@ export function aliasController({ table, aliases }: Pick<AliasComponents, 'table
       const { newest } = table.history(name)
       if (newest === undefined) return
       // A new version is checked often again.
-      age(newest.id)
+      age(`${newest.id} ${newest.alias.order.started}`)
       if (owns(newest.cid, [newest.alias.peer])) await aliases.reconcile(name, { signal })
       return hasWork(name) ? 'wait' : undefined
     }
   }
+}
+
+/**
+ * Completes the removals of versions. A peer can stop during one, and a concurrent change of a version, such as its
+ * activation, wins over it. Deletes the record of a removal when its content has long left the trash.
+ */
+export function removedVersionController({
+  records,
+  table,
+  requests,
+  removalGate
+}: RemovedVersionComponents): Controller {
+  const deadlineOf = ({ at }: RemovedVersion): number => at.toMilliseconds() + RELEASE_RETENTION
+  const isBack = ({ version }: RemovedVersion): boolean =>
+    isVersion(version) && table.history(nameOf(version)).versions.some((stored) => isSameRun(stored, version))
+  return {
+    name: 'removed-versions',
+    needs: ['records'],
+    takeoverAfter: REMOVAL_DELAY,
+    watch: (queue) =>
+      records.events.on('change', ({ key, after }) => {
+        const version = REQUESTS.decode(key, after) ?? REMOVED_VERSIONS.decode(key, after)?.version
+        if (isVersion(version)) queue.add(removedVersionKey(version), REMOVAL_DELAY)
+      }),
+    async *keys({ signal }) {
+      for await (const batch of records.list(REMOVED_VERSIONS, { signal }))
+        yield* batch.filter(([, each]) => deadlineOf(each) <= Date.now() || isBack(each)).map(([id]) => id)
+    },
+    async reconcile(id, { signal, owns }) {
+      const removed = await records.get(REMOVED_VERSIONS, id)
+      if (removed === undefined || !isVersion(removed.version)) return
+      const { version } = removed
+      if (isBack(removed)) {
+        if (!owns(version.cid) || !(await removalGate.allows({ signal }))) return 'wait'
+        if (!(await records.has(REMOVED_VERSIONS, id))) return
+        return requests.update(version, (stored) =>
+          isVersion(stored) && isSameRun(stored, version) ? undefined : stored
+        )
+      }
+      const deadline = deadlineOf(removed)
+      if (deadline <= Date.now() && owns(version.cid) && (await removalGate.allows({ deadline, signal })))
+        await records.change([REMOVED_VERSIONS.delete(id)])
+    }
+  }
+}
+
+/** True unless a run or a restore has renewed a version. */
+function isSameRun(a: Version, b: Version): boolean {
+  return a.id === b.id && a.alias.renewedAt.toString() === b.alias.renewedAt.toString()
+}
+
+function nameOf({ owner, alias }: Version): string {
+  return fullName({ owner, name: alias.name })
 }
 
 /** Has its own queue, so that slow lookups cannot delay a deployment. */
@@ -71,7 +134,7 @@ export function aliasLookupController({ records, table, aliases, pinning }: Alia
     const cid = await withDeadline(LOOKUP_TIMEOUT, signal, (end) => pinning.resolve(follow.path, { signal: end }))
     if (cid.equals(newest.cid)) return
     candidates.set(newest, cid)
-    const deployment = { options: optionsOf(newest), keep: newest.alias.keep, follow, ifNewest: newest }
+    const deployment = { options: optionsOf(newest), author: newest.alias.author, follow, ifNewest: newest }
     if (cid.equals(previous)) await aliases.deploy(parseAliasName(name), cid, deployment, { signal })
   }
 

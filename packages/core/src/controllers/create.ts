@@ -7,7 +7,7 @@ import type { Capacity } from '../ipfs/index.ts'
 import type { KnownMembers } from '../members/known-members.ts'
 import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
 import type { PinTracker } from '../tracker/index.ts'
-import { aliasController, aliasLookupController } from './aliases.ts'
+import { aliasController, aliasLookupController, removedVersionController } from './aliases.ts'
 import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_STATE_SYNC_INTERVAL } from './defaults.ts'
 import { Repair } from './placement/index.ts'
 import type { RepairInit } from './placement/index.ts'
@@ -66,7 +66,7 @@ export function createControllers(
   const { policies, space, allocator } = allocation
   const { holdings, finder, replicas } = content
   const { ownership, statuses, trust, removalGate } = members
-  const { removals } = operations
+  const { removals, placements } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
   const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
   const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
@@ -78,7 +78,7 @@ export function createControllers(
     init
   )
   const transitions = new Transitions(
-    { log, state, records, policies, pinning, adder, sizes, confirmations, ownership },
+    { log, state, records, policies, pinning, placements, adder, sizes, confirmations, ownership },
     interval
   )
   const scrub = new Scrub(
@@ -99,6 +99,7 @@ export function createControllers(
   runtime.add(shardPolicyController({ state, policies, childPins }, interval))
   runtime.add(aliasController({ table, aliases }))
   runtime.add(aliasLookupController({ records, table, aliases, pinning }))
+  runtime.add(removedVersionController({ records, table, requests, removalGate }))
   runtime.add(sizes.controller)
   runtime.add(scrub)
 

@@ -23,13 +23,14 @@ import { Confirmations } from './pin/confirmations.ts'
 import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
 import { Pinning } from './pin/pinning.ts'
 import type { PinningInit } from './pin/pinning.ts'
+import { Placements } from './pin/placements.ts'
 import { Replacements } from './pin/replacements.ts'
 import { ChildPins } from './pin/sharded/child-pins.ts'
 import { Owners } from './removal/owners.ts'
 import { Removals } from './removal/removals.ts'
 import { TrashPeers } from './removal/trash-peers.ts'
 import { Trash } from './removal/trash.ts'
-import { PinRequests, RecentUploads, Reservations } from './requests/index.ts'
+import { PinRequests, RecentUploads, Reservations, ReusableBlocks } from './requests/index.ts'
 import { Invitations } from './invitations.ts'
 import type { InvitationsComponents, InvitationsInit } from './invitations.ts'
 import { BlockHolders } from './add/holders.ts'
@@ -65,12 +66,14 @@ export interface OperationsParts {
   readonly confirmations: Confirmations
   readonly childPins: ChildPins
   readonly pinning: Pinning
+  readonly placements: Placements
   readonly replacements: Replacements
   readonly holders: BlockHolders
   readonly adder: ClusterAdder
   readonly requests: PinRequests
   readonly reservations: Reservations
   readonly recentUploads: RecentUploads
+  readonly reusableBlocks: ReusableBlocks
   readonly aliasTable: AliasTable
   readonly aliases: Aliases
   readonly owners: Owners
@@ -108,6 +111,7 @@ export function createOperations(
     ipfs,
     ...(followerMode && { isTrustedToStore: () => true })
   })
+  const placements = new Placements({ records, policies }, { replicationFactorMin, replicationFactorMax })
   const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs })
   const pinning = new Pinning(
     {
@@ -120,6 +124,7 @@ export function createOperations(
       schedulingStates,
       isTrustedToStore,
       childPins,
+      placements,
       allocator: space.reserving(allocator),
       goPeers: () => peers.livePeers().filter((peer) => peers.isTrusted(peer) && !peers.canRebuild(peer)),
       untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
@@ -146,7 +151,7 @@ export function createOperations(
     recordSize
   })
   const reservations = new Reservations({ log, records, users })
-  const requests = new PinRequests({ records, denials, users, policies, state, pinning })
+  const requests = new PinRequests({ records, denials, users, policies, placements, state, pinning })
   const table = new AliasTable(records, events)
   const aliases = new Aliases({
     peerId,
@@ -161,26 +166,33 @@ export function createOperations(
     pinning,
     denials,
     policies,
+    placements,
     confirmations,
     removalGate
   })
-  const owners = new Owners({ state, records, requests, policies, pinning })
+  const owners = new Owners({ state, records, requests })
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
-  const removals = new Removals({ ...stores, policies, replacements, owners }, init.unpinAfter ?? DEFAULT_GRACE_PERIOD)
+  const { unpinAfter = DEFAULT_GRACE_PERIOD } = init
+  const removals = new Removals({ ...stores, policies, replacements, owners }, unpinAfter)
   const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
-  const trash = new Trash({ ...stores, ipfs, trashPeers, denials, table, owners, removals })
+  const trash = new Trash(
+    { ...stores, ipfs, trashPeers, denials, table, aliases, owners, removals },
+    unpinAfter + dependencies.localTrash.retention
+  )
   const isMember = (peer: PeerId): boolean => dependencies.known.has(peer) || peers.livePeers().includes(peer)
-  const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, isMember })
+  const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, aliases, isMember })
   return {
     confirmations,
     childPins,
     pinning,
+    placements,
     replacements,
     holders,
     adder,
     requests,
     reservations,
     recentUploads: new RecentUploads(),
+    reusableBlocks: new ReusableBlocks({ state, holders }),
     aliasTable: table,
     aliases,
     owners,

@@ -1,5 +1,5 @@
 import { creatorsOf, defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
-import type { Pin, PinOptions } from '@ipfs-cluster/api'
+import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
@@ -8,17 +8,20 @@ import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
-import { updatedPin } from '../operations/pin/pinning.ts'
+import { changesPlacement, updatedPin } from '../operations/pin/pinning.ts'
+import { pinKey } from '../state/codec/index.ts'
 import { byPlacement, withoutControl } from '../state/index.ts'
 import type { Cluster } from './interface.ts'
 import type { UseCases } from './use-cases.ts'
 import { accessView } from './views/access-view.ts'
-import { aliasesView, withAliases } from './views/aliases-view.ts'
+import { aliasesView } from './views/aliases-view.ts'
 import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
 import { callUnpin, trashView } from './views/removal-views.ts'
+import { withWarnings } from './views/requested-upload.ts'
+import { uploads } from './views/uploads.ts'
 import { webhooksView } from './views/webhooks-view.ts'
 import { missingBlocks } from './views/blocks-view.ts'
 
@@ -79,14 +82,33 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
 type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'convert'
 
 function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
-  const { consensus, pinning, replacements, adder, removals } = useCases
+  const { consensus, pinning, placements, replacements, requests, adder, removals, owners } = useCases
   const { call, stream } = gate
-  const upload = withAliases(useCases, gate, (...args) => adder.add(...args))
+  const warningFor = async (pin: Pin | undefined): Promise<string | undefined> =>
+    pin !== undefined && (await owners.exist(pinKey(pin.cid))) ? placements.warningForOperator(pin) : undefined
+  const withWarning = async (pin: Pin): Promise<PinResult> => {
+    const warning = await warningFor(pin)
+    return warning === undefined ? pin : { ...pin, warning }
+  }
+  const upload = uploads(useCases, gate, async function* (entries, params, options) {
+    const shared: CID[] = []
+    const beforePin = async (roots: readonly CID[]): Promise<void> => {
+      for (const root of params.noPin ? [] : roots) if (await owners.exist(pinKey(root))) shared.push(root)
+      await options?.beforePin?.(roots)
+    }
+    for await (const output of adder.add(entries, params, { ...options, beforePin })) {
+      if (shared.length === 0) yield output
+      else {
+        const pins = await Promise.all(shared.splice(0).map((root) => consensus.state.get(root)))
+        yield withWarnings(output, new Set(await Promise.all(pins.map(warningFor))))
+      }
+    }
+  })
   async function pin(
     cid: CID,
     input: PinOptions,
     { supersedes, isAdded = false, ...options }: PinCidOptions = {}
-  ): Promise<Pin> {
+  ): Promise<PinResult> {
     const pinOptions = withoutControl(input)
     const { pinUpdate } = pinOptions
     const source =
@@ -105,7 +127,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
           ? adder.pinStored(cid, pinOptions, options)
           : pinning.pin(cid, pinOptions, options))
         if (old !== undefined) await replacements.start(old.cid, cid)
-        return pinned
+        return withWarning(pinned)
       }
     )
   }
@@ -117,7 +139,12 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       call({ kind: 'pin', cid, options: defaultPinOptions() }, options, () => adder.pinProvisionally(cid, options)),
     async changePin(cid, input, options) {
       const changes = withoutControl(input)
-      const change = (): Promise<Pin> => pinning.change(cid, changes, options)
+      const change = async (): Promise<PinResult> => {
+        const changed = await pinning.change(cid, changes, options)
+        if (!changesPlacement(changes)) return changed
+        if (options?.create !== true) await requests.dropDefaults(cid)
+        return withWarning(changed)
+      }
       if (options?.create !== true) return call({ kind: 'change-pin', cid, changes }, options, change)
       const changed = withPinChanges((await consensus.state.get(cid, options)) ?? emptyPin(cid), changes)
       return call({ kind: 'pin', cid, options: changed }, options, change)

@@ -10,6 +10,7 @@ import type {
   MissingBlocks,
   PeerId,
   Pin,
+  PinResult,
   PinChanges,
   PinInfo,
   PinOptions,
@@ -125,9 +126,9 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, as every method that changes
    * pins
    */
-  pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
+  pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<PinResult>
   /** Pins the CID that an IPFS path currently resolves to. */
-  pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<Pin>
+  pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<PinResult>
   /**
    * Protects a DAG on the IPFS node of this peer from garbage collection until the cluster has pinned it. If the cluster
    * does not, the protection ends after 10 minutes.
@@ -140,7 +141,7 @@ export interface Cluster {
    *
    * @throws ClusterError `ERR_NOT_PINNED` without `create`
    */
-  changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<Pin>
+  changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<PinResult>
   /**
    * Removes the claim of the caller. The CID stays pinned if it has other owners, which the result lists for an operator.
    *
@@ -247,11 +248,12 @@ export interface ClusterTrash {
   /** Merges the entries of the peers that are up, without shards. Sorted like the pinset. */
   list(options?: AbortOptions): AsyncIterable<TrashEntry>
   /**
-   * Pins a CID again, with its options, shards and owners, but without an expiry that has passed.
+   * Pins a CID again, with its options, shards and owners, but without an expiry that has passed. A version returns to
+   * its alias, and a removed alias returns with its whole history.
    *
    * @throws ClusterError `ERR_NOT_IN_TRASH`, `ERR_DENIED`, `ERR_QUOTA`
    */
-  restore(cid: CID, options?: AbortOptions): Promise<Pin>
+  restore(cid: CID, options?: AbortOptions): Promise<PinResult>
   /** Unpins trash from the IPFS nodes now. @param cid - undefined for all entries */
   empty(cid: CID | undefined, options?: AbortOptions): Promise<EmptiedTrash[]>
   /** Lists the pins of the IPFS nodes that the cluster will never remove. Omits Go peers and those that are down. */

@@ -70,7 +70,7 @@ export function isRequested(pin: Pin): boolean {
 /** The pin as pin requests keep it: with its placement and a policy, and without a name, other metadata or an expiry. */
 export function asRequested(pin: Pin, policy?: string): Pin {
   const bare = withPolicyName<Pin>({ ...pin, name: '', metadata: null, expireAt: Time.ZERO }, policy)
-  return withControl(bare, { ...moveOf(pin), isRequested: true })
+  return withControl(bare, { ...moveOf(pin), raised: controlOf(pin).raised, isRequested: true })
 }
 
 /**

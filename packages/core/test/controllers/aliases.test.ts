@@ -16,6 +16,7 @@ import { aliasProblem } from '../../src/health/alias-check.ts'
 import type { ClusterEvents } from '../../src/members/events.ts'
 import { Aliases, AliasTable, parseAliasName } from '../../src/operations/aliases/index.ts'
 import type { Deployment } from '../../src/operations/aliases/index.ts'
+import { Placements } from '../../src/operations/pin/placements.ts'
 import { PinRequests } from '../../src/operations/requests/index.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { openGate, testFreshness, testOwnership, TestRuntime } from '../helpers/controllers.ts'
@@ -51,11 +52,13 @@ async function setUp(creator = SELF) {
   const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A), getBlock }
   const pinOf = async (cid: CID) => emptyPin(cid)
   const log = nullLogger.forComponent('')
+  const policies = new Policies(records, () => new Map())
   const base = {
     records,
+    placements: new Placements({ records, policies }, { replicationFactorMin: 1, replicationFactorMax: 1 }),
     denials: new Denials({ records, log }),
     users: new Users(records),
-    policies: new Policies(records, () => new Map()),
+    policies,
     table: new AliasTable(records, events),
     state: { get: pinOf },
     pinning: {
@@ -147,14 +150,16 @@ it('explains a version that cannot be read, and prunes it after the next one', a
   const { world, deploy, aliases, table } = await setUp()
   const unreadable = siteWith('/a /b')
   world.replicated = [A, B, unreadable]
-  world.getBlock.mockRejectedValue(new Error('unreachable'))
+  world.getBlock.mockImplementation(async (cid) =>
+    cid.equals(unreadable) ? Promise.reject(new Error('unreachable')) : cid.multihash.digest
+  )
   await deploy(A)
   await deploy(unreadable)
   expect((await aliases.get(parseAliasName('www'))).versions[0]).toMatchObject({
     state: 'retrying',
     reason: expect.stringContaining('unreachable')
   })
-  await deploy(B, { keep: 1 })
+  await deploy(B, { retention: { keep: 1 } })
   await advance(MINUTE)
   expect(table.history('www').versions.map(({ cid }) => cid)).toEqual([B])
 })
@@ -163,7 +168,7 @@ it.each([SELF, OTHER])('switches only when a version of the peer %s is replicate
   const { world, deploy, changes, table, problem } = await setUp(creator)
   world.replicated = [A]
   await deploy(A)
-  await deploy(B, { keep: 1 })
+  await deploy(B, { retention: { keep: 1 } })
   await advance(11 * MINUTE)
   expect(changes).toEqual([A])
   expect(await problem()).toMatch(/been pending/)
@@ -177,7 +182,7 @@ it('keeps the current version if a replicated one turns out to exceed the quota'
   const { users, requests, deploy, changes, problem } = await setUp()
   await users.add('ci', { maxBytes: 10 })
   for (const cid of [A, B]) {
-    await deploy(cid, { keep: 1 }, 'ci:www')
+    await deploy(cid, { retention: { keep: 1 } }, 'ci:www')
     await advance(MINUTE)
     await requests.charge(pinKey(cid), 8)
     await advance(MINUTE)
@@ -190,7 +195,7 @@ it('does not switch to a version while it is denied', async () => {
   const { world, denials, deploy, changes } = await setUp()
   world.replicated = [A]
   await deploy(A)
-  await deploy(B, { keep: 1 })
+  await deploy(B, { retention: { keep: 1 } })
   await denials.add(B, undefined)
   world.replicated = [A, B]
   await advance(MINUTE)
@@ -239,14 +244,15 @@ it('takes over a name from a peer that is down, until a deployment ends the foll
   expect(changes).toEqual([A, B, A])
 })
 
-it('numbers a version only after the missing records have arrived', async () => {
+it('orders a version only after the missing records have arrived', async () => {
   jest.useRealTimers()
   const { deploy, records, requests, table } = await setUp()
   await deploy(A)
   const first = table.history('www').current!
   const isComplete = jest.spyOn(records, 'isComplete', 'get').mockReturnValue(false)
   const deployment = deploy(B)
-  await requests.put(first.owner, A, () => first, { isSeparate: true, alias: { ...first.alias, number: 5 } })
+  const alias = { ...first.alias, number: 5, order: { epoch: 5, started: 1 } }
+  await requests.put(first.owner, A, () => first, { version: { repeats: undefined, tagFor: () => alias, related: [] } })
   isComplete.mockRestore()
   await deployment
   expect(await table.resolve('www')).toEqual(B)

@@ -12,7 +12,7 @@ import type { Block } from '../../src/ipfs/interface.ts'
 import { Pinning } from '../../src/operations/pin/pinning.ts'
 import { ChildPins } from '../../src/operations/pin/sharded/child-pins.ts'
 import { isChildPin, leaseHolderOf } from '../../src/state/child-pin-metadata.ts'
-import { NO_POLICIES } from '../allocation/policies/no-policies.ts'
+import { NO_PLACEMENTS, NO_POLICIES } from '../allocation/policies/no-policies.ts'
 import { dump, testReplica, TestTopic } from '../consensus/crdt/helpers.ts'
 import type { TestBlocks, TestReplica } from '../consensus/crdt/helpers.ts'
 import { testCid } from '../tracker/fakes.ts'
@@ -61,6 +61,7 @@ export class ItemPeer {
     this.#pinning = new Pinning(
       {
         policies: NO_POLICIES,
+        placements: NO_PLACEMENTS,
         denials: { check: async () => {}, checkPath: async () => {} },
         writer,
         schedulingStates: { list: () => [] },

@@ -84,7 +84,7 @@ export class IncrementalUpload {
   ): AsyncGenerator<AddedOutput, void, void> {
     const ended = new AbortController()
     const { signal } = ended
-    const isStored = blockQuery(this.#client, holders, signal)
+    const isStored = blockQuery(this.#client, holders, { alias: this.#params.alias, signal })
     const progress = { name: '', sent: 0, skipped: 0 }
     const onBlock = (kind: 'sent' | 'skipped', bytes: number): void => {
       progress[kind] += bytes
@@ -139,7 +139,11 @@ function importEntry(entry: AddEntry | StoredEntry): ImportEntry {
 }
 
 /** Never rejects: without a reply, the blocks are sent, and the upload reports any lasting error. */
-function blockQuery(client: ClusterClient, initial: readonly PeerId[], signal: AbortSignal): BlockQuery {
+function blockQuery(
+  client: ClusterClient,
+  initial: readonly PeerId[],
+  { alias, signal }: Pick<AddParams, 'alias'> & { signal: AbortSignal }
+): BlockQuery {
   let holders = initial
   return async (cids) => {
     const isStored: boolean[] = []
@@ -148,7 +152,7 @@ function blockQuery(client: ClusterClient, initial: readonly PeerId[], signal: A
       const reply =
         holders.length === 0
           ? undefined
-          : await client.missingBlocks(batch, { holders }, { signal }).catch(() => undefined)
+          : await client.missingBlocks(batch, { holders, alias }, { signal }).catch(() => undefined)
       // A holder that hangs would delay each batch.
       holders = reply?.holders ?? holders
       const missing = new Set(reply?.missing ?? batch.keys())

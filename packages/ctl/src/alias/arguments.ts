@@ -1,19 +1,26 @@
-import { ALIAS_NAME, DEFAULT_KEEP } from '@ipfs-cluster/api'
-import type { NewAliasVersion } from '@ipfs-cluster/api'
+import { ALIAS_NAME, DEFAULT_KEEP, RETENTION_OPTIONS, retentionChanges } from '@ipfs-cluster/api'
+import type { RetentionChanges } from '@ipfs-cluster/api'
 import { arg, ExitError, int, string } from '@ipfs-cluster/cli-kit'
+import type { FlagValues } from '@ipfs-cluster/cli-kit'
+import type { CID } from 'multiformats/cid'
 import { waitFlags } from '../arguments/flags.ts'
 import { readCid } from '../arguments/parse.ts'
 
 export const aliasArg = arg({ required: true, description: 'name of the alias, or USER:NAME for the alias of a user' })
 
-export const keepFlag = int({
-  default: DEFAULT_KEEP,
-  summary: 'number of versions that the alias keeps. Later versions inherit it'
-})
+export const retentionFlags = {
+  keep: int({ default: DEFAULT_KEEP, summary: 'number of newest versions to keep. The alias stores each --keep rule' }),
+  'keep-daily': int({
+    summary: 'also keep the newest version of this many days that have one, in UTC. 0 turns it off'
+  }),
+  'keep-weekly': int({ summary: 'like --keep-daily, for weeks' }),
+  'keep-monthly': int({ summary: 'like --keep-daily, for months' }),
+  'keep-yearly': int({ summary: 'like --keep-daily, for years' })
+}
 
 export const ifFlag = string({ summary: 'fail unless the alias points to this CID, and no other content is pending' })
 
-export const switchFlags = waitFlags('the alias has switched')
+export const switchFlags = waitFlags('the version has its replicas, and the alias has switched')
 
 /** A name such as `..` would change the path of the request. @throws ExitError if the name is missing or invalid */
 export function readAliasName(text = ''): string {
@@ -24,13 +31,12 @@ export function readAliasName(text = ''): string {
   )
 }
 
-/** The settings of a new version that are on the command line. */
-export function readVersionFlags(
-  flags: { keep: number; if: string },
-  given: ReadonlySet<string>
-): Pick<NewAliasVersion, 'keep' | 'ifCid'> {
-  return {
-    keep: given.has('keep') ? flags.keep : undefined,
-    ifCid: given.has('if') ? readCid(flags.if, 'parsing --if') : undefined
-  }
+/** The retention rules that are on the command line. */
+export function readRetention(flags: FlagValues<typeof retentionFlags>, given: ReadonlySet<string>): RetentionChanges {
+  return retentionChanges((rule) => (given.has(RETENTION_OPTIONS[rule]) ? flags[RETENTION_OPTIONS[rule]] : undefined))
+}
+
+/** @throws ExitError unless `--if` is absent or a CID */
+export function readIf(flags: { if: string }, given: ReadonlySet<string>): CID | undefined {
+  return given.has('if') ? readCid(flags.if, 'parsing --if') : undefined
 }

@@ -1,15 +1,19 @@
-import { Alias, cidToText, formatGoDuration } from '@ipfs-cluster/api'
-import type { Columns, Printer } from '../output/printer.ts'
-import { shortTime } from '../output/text/humanize.ts'
+import { Alias, cidToText, formatGoDuration, retentionText } from '@ipfs-cluster/api'
+import type { AliasVersion } from '@ipfs-cluster/api'
+import type { Cell, Columns, Printer } from '../output/printer.ts'
+import { shortTime, sizeOf } from '../output/text/humanize.ts'
 
 const ALIAS_COLUMNS: Columns = { NAME: 'fixed', VERSION: 'fixed', CID: 'id', KEEP: 'optional', NOTES: 'note' }
 
 const VERSION_COLUMNS: Columns = {
+  CREATED: 'fixed',
   VERSION: 'fixed',
   STATE: 'fixed',
-  CID: 'id',
-  CREATED: 'optional',
+  SIZE: 'fixed',
+  ADDED: 'fixed',
+  'KEPT BY': 'text',
   NAME: 'optional-text',
+  CID: 'optional',
   NOTES: 'note'
 }
 
@@ -21,7 +25,6 @@ export const aliasPrinter: Printer<Alias> = {
       name,
       version = '',
       cid,
-      keep,
       versions: [newest]
     } = alias
     const update = newest?.state === 'current' ? '' : `version ${newest?.version}: ${newest?.state}`
@@ -32,7 +35,7 @@ export const aliasPrinter: Printer<Alias> = {
       usersNote('readers', alias.readers),
       usersNote('writers', alias.writers)
     )
-    return [{ columns: ALIAS_COLUMNS, rows: [[name, version, cid ? cidToText(cid) : '', keep, notes]] }]
+    return [{ columns: ALIAS_COLUMNS, rows: [[name, version, cid ? cidToText(cid) : '', retentionText(alias), notes]] }]
   }
 }
 
@@ -40,12 +43,28 @@ export const aliasPrinter: Printer<Alias> = {
 export const aliasLogPrinter: Printer<Alias> = {
   json: Alias.toJSON,
   view(alias) {
-    const rows = alias.versions.map(({ version, state, cid, created, name, reason }, i) => {
+    const rows = alias.versions.map((each, i) => {
+      const { version, state, cid, created, size, addedBytes, name, reason } = each
+      const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
       const notes = joined(reason, i === 0 ? followNote(alias) : '')
-      return [version, state, cidToText(cid), shortTime(created), name, notes]
+      return [shortTime(created), version, state, ...sizes, keptByCell(each), name, cidToText(cid), notes]
     })
-    return [{ columns: VERSION_COLUMNS, rows }]
+    const summary = [
+      `Keeps ${retentionText(alias)}.`,
+      alias.encrypt ? 'Accepts only encrypted versions.' : '',
+      alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`
+    ]
+    return [{ columns: VERSION_COLUMNS, rows }, '', ...summary.filter(Boolean)]
   }
+}
+
+/** If the column is too narrow, it has the rules that keep the version longest. */
+function keptByCell({ state, keptBy = [] }: AliasVersion): Cell {
+  if (keptBy.length === 0) return state === 'failed' ? '' : { text: 'no rule', tone: 'bad' }
+  // The state shows that it is current.
+  const reasons = keptBy.length > 1 ? keptBy.filter((reason) => reason !== 'current') : keptBy
+  const shorter = (): string[] => reasons.slice(1).map((_, i) => `${reasons.slice(i + 1).join(',')} +${i + 1}`)
+  return { text: reasons.join(','), shorter }
 }
 
 function followNote({ follow, followError }: Alias): string {

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
-import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { LiveLine } from '@ipfs-cluster/cli-kit'
+import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
+import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -14,40 +14,48 @@ const DELAY = { first: 50, max: 1000 }
 /** Milliseconds before an error counts. At first, peers can report that of an earlier attempt, or lack the version. */
 const GRACE = 2000
 
-const STILL_PENDING = 'The alias is unchanged, but it switches if the content arrives before the next deployment'
+const STILL_PENDING = 'The alias is unchanged, but it switches if the content arrives before a later version'
+
+const OVERTAKEN = 'a later run has become current, so this content is stored as a previous version'
 
 /**
- * Waits until the newest version with a CID is current.
+ * Waits until the newest version with a CID has the replicas that its run has asked for. It is then current, unless a later run
+ * has overtaken it.
  *
- * @param options - `timeout` is in milliseconds, or 0 for none
- * @throws ExitError if the version fails or is superseded, or at the timeout
+ * @param options - `timeout` is in milliseconds, or 0 for none. `isLate` is set if the peer has reported such a run already
+ * @throws ExitError if the version fails or is removed, or at the timeout
  */
 export async function waitForAlias(
   client: ClusterClient,
   name: string,
   cid: CID | null | undefined,
-  { timeout, line }: { timeout: number; line: LiveLine }
+  { timeout, stderr, isLate = false }: { timeout: number; stderr: TextSink; isLate?: boolean }
 ): Promise<Alias> {
+  const line = new LiveLine(stderr)
   const start = performance.now()
   const signal = timeout > 0 ? AbortSignal.timeout(timeout) : undefined
-  let lastReason = 'no response'
+  let lastReason = `no response. ${STILL_PENDING}`
   try {
     for (let delay = DELAY.first; ; delay = Math.min(2 * delay, DELAY.max)) {
       const alias = await client.aliases.get(name, { signal })
       const { state, reason = '' } = alias.versions.find((version) => version.cid.equals(cid)) ?? {}
-      if (state === 'current') return alias
+      const hasWaited = performance.now() - start > GRACE
       if (state === 'failed') throw new Error(`the version has failed: ${reason}`)
-      if (state !== 'pending' && performance.now() - start > GRACE)
-        throw new Error(
-          state === 'retrying' ? `${reason}. ${STILL_PENDING}` : 'another deployment has superseded this one'
-        )
-      lastReason = reason || 'the version is pending'
+      if (state === 'current' && reason === '') return alias
+      if (state === 'previous' && reason === '' && (isLate || hasWaited)) {
+        line.clear()
+        if (!isLate) stderr.write(`warning: ${OVERTAKEN}\n`)
+        return alias
+      }
+      if (state === 'retrying' && hasWaited) throw new Error(`${reason}. ${STILL_PENDING}`)
+      if (state === undefined && hasWaited) throw new Error('the version was removed, or a later one has displaced it')
+      lastReason = state === 'current' ? reason : `${reason || 'the version is pending'}. ${STILL_PENDING}`
       line.show(() => escapeControls(`waiting: ${reason}`))
       await sleep(delay, undefined, { signal })
     }
   } catch (error) {
     const isTimeout = signal?.aborted === true
-    const reason = isTimeout ? `timed out: ${lastReason}. ${STILL_PENDING}` : messageOf(error)
+    const reason = isTimeout ? `timed out: ${lastReason}` : messageOf(error)
     throw new ExitError(
       `error : waiting for the alias: ${escapeControls(reason)}`,
       isTimeout ? EXIT.timedOut : EXIT.failed

@@ -13,7 +13,7 @@ export const userFlags = {
   'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' }),
   policy: string({ summary: 'placement policy of new pins ("" for the default of the cluster)' }),
   'allow-policies': string({ summary: 'other policies that the user can select, separated by commas ("" for none)' }),
-  encrypt: bool({ summary: 'make "add" encrypt by default for the user (--encrypt=false to end that)' })
+  encrypt: bool({ summary: 'refuse plaintext from the user, and make "add" encrypt (--encrypt=false to end that)' })
 }
 
 /** The settings that are on the command line. */

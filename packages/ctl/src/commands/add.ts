@@ -8,7 +8,7 @@ import {
   REDUNDANCIES,
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, PeerId, WhoAmI } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, AliasTarget, PeerId, WhoAmI } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -22,8 +22,10 @@ import { AddReport } from '../add/report.ts'
 import { Snapshot } from '../add/snapshot.ts'
 import { surveyOf } from '../add/survey.ts'
 import { upload } from '../add/upload.ts'
-import { ifFlag, keepFlag, readAliasName, readVersionFlags } from '../alias/arguments.ts'
+import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
 import { checkNotEmpty } from '../alias/empty-version.ts'
+import { findAlias } from '../alias/find.ts'
+import { recordSeen, seenVersion } from '../alias/seen.ts'
 import { waitForAlias } from '../alias/wait.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
@@ -39,8 +41,7 @@ import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts
 import { findPeers } from '../arguments/peer-argument.ts'
 import { policyFlag, withPolicy } from '../arguments/policy.ts'
 import { TransferLine } from '../transfer-line.ts'
-import { waitFor } from '../wait.ts'
-import { hasManifest } from '../encryption/format.ts'
+import { replicasToAwait, waitFor } from '../wait.ts'
 
 /** In this command of the Go release, -r and -w have other meanings. */
 function withoutLetter<T>(flag: GoFlag<T>): GoFlag<T> {
@@ -77,9 +78,10 @@ const flags = {
   }),
   ...helpGroup('alias and encryption', {
     alias: string({ summary: 'make the content a new version of this alias' }),
-    keep: keepFlag,
+    ...retentionFlags,
     if: ifFlag,
-    encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can make that your default' }),
+    force: bool({ summary: 'replace the version of another user in a shared alias without having downloaded it' }),
+    encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
     to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' })
   }),
   ...helpGroup('storage', {
@@ -137,14 +139,16 @@ with the same fault tolerance. With fewer peers than shards, the fault
 tolerance is lower, and the command prints it.
 
 With --alias, the content stays pinned only as long as the alias keeps that
-version, and --wait waits until the alias has switched. An empty directory
-never replaces a version (status 4). See "alias set".
+version, and --wait waits until it has its replicas. Unchanged content adds no
+version, and an empty directory never replaces one (status 4). Of overlapping
+runs, the one that started later becomes current. See "alias set".
 
 With --encrypt, each file is encrypted in the age format, and a directory hides
 its file names. The recipients are you (see "key add"), those in --to, the
 USER in "--alias USER:NAME", and those that you have shared the alias with. A
 new version of an alias uploads only the files that have changed. The name and
-metadata of the pin are not encrypted.
+metadata of the pin are not encrypted. After an encrypted version, the alias
+refuses plaintext.
 `
   static override usage = '<path>'
   static override strict = false
@@ -167,10 +171,7 @@ metadata of the pin are not encrypted.
       const paths = flags.archive || flags.encrypt ? await Promise.all(argv.map(followedPath)) : argv
       const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
       if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-      if (params.alias !== undefined) {
-        await requireExtended(client, 'deploy to an alias')
-        await checkNotEmpty(client, params.alias.name, paths)
-      }
+      if (params.alias !== undefined) params.alias = await this.#startRun(client, params.alias, { paths, flags, given })
       const line = new LiveLine(this.context.stderr)
       const warn = (text: string): void => {
         line.clear()
@@ -180,7 +181,6 @@ metadata of the pin are not encrypted.
       const walk = { ...params, snapshot, ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']) }
       // The manifest has the wrapping directory, the modes and the times.
       if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
-      else if (!given.has('encrypt')) await checkNotEncrypted(client, params, caller)
       const extensions = importOptionsToParams(params).map(([name]) => name)
       if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
       params.userAllocations = await this.#allocations(client, flags.allocations)
@@ -194,12 +194,14 @@ metadata of the pin are not encrypted.
       const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
       let redundancy: string | undefined
       let isComplete = false
+      let hasWarning = false
       try {
         for await (const { warning, ...added } of upload(client, source, params, (each) => progress.show(each))) {
           // The age files of a directory mean nothing to the user.
           if (flags.encrypt && added.name.includes('/')) continue
           if (!flags.quieter) line.clear()
           if (warning !== undefined) warn(warning)
+          hasWarning ||= warning !== undefined
           if (added.redundancy !== undefined && added.redundancy !== redundancy) {
             line.clear()
             redundancy = added.redundancy
@@ -217,11 +219,28 @@ metadata of the pin are not encrypted.
         if (isComplete || !flags.quieter || (snapshot === undefined && !params.alias)) report.finish()
         output.end()
       }
-      if (!flags.wait) return
-      if (params.alias)
-        await waitForAlias(client, params.alias.name, report.last?.cid, { timeout: flags['wait-timeout'], line })
-      else await waitUntilPinned(client, report.last, flags, line)
+      if (params.alias === undefined) return flags.wait ? waitUntilPinned(client, report.last, flags, line) : undefined
+      const [{ name }, cid] = [params.alias, report.last?.cid]
+      if (caller !== undefined || name.includes(':')) await recordSeen(client, this.context, name, String(cid))
+      const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
+      if (flags.wait) await waitForAlias(client, name, cid, wait)
     })
+  }
+
+  /** Starts the run before any file is read, so that older content cannot replace that of a later run. */
+  async #startRun(
+    client: ClusterClient,
+    target: AliasTarget,
+    { paths, flags, given }: { paths: readonly string[]; flags: Flags; given: ReadonlySet<string> }
+  ): Promise<AliasTarget> {
+    await requireExtended(client, 'deploy to an alias')
+    const [run, alias] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
+    if (alias !== undefined) await checkNotEmpty(target.name, paths)
+    // The peer would refuse the plaintext, but only after it has received some.
+    if (alias?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
+      throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
+    const isExplicit = flags.force || target.ifCid !== undefined
+    return { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, alias) }
   }
 
   #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
@@ -286,7 +305,7 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
     throw new ExitError('error : --to needs --encrypt')
   }
   if ((encrypt || archive) && (nocopy || format === 'car')) {
-    const hints = isDefault ? ['Your uploads are encrypted by default. Add --encrypt=false.'] : []
+    const hints = isDefault ? ['You must encrypt. If the content is encrypted already, add --encrypt=false.'] : []
     throw new ExitError(
       `error : ${archive ? '--archive' : '--encrypt'} cannot be combined with --nocopy or "--format car"`,
       1,
@@ -309,20 +328,6 @@ async function encryptsByDefault(client: ClusterClient, alias: string, caller: W
   return (await client.access.user(owner)).encrypt === true
 }
 
-/** A forgotten flag must not publish the next version of a private directory. */
-async function checkNotEncrypted(
-  client: ClusterClient,
-  { alias }: AddParams,
-  caller: WhoAmI | undefined
-): Promise<void> {
-  if (alias === undefined || caller?.permissions.includes('content:read') === false) return
-  // A version that is lost must not block its replacement.
-  if (await hasManifest(client, `@${alias.name}`).catch(() => false))
-    throw new ExitError(
-      `error : the alias ${alias.name} is encrypted. Add --encrypt, or --encrypt=false to store plaintext.`
-    )
-}
-
 function readSizeHint(text: string): number {
   try {
     return parseByteSize(text)
@@ -332,8 +337,9 @@ function readSizeHint(text: string): number {
 }
 
 function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
-  if (given.has('alias')) return { alias: { name: readAliasName(flags.alias), ...readVersionFlags(flags, given) } }
-  const needless = ['keep', 'if'].find((name) => given.has(name))
+  if (given.has('alias'))
+    return { alias: { name: readAliasName(flags.alias), ...readRetention(flags, given), ifCid: readIf(flags, given) } }
+  const needless = [...Object.keys(retentionFlags), 'if', 'force'].find((name) => given.has(name))
   if (needless !== undefined) throw new ExitError(`error : --${needless} needs --alias`)
   return {}
 }
@@ -356,6 +362,6 @@ async function waitUntilPinned(
   const pin = await client.allocation(cid).catch(() => undefined)
   // The shards of a sharded item are pinned already.
   if (pin?.type === 'meta-pin') return
-  const limit = pin?.replicationFactorMin ?? (flags.replication || flags['replication-min'])
+  const limit = replicasToAwait(pin, flags.replication || flags['replication-min'])
   await waitFor(client, cid, { target: 'pinned', pin, limit, timeout: flags['wait-timeout'], line })
 }

@@ -2,6 +2,7 @@ import { bool, ExitError, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { FileInfo } from '@ipfs-cluster/api'
+import { recordSeen } from '../alias/seen.ts'
 import { CtlCommand } from '../command.ts'
 import { isAgeFile, isEncrypted, peek } from '../encryption/format.ts'
 import { EXIT } from '../exit-status.ts'
@@ -70,7 +71,10 @@ download.
       const onInterrupt = (): void => stop.abort(new ExitError('', EXIT.interrupted))
       process.once('SIGINT', onInterrupt)
       try {
-        await this.#save(client, path, flags, stop.signal)
+        const saved = await this.#save(client, path, flags, stop.signal)
+        // A part of a version is no basis for the next one.
+        const [, alias] = /^@([^/]+?)(?:@[^@:/]+)?$/.exec(path) ?? []
+        if (alias !== undefined && saved !== undefined) await recordSeen(client, this.context, alias, saved)
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes. Incomplete files are removed by now.
         stop.signal.throwIfAborted()
@@ -82,13 +86,16 @@ download.
     })
   }
 
-  async #save(client: ClusterClient, path: string, flags: Flags, signal: AbortSignal): Promise<void> {
+  /** @returns the path with its name resolved to a CID, unless the content was saved as an archive */
+  async #save(client: ClusterClient, path: string, flags: Flags, signal: AbortSignal): Promise<string | undefined> {
     const name = path.split('/').at(-1) ?? path
     const line = new LiveLine(this.context.stderr)
     const track = progressTracker(name, line)
     try {
-      if (flags.tar)
-        return await this.#write(flags.output, `${name}.tar`, track(client.contentArchive(path, { signal })))
+      if (flags.tar) {
+        await this.#write(flags.output, `${name}.tar`, track(client.contentArchive(path, { signal })))
+        return undefined
+      }
       const location = await locate(client, path, { decrypts: !flags['no-decrypt'], signal })
       if (location.isEncrypted) {
         const { EncryptedPath } = await import('../encryption/index.ts')
@@ -97,10 +104,12 @@ download.
           keyFile: this.context.globals['key-file'],
           signal
         })
-        return await this.#unpack(name, opened.archive(track), { ...flags, 'no-decrypt': true })
+        await this.#unpack(name, opened.archive(track), { ...flags, 'no-decrypt': true })
+        return location.root
       }
-      if (await this.#resume(client, location, { ...flags, name, line, signal })) return
-      await this.#unpack(name, await readArchive(track(client.contentArchive(location.path, { signal }))), flags)
+      if (!(await this.#resume(client, location, { ...flags, name, line, signal })))
+        await this.#unpack(name, await readArchive(track(client.contentArchive(location.path, { signal }))), flags)
+      return location.path
     } finally {
       line.clear()
     }

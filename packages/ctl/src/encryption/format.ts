@@ -1,13 +1,8 @@
 /** Recognizes encrypted content without loading the age library (docs/dev/decisions/0056-client-side-encryption.md). */
 
+import { AGE_VERSION_LINE, MANIFEST_NAME } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-
-/** First line of an age file (https://age-encryption.org/v1). */
-const AGE_VERSION_LINE = 'age-encryption.org/v1\n'
-
-/** Entry of a directory that marks it as encrypted. */
-export const MANIFEST_NAME = 'encrypted-manifest.age'
 
 /** Bytes that identify an age file. */
 const SIGNATURE_SIZE = AGE_VERSION_LINE.length

@@ -9,10 +9,10 @@
  *     TYPE MODE UID GID MTIME SIZE SHA256 OBJECT PATH [TARGET]
  */
 import { hash } from 'node:crypto'
+import { MANIFEST_NAME } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { decrypt } from './cipher.ts'
-import { MANIFEST_NAME } from './format.ts'
 import type { KeyFile } from './key-file.ts'
 
 /** Bytes of text, which is kept in memory: about a million entries. */

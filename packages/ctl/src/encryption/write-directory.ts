@@ -1,10 +1,10 @@
 import { createHash, hash, randomBytes } from 'node:crypto'
+import { MANIFEST_NAME } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { readContent } from '@ipfs-cluster/client'
 import type { AddContent, AddEntry } from '@ipfs-cluster/client'
 import type { LocalEntry, StoredEntry } from '../add/interface.ts'
 import { encrypt } from './cipher.ts'
-import { MANIFEST_NAME } from './format.ts'
 import { formatEntry, formatHeader, MAX_MANIFEST_SIZE } from './manifest.ts'
 import type { Manifest, ManifestEntry } from './manifest.ts'
 

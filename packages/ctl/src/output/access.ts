@@ -134,7 +134,7 @@ export const whoamiPrinter: Printer<WhoAmI> = {
       Failed: failed,
       Policy: user?.policy ?? '',
       'Other policies': user?.allowedPolicies?.join(', ') ?? '',
-      ...(user?.encrypt === true && { Encryption: 'by default' }),
+      ...(user?.encrypt === true && { Encryption: 'required' }),
       Permissions: permissions.join(', ')
     }
     return [{ details: Object.entries(fields).map(([label, value]) => [[label], value]) }]

@@ -1,5 +1,5 @@
 import { cidToText, clientMetadata, escapeControls, expiryWarning, parseIpfsPath } from '@ipfs-cluster/api'
-import type { Pin, PinOptions } from '@ipfs-cluster/api'
+import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
@@ -18,9 +18,10 @@ export class OverwrittenReport {
   }
 
   /** @param before - undefined if there was no pin */
-  add(before: Pin | undefined, after: Pin | undefined): void {
+  add(before: Pin | undefined, after: PinResult | undefined): void {
     const warning = expiryWarning(before, after)
     if (warning !== undefined) this.#stderr.write(`warning: ${warning}\n`)
+    printWarning(this.#stderr, after)
     if (this.#isExpiryOnly) return
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
@@ -32,6 +33,11 @@ export class OverwrittenReport {
   finish(): void {
     if (this.#hasAny) this.#stderr.write('hint: To keep the existing options of a pin, use "pin set".\n')
   }
+}
+
+/** Prints how a pin differs from its request, if it does. */
+export function printWarning(stderr: TextSink, pin: PinResult | undefined): void {
+  if (pin?.warning !== undefined) stderr.write(`warning: ${cidToText(pin.cid)}: ${escapeControls(pin.warning)}\n`)
 }
 
 /** The pin that pinning a path with these options would overwrite; undefined if there is none, or it is unknown. */

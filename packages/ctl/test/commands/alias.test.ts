@@ -57,10 +57,25 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
   expect(await outputOf(`--enc table status ${cid}`)).toMatch(/ alias www$/m)
   await outputOf('alias rollback --wait www')
   expect(await read('www')).toBe('two')
-  expect(await outputOf('alias show www')).toMatch(/\n4-\w+ +current .* second.*\n3-\w+ +previous/)
+  expect(await outputOf('alias show www')).toMatch(
+    /\n\S+Z +4-\w+ +current +11 B +11 B +last +second.*\n\S+Z +3-\w+ +previous/
+  )
   expect(await ctl('alias rollback www 1')).toEqual(failure(2, 'no replicated version "1"'))
-  await outputOf('alias rm www')
+  expect(await ctl('alias rm www')).toEqual(failure(1, 'with 2 versions. To confirm, add --force'))
+  expect(await ctl('alias rm www@4')).toEqual(failure(2, 'current version'))
+  expect(await outputOf('alias rm www@3')).toContain(`trash restore ${cid}`)
+  await outputOf('alias rm --force www')
   expect(await ctl('get -o - @www')).toEqual(failure(2, 'does not exist'))
+})
+
+it('changes one rule at a time, and nothing in a dry run', async () => {
+  for (const cid of [A, B, C]) await outputOf(`alias set --wait --keep-monthly 12 rules ${cid}`)
+  expect(await outputOf('alias set --dry-run --keep 1 rules')).toMatch(
+    /current .* last,monthly .*\n.* no rule .*\n.* no rule [^]*would remove 2 of 3 versions/
+  )
+  expect(await outputOf(`alias set --dry-run --keep 3 rules ${A}`)).toContain('would remove 1 of 4 versions')
+  expect(await outputOf('alias set --keep-daily 7 rules')).toContain('last 5, 7 daily, 12 monthly removes 0 of 3')
+  expect(await outputOf('alias set --keep-monthly 0 --keep 2 rules')).toContain('last 2, 7 daily removes 1 of 3')
 })
 
 it('does not list the checks of features that are not in use', async () => {
@@ -112,7 +127,7 @@ it('confines a deploy token to the aliases and the quota of its user', async () 
     'quota exceeded'
   )
   expect([await read('site'), await read(`${ci.name}:site`)]).toEqual(['a', 'own'])
-  for (const command of ['alias show ', 'alias rm ', 'alias rollback ', 'get -o - @'])
+  for (const command of ['alias show ', 'alias rm -f ', 'alias rollback ', 'get -o - @'])
     expect(await ctl(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(failure(2, 'only its own aliases'))
   expect((await other.rest('GET /aliases')).lines).toEqual([[]])
   const uploader = await served.user({}, { scope: 'add-only' })
@@ -141,6 +156,11 @@ it.each([
   [`alias set --follow-every 10m bad ${A}`, 2, 'cannot follow a CID'],
   ['alias set --follow-every 0s bad /ipns/a.example', 2, 'Use an interval'],
   ['alias set --rmin 2 --rmax 2 bad bafkqaale', 2, 'not enough peers'],
+  ['alias set bad', 1, 'specify the CID'],
+  ['alias set --keep 2 bad', 2, 'does not exist'],
+  ['alias set --keep 2 --rmin 2 bad', 1, 'needs the CID'],
+  ['alias rm bad@', 1, 'invalid version'],
+  ['add --keep-daily 2 FILE', 1, '--keep-daily needs --alias'],
   ['add --keep 2 FILE', 1, '--keep needs --alias'],
   ['add --alias bad --keep 0 FILE', 2, 'cannot keep 0 versions'],
   ['add --alias bad --no-pin FILE', 2, 'Omit no-pin'],

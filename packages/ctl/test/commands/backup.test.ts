@@ -94,30 +94,17 @@ describe('a restore into the same cluster', () => {
     expect([await live.cluster.owners([parseCid(owned)]), await pinOf(denied)]).toEqual([[[]], undefined])
   })
 
-  it('brings back a removed alias with its versions, and leaves a live one alone', async () => {
+  it('brings back a removed alias with its versions, and merges into a live one without switching it', async () => {
     const [, current] = [await deploy('removed'), await deploy('removed'), await deploy('live')]
     const file = await backUp()
-    await ctl('alias rm removed')
-    await ctl('alias rm live')
+    await ctl('alias rm -f removed')
+    await ctl('alias rm -f live')
     const redeployed = await deploy('live')
 
     await ctl(`backup restore ${file}`)
     expect([await aliasOf('removed'), await aliasOf('live')]).toEqual([current, redeployed])
     const histories = await Promise.all(['removed', 'live'].map((name) => live.root.rest(`GET /aliases/${name}`)))
-    expect(histories.map(({ lines }) => lines[0].versions.length)).toEqual([2, 1])
-  })
-
-  it('brings back the earlier versions of an alias that has returned from the trash', async () => {
-    const [earlier, current] = [await deploy('trashed'), await deploy('trashed')]
-    const file = await backUp()
-    await ctl('alias rm trashed')
-    expect((await ctl(`trash restore ${current}`)).status).toBe(0)
-
-    await ctl(`backup restore ${file}`)
-    expect((await live.root.rest('GET /aliases/trashed')).lines[0].versions).toMatchObject([
-      { cid: current, state: 'current' },
-      { cid: earlier, state: 'previous' }
-    ])
+    expect(histories.map(({ lines }) => lines[0].versions.length)).toEqual([2, 2])
   })
 
   it('makes a direct pin recursive again, and revives a removed policy', async () => {

@@ -9,7 +9,7 @@ export interface PinStatus {
   readonly pin: Pin
   /** Addresses of the IPFS nodes that pin the content. */
   readonly delegates: readonly Multiaddr[]
-  /** The request of a user, with the reason if it has failed. Absent: the CID is the request ID. */
+  /** The request of a user, with a warning or the reason for its failure. Absent: the CID is the request ID. */
   readonly request?: { readonly id: string; readonly details: string }
 }
 

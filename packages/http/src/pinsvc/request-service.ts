@@ -138,7 +138,7 @@ export class RequestService implements PinningService {
       created,
       pin,
       delegates: this.#peers().delegatesOf(pin).slice(0, MAX_DELEGATES),
-      request: { id, details: verdict?.error ?? '' }
+      request: { id, details: verdict?.error ?? pin.warning ?? '' }
     }
   }
 

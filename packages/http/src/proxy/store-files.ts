@@ -29,11 +29,12 @@ export interface Upload {
  * Runs an upload, or relays the error response of the node. The upload of a user counts against their quota while it
  * streams. Its pins wait for its end, so that an upload that is cut off pins nothing.
  *
- * @throws ClusterError `ERR_QUOTA`, `ERR_BAD_REQUEST`, `ERR_IPFS`
+ * @throws ClusterError `ERR_QUOTA`, `ERR_PLAINTEXT`, `ERR_BAD_REQUEST`, `ERR_IPFS`
  */
 export async function storeAndPin(context: ProxyContext, request: CommandRequest, upload: Upload): Promise<Reply> {
   const { cluster, node } = context
   try {
+    if ((await cluster.access.whoami()).encrypt === true) throw uncheckedUpload(upload.command)
     await using stack = new AsyncDisposableStack()
     const reservation = stack.use(await cluster.requests?.reserve())
     const { status, body } = await store(context, request, upload, reservation)
@@ -51,6 +52,14 @@ export async function storeAndPin(context: ProxyContext, request: CommandRequest
       cluster.audit({ operation: 'add', status: cause.status, error: cause.message })
     throw cause
   }
+}
+
+/** The node would store and serve the blocks before the peer could check them. */
+function uncheckedUpload(command: string): ClusterError {
+  return new ClusterError(
+    'ERR_PLAINTEXT',
+    `you must encrypt, and "${command}" cannot rule out plaintext. Upload the content with "ipfs-cluster-ctl add --encrypt"`
+  )
 }
 
 async function store(

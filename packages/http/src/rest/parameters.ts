@@ -8,6 +8,7 @@ import {
   parsePinTypeFilter,
   parseStatusFilter,
   pinOptionsFromQuery,
+  quote,
   REDUNDANCIES,
   REDUNDANCY_CODES,
   STATUS_FILTER_WORDS
@@ -15,6 +16,7 @@ import {
 import type { AddParams, PeerId, PinChanges, PinOptions, QueryParams, StatusFilter } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { parseArgument } from '../routing/parse-argument.ts'
+import type { HttpRequest } from '../routing/request.ts'
 import { flag } from '../routing/route.ts'
 import type { Parameter, PathParameter, QueryGroup } from '../routing/route.ts'
 import { importParameters } from './add/import-parameters.ts'
@@ -205,7 +207,21 @@ export const addParams: QueryGroup<AddParams> = {
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
     { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },
-    { name: 'keep', type: 'integer', doc: 'Number of versions that the alias keeps, from 1 to 100' },
+    { name: 'keep', type: 'integer', doc: 'Number of newest versions that the alias keeps, from 1 to 400' },
+    { name: 'keep-daily', type: 'integer', doc: 'Number of days whose newest version it keeps, or 0 for none' },
+    { name: 'keep-weekly', type: 'integer', doc: 'The same for weeks' },
+    { name: 'keep-monthly', type: 'integer', doc: 'The same for months' },
+    { name: 'keep-yearly', type: 'integer', doc: 'The same for years' },
+    {
+      name: 'run',
+      type: 'string',
+      doc: 'The value from `POST /aliases/{name}/runs`. By default, the run starts with this request'
+    },
+    {
+      name: 'if-seen',
+      type: 'string',
+      doc: 'ID of a version, or `none`. If the alias is shared for writing, fail if another user has added a later one'
+    },
     {
       name: 'if-cid',
       type: 'string',
@@ -343,4 +359,15 @@ export function readChoice<T extends string>(query: QueryParams, name: string, c
     throw new ClusterError('ERR_BAD_REQUEST', `parameter ${name} must be one of ${choices.join(', ')}`)
   }
   return choice
+}
+
+/** The queries of a route that has only a dry run. */
+export const DRY_RUN = ['dry-run=true', 'dry-run=false'] as const
+
+/** Most routes ignore unknown parameters. With a dry run, that would turn a misspelled one into a change. */
+export function checkQuery({ url }: HttpRequest, ...allowed: string[]): void {
+  const query = url.split('?').slice(1).join('?')
+  if (query === '' || allowed.includes(query)) return
+  const advice = allowed.length === 0 ? 'Omit it' : `Use ${allowed.join(' or ')}`
+  throw new ClusterError('ERR_BAD_REQUEST', `unknown query ${quote(query)}. ${advice}`)
 }

@@ -97,16 +97,17 @@ it('replaces the policy of added content with the default only if the request na
   expect(policies).toEqual(['first', 'first', 'fallback'])
 })
 
-it('keeps the policy of a replaced pin that a user has requested', async () => {
-  await put('kept')
-  const { cid } = (await served.root.add('replaced', 'meta-policy=kept')).lines[0]
-  await (await served.user()).rest(`POST /pins/${cid}`)
+it('gives a replaced pin the policy of the user who has requested it', async () => {
+  for (const name of ['ours', 'theirs']) await put(name)
+  const { cid } = (await served.root.add('replaced', 'meta-policy=ours')).lines[0]
+  await (await served.user({ policy: 'theirs' })).rest(`POST /pins/${cid}`)
+  expect(await policyOf(cid)).toBe('ours')
   await served.root.rest(`POST /pins/bafkqaald?pin-update=${cid}&unpin=true`)
   await until(
     async () =>
       (await served.root.rest(`GET /allocations/${cid}`)).lines[0].metadata['ipfs-cluster.requested'] === 'true'
   )
-  expect(await policyOf(cid)).toBe('kept')
+  await until(async () => (await policyOf(cid)) === 'theirs')
 })
 
 it.each(['meta-policy=absent', 'meta-policy=strict&replication=2'])(

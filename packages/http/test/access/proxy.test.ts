@@ -150,14 +150,14 @@ describe('a token for uploads', () => {
 
   it('with the scope deploy gets the status 400 for an invalid alias', async () => {
     const job = await served.user({}, { scope: 'deploy' })
-    for (const query of ['alias=BAD', 'alias=www&keep=101', 'alias=www&expire-in=1h'])
+    for (const query of ['alias=BAD', 'alias=www&keep=401', 'alias=www&expire-in=1h'])
       expect((await job.add('one', query)).status).toBe(400)
   })
 
   it('with the scope deploy cannot lower the kept versions of an alias', async () => {
     const job = await served.user({}, { scope: 'deploy' })
     const { cid } = (await job.add('one', 'alias=www&keep=3')).lines[0]
-    expect((await job.add('two', 'alias=www&keep=2')).text).toContain('cannot lower the number of kept versions')
+    expect((await job.add('two', 'alias=www&keep=2')).text).toContain('cannot lower keep from 3 to 2')
     expect((await job.rest('PUT /aliases/www', { target: cid, keep: 1 })).status).toBe(403)
     expect((await job.add('two', 'alias=www&keep=4')).status).toBe(200)
   })

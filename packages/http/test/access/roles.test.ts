@@ -29,7 +29,8 @@ const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content')
 const PINS =
   names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
-  deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore`)
+  deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore aliasRun aliasChange
+  aliasRemoveVersion`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
@@ -63,7 +64,11 @@ async function permitted(session: Session, user: string): Promise<string[]> {
 
 it.each<[Role, Scope, string[][]]>([
   ['user', 'add-only', [['add']]],
-  ['user', 'deploy', [names('add aliases alias aliasSet aliasRollback status allocation getPinByRequestId addPin')]],
+  [
+    'user',
+    'deploy',
+    [names('add aliases alias aliasSet aliasRun aliasRollback status allocation getPinByRequestId addPin')]
+  ],
   ['user', 'read-only', [READ_OWN, CONTENT]],
   ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],
   ['viewer', 'full', [READ_OWN, ACCOUNT, READ_ALL]],

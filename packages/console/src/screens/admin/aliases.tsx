@@ -1,9 +1,10 @@
-import { cidToText } from '@ipfs-cluster/api'
-import type { AliasVersion } from '@ipfs-cluster/api'
+import { cidToText, RETENTION_RULES, retentionChanges, retentionText } from '@ipfs-cluster/api'
+import type { Alias, AliasVersion, RetentionRule, Time } from '@ipfs-cluster/api'
 import { Link2 } from 'lucide-preact'
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
-import { DialogButton } from '../../components/dialog.tsx'
+import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Field } from '../../components/fields.tsx'
 import { Identifier } from '../../components/identifier.tsx'
 import { Card, Heading, Notes, Table } from '../../components/layout.tsx'
@@ -12,9 +13,10 @@ import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
-import { counted, formatCount } from '../../logic/format.ts'
+import { counted, formatBytes, formatCount } from '../../logic/format.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
+import { notifyOfWarning } from '../../state/notices.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
@@ -26,6 +28,14 @@ const TONES: Readonly<Record<string, Tone>> = {
   failed: 'bad'
 }
 
+const RULE_LABELS: Readonly<Record<RetentionRule, string>> = {
+  keep: 'Newest versions',
+  keepDaily: 'Days',
+  keepWeekly: 'Weeks',
+  keepMonthly: 'Months',
+  keepYearly: 'Years'
+}
+
 /** Aliases, or the history of the one in the route. */
 export function AliasesScreen(): JSX.Element {
   return route.value.item === '' ? <AliasList /> : <AliasHistory key={route.value.item} name={route.value.item} />
@@ -35,7 +45,10 @@ function AliasList(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.aliases.list({ signal }), [client.value])
   return (
     <>
-      <Heading title="Aliases" lead="An alias is a stable name for changing content, such as a website.">
+      <Heading
+        title="Aliases"
+        lead="An alias is a stable name for changing content, such as a website or a series of snapshots."
+      >
         {can('aliases:write') && <NewVersion />}
       </Heading>
       <ListCard
@@ -73,18 +86,19 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
     await client.value.aliases.remove(name)
     goTo('aliases')
   }
-  const canWrite = can('aliases:write')
+  const alias = loaded.value
   return (
     <>
-      <Heading
-        title={<Untrusted text={name} />}
-        lead={loaded.value && `This alias keeps ${counted(loaded.value.keep, 'version')}.`}
-      >
-        {canWrite && loaded.value && (
+      <Heading title={<Untrusted text={name} />} lead={alias && summaryOf(alias)}>
+        {alias && can('aliases:write') && <NewVersion name={name} />}
+        {alias && can('pins:write') && (
           <>
-            <NewVersion name={name} />
+            <ChangeRetention alias={alias} />
             <DialogButton label="Remove" title={`Remove ${name}?`} isDangerous done="Alias removed." onSubmit={remove}>
-              <p>Sites that use this alias stop working, and all its versions are unpinned.</p>
+              <p>
+                Sites that use this alias stop working, and its history of {counted(alias.versions.length, 'version')}{' '}
+                moves to the trash.
+              </p>
             </DialogButton>
           </>
         )}
@@ -97,35 +111,133 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
               rows={versions}
               keyOf={({ version }) => version}
               columns={[
-                ['Version', ({ version, cid }) => <a href={linkTo('pin', cidToText(cid))}>{version}</a>, 'name'],
+                [
+                  'Created',
+                  ({ created, cid }) => <a href={linkTo('pin', cidToText(cid))}>{utcTime(created)}</a>,
+                  'name'
+                ],
+                ['Version', (version) => <VersionName version={version} />],
                 ['State', (version) => <VersionState version={version} />],
-                ['Description', (version) => <Untrusted text={version.name} max={80} />],
-                ['Deployed', ({ created }) => ageInCluster(created.toMilliseconds())],
+                ['Size', ({ size }) => (size === undefined ? '–' : formatBytes(size)), 'number'],
+                ['Added', ({ addedBytes }) => (addedBytes === undefined ? '–' : formatBytes(addedBytes)), 'number'],
+                ['Kept by', keptByText],
                 ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />]
               ]}
-              actions={
-                canWrite &&
-                (({ version, state }) =>
-                  state === 'previous' && (
-                    <DialogButton
-                      label="Roll back"
-                      subject={version}
-                      title={`Roll back ${name} to version ${version}?`}
-                      isDangerous
-                      done="Rollback started."
-                      onSubmit={() => client.value.aliases.rollback(name, { to: version })}
-                    >
-                      <p>
-                        This adds a version with the earlier content. Visitors get it as soon as its replicas are
-                        confirmed.
-                      </p>
-                    </DialogButton>
-                  ))
-              }
+              actions={can('aliases:write') && ((version) => <VersionActions name={name} version={version} />)}
             />
           </Card>
         )}
       </Data>
+    </>
+  )
+}
+
+function summaryOf(alias: Alias): string {
+  const { encrypt, lastSuccess } = alias
+  return [
+    `Keeps ${retentionText(alias)}.`,
+    encrypt ? 'Accepts only encrypted versions.' : '',
+    lastSuccess.isZero ? '' : `Last successful run: ${ageInCluster(lastSuccess.toMilliseconds())}.`
+  ].join(' ')
+}
+
+/** Retention counts days in UTC, so a local time would contradict it. */
+function utcTime(time: Time): string {
+  return `${new Date(time.toMilliseconds()).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+}
+
+function keptByText({ state, keptBy = [] }: AliasVersion): string {
+  if (keptBy.length === 0) return state === 'failed' ? '–' : 'no rule'
+  return keptBy.filter((reason) => reason !== 'current' || keptBy.length === 1).join(', ')
+}
+
+function VersionName({ version: { version, name } }: { version: AliasVersion }): JSX.Element {
+  return (
+    <>
+      {version}
+      <Notes lines={[name]} />
+    </>
+  )
+}
+
+function VersionActions({ name, version: { version, state } }: { name: string; version: AliasVersion }): JSX.Element {
+  return (
+    <>
+      {state === 'previous' && (
+        <DialogButton
+          label="Roll back"
+          subject={version}
+          title={`Roll back ${name} to version ${version}?`}
+          isDangerous
+          done="Rollback started."
+          onSubmit={() => client.value.aliases.rollback(name, { to: version })}
+        >
+          <p>This adds a version with the earlier content. Visitors get it as soon as its replicas are confirmed.</p>
+        </DialogButton>
+      )}
+      {state !== 'current' && can('pins:write') && (
+        <DialogButton
+          label="Delete"
+          subject={version}
+          title={`Delete version ${version} of ${name}?`}
+          isDangerous
+          done="Version moved to the trash."
+          onSubmit={() => client.value.aliases.removeVersion(name, version)}
+        >
+          <p>The version moves to the trash. The other versions stay.</p>
+        </DialogButton>
+      )}
+    </>
+  )
+}
+
+/** Shows which versions the rules would remove, before it stores them. */
+function ChangeRetention({ alias }: { alias: Alias }): JSX.Element {
+  const [removed, setRemoved] = useState<AliasVersion[]>()
+  const submit = async (form: FormData): Promise<void> => {
+    const settings = retentionChanges((rule) => Number(formText(form, rule)))
+    const dryRun = removed === undefined
+    const { versions } = await client.value.aliases.change(alias.name, settings, { dryRun })
+    setRemoved(dryRun ? versions.filter(({ state, keptBy }) => state !== 'failed' && keptBy?.length === 0) : undefined)
+  }
+  const [isOpen, setIsOpen] = useState(false)
+  const close = (): void => {
+    setIsOpen(false)
+    setRemoved(undefined)
+  }
+  return (
+    <>
+      <button type="button" onClick={() => setIsOpen(true)}>
+        Retention
+      </button>
+      {isOpen && (
+        <Dialog
+          title={`Retention of ${alias.name}`}
+          action={removed === undefined ? 'Preview' : 'Save'}
+          isDangerous={removed !== undefined && removed.length > 0}
+          done={removed && 'Retention saved.'}
+          onSubmit={submit}
+          onInput={() => setRemoved(undefined)}
+          onClose={close}
+        >
+          <p>Any rule can keep a version. Days and longer periods count only if they have one.</p>
+          {RETENTION_RULES.map((rule) => (
+            <Field
+              key={rule}
+              label={RULE_LABELS[rule]}
+              name={rule}
+              type="number"
+              min={rule === 'keep' ? 1 : 0}
+              value={String(alias[rule])}
+              isRequired
+            />
+          ))}
+          <div role="status">
+            {removed && <p>This removes {counted(removed.length, 'version')}.</p>}
+            <Notes lines={removed?.map(({ created, version }) => `${utcTime(created)}, version ${version}`) ?? []} />
+          </div>
+        </Dialog>
+      )}
     </>
   )
 }
@@ -148,10 +260,12 @@ function VersionState({
 /** @param name - the alias. Without it, the dialog asks for one. */
 function NewVersion({ name }: { name?: string }): JSX.Element {
   const deploy = (form: FormData): Promise<unknown> =>
-    client.value.aliases.set(name ?? formText(form, 'alias').trim(), {
-      target: formText(form, 'target').trim(),
-      name: formText(form, 'description')
-    })
+    client.value.aliases
+      .set(name ?? formText(form, 'alias').trim(), {
+        target: formText(form, 'target').trim(),
+        name: formText(form, 'description')
+      })
+      .then(notifyOfWarning)
   return (
     <DialogButton
       label="Deploy a version"

@@ -198,7 +198,7 @@ function UserFields({ user }: { user?: UserInfo }): JSX.Element {
         value={user?.allowedPolicies?.join(', ')}
       />
       <Checkbox
-        label="Encrypt by default in “ipfs-cluster-ctl add”. The console and other clients do not encrypt"
+        label="Refuse plaintext. The user then uploads with “ipfs-cluster-ctl add”, because the console does not encrypt"
         name="encrypt"
         isChecked={user?.encrypt === true}
       />

@@ -1,5 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
-import type { AddParams } from '@ipfs-cluster/api'
+import type { AddParams, Alias, PinResult } from '@ipfs-cluster/api'
 import { UploadIcon } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
@@ -14,7 +14,7 @@ import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
 import { formatBytes, formatShare } from '../../logic/format.ts'
 import { client } from '../../state/api.ts'
-import { perform } from '../../state/notices.ts'
+import { notifyOfWarning, perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
 import { cancelUpload, canRetry, retryUpload, upload, uploads } from '../../state/uploads.ts'
 import type { Upload } from '../../state/uploads.ts'
@@ -164,7 +164,7 @@ function PinForm({ params: { alias, redundancy, ...placement } }: { params: Part
     const path = formText(fields, 'path').trim()
     const name = formText(fields, 'name')
     const fullPath = path.startsWith('/') ? path : `/ipfs/${path}`
-    const pin = async (): Promise<unknown> => {
+    const pin = async (): Promise<Alias | PinResult> => {
       if (redundancy !== undefined)
         throw new Error(
           'Erasure coding applies only to uploads. To convert pinned content, choose a policy with erasure coding.'
@@ -177,7 +177,7 @@ function PinForm({ params: { alias, redundancy, ...placement } }: { params: Part
         target: fullPath
       })
     }
-    if (await perform(pin, 'Pin added. The peers are fetching the content.')) form.reset()
+    if (await perform(() => pin().then(notifyOfWarning), 'Pin added. The peers are fetching the content.')) form.reset()
   }
   return (
     <form class="row" onSubmit={(event) => void submit(event)}>

@@ -11,6 +11,7 @@ import { formatBytes } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
+import { notifyOfWarning } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
 /** Removed pins that can be restored. */
@@ -52,10 +53,13 @@ export function TrashScreen(): JSX.Element {
 }
 
 function Restore({ cid, name }: { cid: CID; name: string }): JSX.Element {
-  const restore = (): Promise<unknown> => client.value.trash.restore(cid)
+  const restore = async (): Promise<void> => notifyOfWarning(await client.value.trash.restore(cid))
   return (
     <DialogButton label="Restore" subject={name} title={`Restore ${name}?`} done="Pin restored." onSubmit={restore}>
-      <p>The pin returns with its options and owners. An expiry that has passed is removed.</p>
+      <p>
+        The pin returns with its options and owners. An expiry that has passed is removed. A removed alias returns with
+        its whole history.
+      </p>
     </DialogButton>
   )
 }

@@ -53,8 +53,9 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
     )
   const admit: Gate['admit'] = async (change, { signal } = {}) => {
     try {
-      // An upload that omits blocks reveals whether the cluster has them.
-      const isIncremental = change.kind === 'add' && change.params.format === 'blocks'
+      // An upload that omits blocks reveals whether the cluster has them. To an alias, `ReusableBlocks` limits that.
+      const isIncremental =
+        change.kind === 'add' && change.params.format === 'blocks' && change.params.alias === undefined
       const refusal =
         refusalOf(caller, permissionFor(change, caller)) ??
         (isIncremental ? refusalOf(caller, 'content:read') : undefined)

@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto'
 import { badPolicy, checkPolicy, ClusterError, compareText, Policy, quote } from '@ipfs-cluster/api'
-import type { AddParams, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
+import type { AddParams, ControlledPin, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_POLICIES, POLICIES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { ChangePolicyOptions, PeerProfiles } from './interface.ts'
-import { eligiblePeers, factorsOf, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
+import { eligiblePeers, factorsOf, raisedFor, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
 
 /** Includes removed policies, whose records stay. */
 const MAX_POLICIES = 1000
@@ -81,12 +81,21 @@ export class Policies {
     return stored.policy
   }
 
-  /** The policy of a pin. @throws ClusterError `ERR_UNKNOWN_POLICY` if this peer lacks it, and so must not allocate */
-  async of(pin: Pick<Pin, 'metadata'>, options?: AbortOptions): Promise<Policy | undefined> {
+  /** The policy as it applies to a pin. Undefined if it has none, or if this peer lacks it. */
+  findFor(pin: ControlledPin): Policy | undefined {
+    return raisedFor(this.find(policyNameOf(pin)), pin)
+  }
+
+  /**
+   * Like {@link findFor}, also for the options of a new pin.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if this peer lacks the policy, and so must not allocate
+   */
+  async of(pin: ControlledPin | Pick<Pin, 'metadata'>, options?: AbortOptions): Promise<Policy | undefined> {
     const name = policyNameOf(pin)
     if (name === undefined) return undefined
     if (!this.#stored.has(name)) await this.#records.caughtUp(options)
-    const policy = this.find(name)
+    const policy = 'cid' in pin ? this.findFor(pin) : this.find(name)
     if (policy === undefined && (this.isEnabled || this.#records.isStalled || this.#records.isJoining))
       throw unknownPolicy(name)
     return policy

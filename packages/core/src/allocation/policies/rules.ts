@@ -1,11 +1,11 @@
-import { quote, REDUNDANCY_CODES, stayingPeersOf } from '@ipfs-cluster/api'
+import { controlOf, quote, REDUNDANCY_CODES, stayingPeersOf } from '@ipfs-cluster/api'
 import type { ControlledPin, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { planRedundancy, whyReplicas } from '@ipfs-cluster/erasure'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { isReplicated } from '../../state/index.ts'
 import type { PeerProfile, PeerProfiles } from './interface.ts'
 
-type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
+export type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /** The fields of a pin that a policy constrains. */
 export type PlacedPin = Factors & ControlledPin & Pick<Pin, 'type' | 'allocations'>
@@ -47,6 +47,45 @@ export function eligiblePeers(
 export function factorsOf({ replicas, redundancy = 'standard' }: Policy): Factors {
   const count = REDUNDANCY_CODES[redundancy].parity + 1
   return { replicationFactorMin: replicas?.min ?? count, replicationFactorMax: replicas?.max ?? count }
+}
+
+/** The policy with another number of replicas, in place of its own or of erasure coding. */
+export function withReplicas(
+  policy: Policy,
+  { replicationFactorMin: min, replicationFactorMax: max }: Factors
+): Policy {
+  return { ...policy, replicas: { min, max }, redundancy: undefined }
+}
+
+/** The policy as it applies to one pin, whose other owners can need more replicas. */
+export function raisedFor<P extends Policy | undefined>(policy: P, pin: ControlledPin): P | Policy {
+  const { raised } = controlOf(pin)
+  if (policy === undefined || raised === undefined) return policy
+  const { replicationFactorMin: min, replicationFactorMax: max } = factorsOf(policy)
+  return withReplicas(policy, {
+    replicationFactorMin: Math.max(min, raised.min),
+    replicationFactorMax: Math.max(max, raised.max)
+  })
+}
+
+/** True if a policy restricts the choice of peers. */
+export function hasRules(policy: Policy | undefined): boolean {
+  return policy !== undefined && exclusionOf(policy, undefined) !== undefined
+}
+
+/** True if all peers that satisfy the rules of `a` also satisfy those of `b`, whatever their tags are. */
+export function includesRules(a: Policy | undefined, b: Policy | undefined): boolean {
+  if (b === undefined || !hasRules(b)) return true
+  if (a === undefined || !hasRules(a)) return false
+  const [required, forbidden] = [new Map(Object.entries(a.require ?? {})), new Map(Object.entries(a.forbid ?? {}))]
+  const excludes = (tag: string, value: string): boolean =>
+    forbidden.get(tag)?.includes(value) === true || required.get(tag)?.includes(value) === false
+  return [
+    Object.entries(b.require ?? {}).every(([tag, values]) => required.get(tag)?.every((each) => values.includes(each))),
+    Object.entries(b.forbid ?? {}).every(([tag, values]) => values.every((value) => excludes(tag, value))),
+    b.spread === undefined || (a.spread?.tag === b.spread.tag && a.spread.atLeast >= b.spread.atLeast),
+    b.allowUntrusted === true || a.allowUntrusted !== true
+  ].every(Boolean)
 }
 
 export function haveSameFactors(a: Factors, b: Factors): boolean {

@@ -1,5 +1,6 @@
 import {
   BoundedCache,
+  controlKey,
   leavingPeersOf,
   POLICY_KEY,
   PolicyUsage,
@@ -15,7 +16,7 @@ import { byPlacement, listViews, mayBeMoving, policyNameOf } from '../../state/i
 import type { PinState, PinView } from '../../state/index.ts'
 import type { PeerProfiles } from './interface.ts'
 import type { Policies } from './policies.ts'
-import { isUnchecked, shortfallOf, violationOf, whyUnsatisfiable } from './rules.ts'
+import { isUnchecked, raisedFor, shortfallOf, violationOf, whyUnsatisfiable } from './rules.ts'
 import type { PlacedPin } from './rules.ts'
 
 const MAX_EXAMPLES = 3
@@ -41,7 +42,7 @@ export interface PolicyPin extends PlacedPin {
   readonly view: PinView
 }
 
-/** Returns a function that selects the pins and shards that name a policy. It decodes only those that are moving. */
+/** Returns a function that selects the pins and shards that name a policy. It decodes only those that are moving or raised. */
 export function policyPins(): (views: readonly PinView[]) => PolicyPin[] {
   const placementOf = byPlacement((placement) => placement)
   const decoded = new BoundedCache<string, Record<string, string>>(MAX_CACHED)
@@ -53,7 +54,7 @@ export function policyPins(): (views: readonly PinView[]) => PolicyPin[] {
         decoded.set(view.metadata, (metadata = JSON.parse(view.metadata) as Record<string, string>))
       const policy = policyNameOf({ metadata })
       if (policy === undefined) return []
-      if (mayBeMoving(view)) return { ...view.decode(), policy, view }
+      if (mayBeMoving(view) || controlKey('raised') in metadata) return { ...view.decode(), policy, view }
       return { ...placementOf(view), cid: UNDEFINED_CID, pinUpdate: null, type: view.type, metadata, policy, view }
     })
 }
@@ -124,7 +125,8 @@ async function surveyPins(
     }
   }
   const select = policyPins()
-  for await (const views of listViews(state, options)) for (const pin of select(views)) count(pin, find(pin.policy))
+  for await (const views of listViews(state, options))
+    for (const pin of select(views)) count(pin, raisedFor(find(pin.policy), pin))
   return usages
 }
 
@@ -191,7 +193,7 @@ export class PolicySurvey {
     const { policies, shardsOf, nameOf } = this.#components
     const name = policyNameOf(pin)
     if (pin === undefined || name === undefined || !policies.isEnabled) return undefined
-    const [policy, peers] = [policies.find(name), policies.peers()]
+    const [policy, peers] = [policies.findFor(pin), policies.peers()]
     if (policy === undefined)
       return { name, problems: ['the policy does not exist, so the pin cannot be repaired or moved'] }
     const unsatisfiable = whyUnsatisfiable(policy, peers)

@@ -8,9 +8,10 @@ import {
   FollowFailure,
   IdentityRecord,
   isDefined,
+  NumberRecord,
   PinRequest,
   ReleaseRecord,
-  RemovedAlias,
+  RemovedVersion,
   RoleRecord,
   ShareRecord,
   SizeRecord,
@@ -20,7 +21,7 @@ import {
   User,
   Webhook
 } from '@ipfs-cluster/api'
-import type { AliasTag, JsonDocument } from '@ipfs-cluster/api'
+import type { JsonDocument } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../../ipfs/dag-size.ts'
 import { findWebhookError } from './check-webhook.ts'
@@ -130,19 +131,24 @@ export const REVOKED_CREATORS = new RecordKind('revoked-creator', EventRecord)
 export const REQUESTS = new RecordKind(
   'request',
   PinRequest,
-  (request, id) =>
-    requestKey(request) === id &&
-    (USER_NAME.test(request.owner) || request.owner === CLUSTER_OWNER) &&
-    REQUEST_ID.test(request.id) &&
-    isDefined(request.cid) &&
-    (request.alias === undefined || isAliasTag(request.alias))
+  (request, id) => requestKey(request) === id && isRequest(request)
 )
 
 /** By the full name of an alias. */
 export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 
-/** By the full name of an alias, whose version numbers continue if it is deployed again. */
-export const REMOVED_ALIASES = new RecordKind('removed-alias', RemovedAlias)
+/** By the full name of an alias. The highest number of its removed versions, so that no number is used twice. */
+export const VERSION_NUMBERS = new RecordKind('version-number', NumberRecord)
+
+/** By `ALIAS:RULE`, with the full name. Each rule has its own record, so that concurrent changes of two rules both apply. */
+export const ALIAS_RULES = new RecordKind('alias-rule', NumberRecord, ({ value }) => value > 0)
+
+/** By {@link removedVersionKey}. */
+export const REMOVED_VERSIONS = new RecordKind(
+  'removed-version',
+  RemovedVersion,
+  ({ version }, id) => version.alias !== undefined && removedVersionKey(version) === id && isRequest(version)
+)
 
 /** By `OWNER:ALIAS:USER`. */
 export const SHARES = new RecordKind('share', ShareRecord)
@@ -177,6 +183,20 @@ export function requestKey({ owner, id }: Pick<PinRequest, 'owner' | 'id'>): str
   return `${owner}:${id}`
 }
 
-function isAliasTag({ name, keep, follow }: AliasTag): boolean {
-  return ALIAS_NAME.test(name) && keep > 0 && follow?.interval !== 0
+/** ID of the record of a removed version. With an empty `id`, the prefix for its alias. */
+export function removedVersionKey({
+  owner,
+  alias,
+  id
+}: Pick<PinRequest, 'owner' | 'id'> & { alias?: { name: string } | undefined }): string {
+  return `${owner}:${alias?.name}:${id}`
+}
+
+function isRequest({ owner, id, cid, alias }: PinRequest): boolean {
+  return (
+    (USER_NAME.test(owner) || owner === CLUSTER_OWNER) &&
+    REQUEST_ID.test(id) &&
+    isDefined(cid) &&
+    (alias === undefined || (ALIAS_NAME.test(alias.name) && alias.follow?.interval !== 0))
+  )
 }

@@ -6,7 +6,16 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../state/codec/index.ts'
 import { timeDigits, timeOfDigits } from '../../state/creation-time.ts'
-import { CLUSTER_OWNER, RELEASES, requestKey, REQUESTS, SIZES, TOKENS } from './kinds.ts'
+import {
+  CLUSTER_OWNER,
+  RELEASES,
+  REMOVED_VERSIONS,
+  removedVersionKey,
+  requestKey,
+  REQUESTS,
+  SIZES,
+  TOKENS
+} from './kinds.ts'
 import { sharedBytes } from './shared-bytes.ts'
 import type { VersionCost } from './shared-bytes.ts'
 
@@ -146,6 +155,17 @@ export class RecordIndex {
     return this.#below(this.#key('versions', ''))
   }
 
+  /**
+   * Record IDs of removed versions, sorted by their pin keys, in batches.
+   *
+   * @param key - a pin key. Absent: all
+   */
+  async *removedVersions(key: string | undefined, options: AbortOptions): AsyncGenerator<string[]> {
+    const prefix = this.#key('removed-versions', ...(key === undefined ? [] : [key]), '')
+    for await (const keys of this.#datastore.keys({ prefix }, options))
+      yield keys.map((each) => each.slice(each.lastIndexOf('/') + 1))
+  }
+
   /** True if there is a request, a release, or queued work that a removed request has left. */
   async hasRequests(): Promise<boolean> {
     for (const prefix of [this.#key('requests', ''), this.#key('due', ''), this.#keys.current + RELEASES.prefix])
@@ -222,6 +242,9 @@ export class RecordIndex {
       ] as const) {
         const token = TOKENS.decode(key, value)
         if (token !== undefined) writes.push(toggle(this.#key('tokens', token.user, token.id), by))
+        const { version } = REMOVED_VERSIONS.decode(key, value) ?? {}
+        if (version !== undefined)
+          writes.push(toggle(this.#key('removed-versions', pinKey(version.cid), removedVersionKey(version)), by))
         const request = REQUESTS.decode(key, value)
         if (request === undefined) continue
         writes.push(...this.#requestWrites(request, by))

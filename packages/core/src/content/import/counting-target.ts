@@ -5,7 +5,10 @@ import type { CID } from 'multiformats/cid'
 import type { Block } from '../../ipfs/interface.ts'
 import type { AddOptions, AddTarget } from './interface.ts'
 
-type Listeners = Pick<AddOptions, 'checkBlock' | 'onBlock' | 'onSize' | 'onRoot' | 'memory' | 'checkStored'>
+type Listeners = Pick<
+  AddOptions,
+  'checkBlock' | 'inspectBlock' | 'onBlock' | 'onSize' | 'onRoot' | 'memory' | 'checkStored'
+>
 
 /** Passes the blocks of an add to its target, and reports their sizes. */
 export class CountingTarget {
@@ -29,6 +32,7 @@ export class CountingTarget {
   }
 
   #put(block: Block): Promise<void> | undefined {
+    this.#listeners.inspectBlock?.(block)
     this.#listeners.onBlock?.(sizeOf(block))
     if (this.#listeners.onSize === undefined) return this.#target.put(block)
     const counted = (this.#dag ??= new DagCounter(this.#listeners.memory)).add(block)

@@ -124,6 +124,8 @@ export interface AddOptions extends PinAddedOptions {
   redundancy?: RedundancyPlan | undefined
   /** Rejects if a block must not be stored, which fails the add. */
   checkBlock?: ((cid: CID) => Promise<void> | undefined) | undefined
+  /** Receives each block before it is stored. An error fails the add. */
+  inspectBlock?: ((block: Block) => void) | undefined
   /** Receives the bytes of each block before it is stored, including repeated blocks. An error fails the add. */
   onBlock?: ((bytes: number) => void) | undefined
   /**

@@ -90,7 +90,7 @@ export interface RepairComponents extends MemberCalls {
   ownership: Pick<Ownership, 'isOwner' | 'writers' | 'candidates'>
   runtime: Pick<ControllerRuntime, 'add'>
   allocator: Allocator
-  policies: Pick<Policies, 'isEnabled' | 'find' | 'of' | 'peers'>
+  policies: Pick<Policies, 'isEnabled' | 'find' | 'findFor' | 'of' | 'peers'>
   sizes: PinSizes
   space: Pick<SpaceGuard, 'reserve' | 'free'>
   schedulingStates: SchedulingStates

@@ -116,7 +116,7 @@ export class PlacementRules {
   /** Number of values of the `spread` tag that a pin lacks without its peers that are down, and with further ones. */
   spreadDeficit(pin: Pin, further: readonly PeerId[] = []): number {
     const { policies } = this.#components
-    const policy = policies.find(policyNameOf(pin))
+    const policy = policies.findFor(pin)
     if (policy?.spread === undefined || !isReplicated(pin)) return 0
     const remaining = (pin.allocations ?? []).filter((peer) => this.stateOf(pin, peer) !== 'down')
     return spreadDeficit(policy, policies.peers(), [...remaining, ...further])

@@ -10,6 +10,7 @@ import {
   exclusionOf,
   factorsOf,
   isUnchecked,
+  raisedFor,
   shortfallOf,
   spreadDeficit,
   violationOf
@@ -184,7 +185,7 @@ class CorrectionPlanner {
 
   #violatedPolicy(pin: Pin): Policy | undefined {
     const { find, peers } = this.#input
-    const policy = find(policyNameOf(pin))
+    const policy = raisedFor(find(policyNameOf(pin)), pin)
     return policy && !isUnchecked(policy, peers, pin) && violationOf(policy, peers, pin) !== undefined
       ? policy
       : undefined

@@ -21,7 +21,7 @@ import type { ReallocateOptions } from '../../content/shards/index.ts'
 import { byDistance } from '../../members/ownership.ts'
 import type { SchedulingState } from '../../members/scheduling-state.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { isCodedShard, isReplicated, keyOfCid, policyNameOf, withMove } from '../../state/index.ts'
+import { isCodedShard, isReplicated, keyOfCid, withMove } from '../../state/index.ts'
 import type { CidKey } from '../../state/index.ts'
 import type { Controller, PinSource } from '../runtime/index.ts'
 import { LATECOMER_TIME, MAX_PARALLEL_PINS, MAX_PARALLEL_RESTORED, OVERDUE_AFTER } from './defaults.ts'
@@ -208,7 +208,7 @@ export class Reallocator implements Controller {
 
   #shortage(pin: Pin, needed: number, available: number): Error {
     const { schedulingStates, policies } = this.#components
-    const policy = policies.find(policyNameOf(pin))
+    const policy = policies.findFor(pin)
     const peers = policy === undefined ? 'peers' : `peers for the policy ${quote(policy.name)}`
     return new Error(
       `not enough ${peers}: ${needed} more needed, ${available} available${minimumAdvice(schedulingStates, pin)}`
@@ -255,8 +255,7 @@ export class Reallocator implements Controller {
     const down = allocations.map((peer) => states.downFor(peer, performance.now())).filter((time) => time > 0)
     if (!rules.isRepinning || down.length === 0 || down.some((time) => time >= OVERDUE_AFTER)) return false
     // A Go peer ignores policies, and IPFS nodes that are down.
-    if (policies.find(policyNameOf(pin)) !== undefined || allocations.some((peer) => holdings.nodeDownFor(peer) > 0))
-      return false
+    if (policies.findFor(pin) !== undefined || allocations.some((peer) => holdings.nodeDownFor(peer) > 0)) return false
     const trusted = states.online().filter((peer) => consensus.isTrusted(peer))
     const selected = trusted.find((peer) => peer === consensus.leader) ?? byDistance(pin.cid.bytes, trusted)[0]
     return selected !== undefined && !ownership.writers().includes(selected)

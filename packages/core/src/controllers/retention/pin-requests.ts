@@ -3,17 +3,19 @@
  *
  * States: a pin request ends when it expires, or when its replacement is replicated. After the last one for a CID, the pin
  * is *released*: it gets an expiry, and a release record. A live pin request clears any expiry, and pins the CID again
- * if the pinset lacks it, whatever the cause.
+ * if the pinset lacks it, whatever the cause. The pin follows the placement that its owners need.
  *
- * Invariant: a pin is released only after a peer has seen the removal of a pin request. Their absence is no evidence,
+ * Invariant: replicas are added at once, but given up only behind the removal gate. A pin is released only after a peer has seen the removal of a pin request. Their absence is no evidence,
  * because records can be lost or late. Neither is a release that is older than the `state import` of its pin.
  *
  * Restart: the record index stores the due work with each change, and releases and missing pins are listed periodically.
  */
-import { controlOf, Time, withControl } from '@ipfs-cluster/api'
-import type { PinRequest } from '@ipfs-cluster/api'
+import { isDeepStrictEqual } from 'node:util'
+import { controlKey, controlOf, Time, withControl } from '@ipfs-cluster/api'
+import type { Pin, PinRequest } from '@ipfs-cluster/api'
 import type { EventSource, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { haveSameFactors } from '../../allocation/policies/index.ts'
 import type { PinWriter } from '../../consensus/index.ts'
 import { RELEASES, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
@@ -21,8 +23,10 @@ import { denialId, DENIALS, requestKey } from '../../consensus/records/kinds.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
-import { MAX_PARALLEL_CHANGES } from '../../operations/pin/defaults.ts'
+import { MAX_PARALLEL_CHANGES, RELEASE_RETENTION } from '../../operations/pin/defaults.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
+import type { Placements } from '../../operations/pin/placements.ts'
+import { hasReplicasOf } from '../../operations/pin/shared-placement.ts'
 import { withRequests } from '../../operations/removal/owners.ts'
 import type { Owners } from '../../operations/removal/owners.ts'
 import type { Removals } from '../../operations/removal/removals.ts'
@@ -30,17 +34,15 @@ import type { Trash } from '../../operations/removal/trash.ts'
 import type { PinRequests } from '../../operations/requests/index.ts'
 import { PIN_LAG } from '../../operations/requests/request-view.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { isExpired, isRequested } from '../../state/index.ts'
-import type { PinState } from '../../state/index.ts'
-import { isHeldForRequests, keepsAllOf, PERMANENT, retentionOf, sharedPin } from '../../state/retention.ts'
+import { isSamePin } from '../../state/codec/pin.ts'
+import { isChildPin, isExpired, isRequested, policyNameOf } from '../../state/index.ts'
+import type { PinState, StoredPin } from '../../state/index.ts'
+import { isHeldForRequests, sharedPin } from '../../state/retention.ts'
 import type { Attempt, Controller } from '../runtime/index.ts'
 
 /** Milliseconds between two listings of the due work, and of all releases. */
 const INTERVAL = 5000
 const SWEEP_INTERVAL = 10 * 60_000
-
-/** Milliseconds for which a release record is kept. */
-const RELEASE_RETENTION = 30 * 86_400_000
 
 const OPTIONS = {
   needs: ['pinset', 'records'],
@@ -55,7 +57,8 @@ export interface PinRequestComponents {
   writer: Pick<PinWriter, 'update'>
   events: EventSource<ClusterEvents>
   requests: PinRequests
-  pinning: Pick<Pinning, 'pinRequested'>
+  pinning: Pick<Pinning, 'pinRequested' | 'follow'>
+  placements: Pick<Placements, 'share'>
   confirmations: Pick<Confirmations, 'confirm'>
   removals: Pick<Removals, 'release'>
   removalGate: Pick<RemovalGate, 'allows' | 'sync'>
@@ -97,10 +100,7 @@ export function releaseController(components: PinRequestComponents): Controller 
       // The records that explain a change of a pin can arrive shortly after it.
       const add = (cid: CID): void => void (records.tracksRequests && queue.add(pinKey(cid), INTERVAL / 2))
       const subscriptions = [
-        events.on(
-          'pin:put',
-          ({ pin }) => void (records.tracksRequests && !keepsAllOf(retentionOf(pin), PERMANENT) && add(pin.cid))
-        ),
+        events.on('pin:put', ({ pin }) => void (!isChildPin(pin) && add(pin.cid))),
         events.on('pin:delete', ({ cid }) => add(cid))
       ]
       return () => subscriptions.forEach((unsubscribe) => unsubscribe())
@@ -108,7 +108,7 @@ export function releaseController(components: PinRequestComponents): Controller 
     async *keys({ signal }) {
       for await (const ids of records.ids(RELEASES)) yield* ids.filter(isPinKey)
       for await (const keys of records.index.requestedKeys({ signal }))
-        yield* new Set(keys).difference(new Set((await state.getStored(keys)).map(({ key }) => key)))
+        yield* new Set(keys).difference(new Set((await state.getStored(keys)).filter(isSettled).map(({ key }) => key)))
     },
     async reconcile(key, attempt) {
       const result = await reconcilePin(components, key, attempt)
@@ -119,7 +119,13 @@ export function releaseController(components: PinRequestComponents): Controller 
   }
 }
 
-/** Writes the evidence for a release after the last pin request. Otherwise, passes the choice of the policy on. */
+/** False for a pin that can lack replicas without any change of its requests: an operator has written it, or it is raised. */
+function isSettled({ value }: StoredPin): boolean {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
+  return bytes.includes(controlKey('isRequested')) && !bytes.includes(controlKey('raised'))
+}
+
+/** Writes the evidence for a release after the last pin request. */
 function recordRemoval(
   { state, records, writer, requests, owners }: PinRequestComponents,
   request: PinRequest,
@@ -127,11 +133,8 @@ function recordRemoval(
 ): Promise<WorkResult> {
   const [{ cid }, key] = [request, pinKey(request.cid)]
   return requests.exclusively(key, async (): Promise<WorkResult> => {
-    const [pin, oldest] = await Promise.all([state.get(cid, { signal }), requests.oldest(key)])
-    if (oldest !== undefined) {
-      if (oldest.id <= request.id || (await owners.pendingPolicy(pin)) === undefined) return
-      return owns(cid) ? owners.followPolicy(cid, { signal }) : 'wait'
-    }
+    if (await owners.exist(key)) return
+    const pin = await state.get(cid, { signal })
     // A request that still exists has failed. Under the claim of an operator, nothing goes to the trash.
     const isRestorable = pin !== undefined && isRequested(pin) && !(await records.has(REQUESTS, requestKey(request)))
     const before = await records.get(RELEASES, key)
@@ -148,11 +151,43 @@ async function reconcilePin(components: PinRequestComponents, key: string, attem
   const { state, records, owners, removals } = components
   const cid = pinKeyToCid(key)
   const [pin, hasOwners] = await Promise.all([state.get(cid), owners.exist(key)])
-  if (hasOwners)
-    return pin !== undefined && sharedPin(pin, Infinity) === pin ? undefined : repin(components, cid, attempt)
-  if (pin === undefined || !isHeldForRequests(pin) || controlOf(pin).isImported === true) return
+  if (hasOwners && (pin === undefined || sharedPin(pin, Infinity) !== pin)) return repin(components, cid, attempt)
+  if (pin === undefined) return
+  // The pin of an operator returns to their placement after the last request.
+  const wasRaised = !isRequested(pin) && controlOf(pin).claimedPlacement !== undefined
+  const result =
+    hasOwners || (wasRaised && (await records.has(RELEASES, key)))
+      ? await followOwners(components, pin, attempt)
+      : undefined
+  if (result !== undefined || hasOwners || !isHeldForRequests(pin) || controlOf(pin).isImported === true) return result
   if (!(await records.has(RELEASES, key))) return
   return attempt.owns(cid) && (await removals.release(pin, { signal: attempt.signal })) ? undefined : 'wait'
+}
+
+/** Gives a pin the highest redundancy that one of its owners asks for. */
+async function followOwners(
+  { requests, placements, pinning, removalGate }: PinRequestComponents,
+  pin: Pin,
+  { signal, owns }: Attempt
+): Promise<WorkResult> {
+  const planned = await placements.share(pin)
+  if (isPlacedAs(pin, planned)) return
+  if (!owns(pin.cid)) return 'wait'
+  // This peer may lack the request that has raised the pin.
+  const isLowered = !hasReplicasOf(planned, pin) || policyNameOf(planned) !== policyNameOf(pin)
+  if (isLowered && !(await removalGate.allows({ signal }))) return 'wait'
+  return requests.exclusively(pinKey(pin.cid), async () => {
+    const shared = await placements.share(pin)
+    return isSamePin(shared, planned) && (await pinning.follow(pin, shared, { signal })) ? undefined : 'wait'
+  })
+}
+
+/** The factors of a pin follow a changed policy only when the operator rebalances. A sharded pin can get only a policy. */
+function isPlacedAs(pin: Pin, shared: Pin): boolean {
+  const policy = policyNameOf(shared)
+  if (pin.type === 'meta-pin') return policy === undefined || policy === policyNameOf(pin) || !isRequested(pin)
+  const hasSameControl = isDeepStrictEqual(controlOf(pin), controlOf(shared))
+  return policy === policyNameOf(pin) && hasSameControl && (policy !== undefined || haveSameFactors(pin, shared))
 }
 
 /** Gives a live owner their pin. Keeping needs no majority. */
@@ -178,7 +213,7 @@ async function repin(
         return void (await requests.failAll(key, () => release))
       await trash.restoreRequested(cid, { signal })
     }
-    await pinning.pinRequested(cid, { signal, ...(await requests.requestedPlacement(key)), isAccepted: true })
+    await pinning.pinRequested(cid, { signal })
     await records.change([RELEASES.delete(key)])
   })
 }

@@ -25,8 +25,9 @@ import type { Ownership } from '../../members/ownership.ts'
 import type { ClusterAdder } from '../../operations/add/cluster-adder.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
+import type { Placements } from '../../operations/pin/placements.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
-import { isCodedPin, policyNameOf } from '../../state/index.ts'
+import { isCodedPin, withPolicyName } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Attempt, Controller, Resync } from '../runtime/index.ts'
 import type { Sizes } from '../sizes/index.ts'
@@ -46,6 +47,7 @@ export interface TransitionsComponents {
   records: Records
   policies: Policies
   pinning: Pick<Pinning, 'change'>
+  placements: Pick<Placements, 'share'>
   adder: Pick<ClusterAdder, 'convert' | 'codeFor'>
   sizes: Pick<Sizes, 'measure'>
   confirmations: Pick<Confirmations, 'confirm'>
@@ -126,7 +128,7 @@ export class Transitions implements Controller {
       return budget !== undefined && budget.allowance >= 1 && view.key > budget.cursor
     }
     const needsChange = (pin: PolicyPin, bytes = Infinity): boolean => {
-      const policy = policies.find(pin.policy)
+      const policy = policies.findFor(pin)
       if (policy === undefined || pin.type === 'shard-pin') return false
       if (isDue(policy, pin.view.seconds) && policies.successorOf(policy) !== undefined) return true
       if (!needsConversion(policy, { ...pin, maxDepth: pin.view.maxDepth })) return false
@@ -171,11 +173,12 @@ export class Transitions implements Controller {
   async #process(cid: CID, options: AbortOptions): Promise<boolean> {
     const { state, policies, pinning, sizes } = this.#components
     const pin = await state.get(cid, options)
-    const current = policies.find(policyNameOf(pin))
+    const current = pin && policies.findFor(pin)
     if (pin === undefined || current === undefined) return false
     const target = (isDue(current, pin.timestamp.seconds) ? policies.successorOf(current) : undefined) ?? current
     // The next policy can have fewer peers, and so need another code for the same redundancy.
-    const converts = needsConversion(target, pin) || (target !== current && isCodedPin(pin))
+    const isOutdated = needsConversion(target, pin) || (target !== current && isCodedPin(pin))
+    const converts = isOutdated && (await this.#suitsAllOwners(pin, target))
     const budget = this.#budgets.get(current.name)
     if ((!converts && target === current) || budget === undefined || budget.allowance < 1) return false
     budget.allowance--
@@ -190,6 +193,14 @@ export class Transitions implements Controller {
     // Without its size, content that is too small for the code would be selected by every scan.
     if (target === current && needsConversion(target, changed)) await Array.fromAsync(sizes.measure(cid, options))
     return true
+  }
+
+  /** False if a policy has erasure coding, but another owner of the pin needs more replicas than that can replace. */
+  async #suitsAllOwners(pin: Pin, policy: Policy): Promise<boolean> {
+    if (policy.redundancy === undefined || isCodedPin(pin)) return true
+    const { placements, policies } = this.#components
+    const shared = await placements.share(withPolicyName(pin, policy.name))
+    return policies.findFor(shared)?.redundancy === policy.redundancy
   }
 
   async #convert(pin: Pin, policy: Policy, options: AbortOptions): Promise<void> {

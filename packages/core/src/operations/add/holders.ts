@@ -8,7 +8,7 @@
  * The peer keeps no state between these requests, and relies on no result of a query.
  */
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import type { AddParams, MissingBlocks, PeerId } from '@ipfs-cluster/api'
+import type { AddParams, MissingBlocks, PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -121,6 +121,18 @@ export class BlockHolders {
       }
     }
     throw blocksMissing(dag.root, cause)
+  }
+
+  /** The blocks below the root of a pin, from the first of its peers that can list them. Ends early if none can. */
+  async *refs({ cid, allocations }: Pin, options: AbortOptions): AsyncGenerator<CID, undefined> {
+    const peers = allocations?.length ? allocations : this.#components.livePeers()
+    for (const [, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
+      try {
+        return void (yield* stored.refs(cid, options))
+      } catch {
+        options.signal?.throwIfAborted()
+      }
+    }
   }
 
   /** The replies of the peers that respond in time. */

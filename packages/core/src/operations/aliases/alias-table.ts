@@ -1,23 +1,26 @@
 import { compareText } from '@ipfs-cluster/api'
-import type { Alias, AliasEvent, PinRequest } from '@ipfs-cluster/api'
+import type { Alias, AliasEvent, FollowFailure, PinRequest } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { FOLLOW_FAILURES, requestKey, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
-import { History, isVersion, versionId } from './history.ts'
-import type { Version } from './history.ts'
+import { History } from './history.ts'
 import { fullName } from './names.ts'
 import { Shares } from './shares.ts'
+import { StoredRules } from './stored-rules.ts'
+import { isLive, isVersion, newestFirst, versionId } from './version.ts'
+import type { Version } from './version.ts'
 
 /** Milliseconds between two checks whether the missing records have arrived. */
 const RECHECK_INTERVAL = 100
 
 /** This peer's view of the aliases by their full names, kept in memory. Emits `alias:changed`. */
 export class AliasTable {
-  /** Emits the name of an alias after its versions have changed. */
+  /** Emits the name of an alias after its versions or its rules have changed. */
   readonly changes = new EventBus<{ change: string }>()
   readonly shares: Shares
+  readonly rules: StoredRules
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
@@ -31,11 +34,14 @@ export class AliasTable {
 
   constructor(records: Records, events: EventBus<ClusterEvents>) {
     this.shares = new Shares(records)
+    this.rules = new StoredRules(records, (name) => {
+      this.#set(name, this.history(name).versions)
+      this.changes.emit('change', name)
+    })
     this.#records = records
     this.#events = events
     records.events.on('change', ({ key, before, after }) => {
       const request = REQUESTS.decode(key, after)
-      // The trash can restore a pruned version as a plain request, and both changes can be merged at once.
       const subject = isVersion(request) ? request : REQUESTS.decode(key, before)
       if (!isVersion(subject)) return
       this.#early?.add(requestKey(subject))
@@ -49,6 +55,7 @@ export class AliasTable {
 
   async start(): Promise<void> {
     await this.shares.start()
+    await this.rules.start()
     for (const request of await this.#records.getMany(REQUESTS, await this.#records.index.aliasVersions()))
       if (isVersion(request) && this.#early?.has(requestKey(request)) !== true) this.#store(request, request)
     for (const [name, { current }] of this.#histories) if (current !== undefined) this.#published.set(name, current)
@@ -73,7 +80,12 @@ export class AliasTable {
     return this.#histories.get(name) ?? new History()
   }
 
-  /** Waits for the start, because the gateway can receive requests before it. */
+  /** Resolves when the aliases are loaded. The APIs and the gateway can receive requests before that. */
+  loaded(): Promise<void> {
+    return this.#loaded.promise
+  }
+
+  /** The CID of the current version. */
   async resolve(name: string): Promise<CID | undefined> {
     await this.#loaded.promise
     return this.#published.get(name)?.cid
@@ -81,7 +93,7 @@ export class AliasTable {
 
   /** True if a CID is a live version of an alias that is shared with a user. */
   isShared(cid: CID, user: string): boolean {
-    const hasCid = (version: Version): boolean => version.failure === '' && version.cid.equals(cid)
+    const hasCid = (version: Version): boolean => isLive(version) && version.cid.equals(cid)
     return this.shares.aliasesOf(user).some((name) => this.history(name).versions.some(hasCid))
   }
 
@@ -90,28 +102,38 @@ export class AliasTable {
     await this.#loaded.promise
     const sorted = (names ?? this.names()).toSorted(compareText)
     const failures = sorted.length === 0 ? [] : await this.#records.getMany(FOLLOW_FAILURES, sorted)
-    return sorted.flatMap((name, i) => {
-      const [history, failure] = [this.history(name), failures[i]]
-      if (history.newest === undefined) return []
-      const followError = failure?.version === versionId(history.newest) ? failure.error : ''
-      return { name, ...history.describe(), ...this.shares.describe(name), followError }
-    })
+    return sorted.flatMap((name, i) => this.#describe(name, this.history(name), failures[i]) ?? [])
+  }
+
+  /** Describes an alias as if it had a history. Undefined if that is empty. */
+  async describeHistory(name: string, history: History): Promise<Alias | undefined> {
+    return this.#describe(name, history, await this.#records.get(FOLLOW_FAILURES, name))
+  }
+
+  #describe(name: string, history: History, failure: FollowFailure | undefined): Alias | undefined {
+    if (history.newest === undefined) return undefined
+    const followError = failure?.version === versionId(history.newest) ? failure.error : ''
+    return { name, ...history.describe(), ...this.shares.describe(name), followError }
   }
 
   /** @returns the full name of the alias */
   #store({ owner, id, alias }: Version, value: PinRequest | undefined): string {
     const name = fullName({ owner, name: alias.name })
-    const history = this.history(name).with(id, isVersion(value) ? value : undefined)
-    if (history.newest === undefined) this.#histories.delete(name)
-    else this.#histories.set(name, history)
+    const others = this.history(name).versions.filter((each) => each.id !== id)
+    this.#set(name, isVersion(value) ? [value, ...others] : others)
     return name
+  }
+
+  #set(name: string, versions: readonly Version[]): void {
+    if (versions.length === 0) this.#histories.delete(name)
+    else this.#histories.set(name, new History(versions, this.rules.of(name)))
   }
 
   #publish(name: string): void {
     if (this.#early !== undefined || !this.#unpublished.has(name)) return
     const [before, { current }] = [this.#published.get(name), this.history(name)]
     // Changes merge in any order, so the pruning of a version can arrive before its successor.
-    const isRegression = (current?.alias.number ?? 0) < (before?.alias.number ?? 0)
+    const isRegression = before !== undefined && (current === undefined || newestFirst(current, before) > 0)
     if (isRegression && !this.#records.isComplete && !this.#records.isStalled) return this.#publishLater()
     this.#unpublished.delete(name)
     if (current === undefined) this.#published.delete(name)

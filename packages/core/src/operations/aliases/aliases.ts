@@ -1,117 +1,136 @@
-import { cidToText, ClusterError, defaultPinOptions, MAX_KEEP, quote, Time } from '@ipfs-cluster/api'
-import type { Alias, AliasAccess, FollowedName, PeerId, PinOptions, VersionBase } from '@ipfs-cluster/api'
-import { KeyedQueue, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import {
+  AliasTag,
+  cidToText,
+  ClusterError,
+  emptyPin,
+  quote,
+  RETENTION_OPTIONS,
+  RETENTION_RULES,
+  Time
+} from '@ipfs-cluster/api'
+import type { Alias, AliasAccess, AliasRules, AliasSettings, PeerId, PinOptions, RunOrder } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
+import { KeyedQueue, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Denials } from '../../access/denylist/index.ts'
+import type { Users } from '../../access/users.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
-import { CLUSTER_OWNER, FOLLOW_FAILURES, SIZES, USERS } from '../../consensus/records/index.ts'
-import type { Records } from '../../consensus/records/index.ts'
-import { REMOVED_ALIASES } from '../../consensus/records/kinds.ts'
-import type { ClusterContent } from '../../content/content.ts'
+import {
+  CLUSTER_OWNER,
+  FOLLOW_FAILURES,
+  requestKey,
+  REQUESTS,
+  SIZES,
+  VERSION_NUMBERS
+} from '../../consensus/records/index.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
-import { pinKey } from '../../state/codec/index.ts'
-import { policyNameOf, withoutControl, withPolicyName } from '../../state/index.ts'
-import type { PinState } from '../../state/index.ts'
-import type { Confirmations, Unconfirmed } from '../pin/confirmations.ts'
+import { withoutControl } from '../../state/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import { labelsOf } from '../requests/index.ts'
 import type { PinRequests, PutRequestOptions } from '../requests/index.ts'
-import type { AliasTable } from './alias-table.ts'
-import { versionId } from './history.ts'
-import type { History, Version } from './history.ts'
+import { checkQuotas, checkRestore, NO_CREDIT, QuotaError, withCredit } from '../requests/quotas.ts'
+import type { Credit } from '../requests/quotas.ts'
+import { Activation, CONFIRM_TIMEOUT } from './activation.ts'
+import type { ActivationComponents } from './activation.ts'
+import { costOf, VersionCosts, versionSizes } from './costs.ts'
+import type { Sizes, VersionCostsComponents } from './costs.ts'
+import {
+  checkAliasCount,
+  checkCapacity,
+  checkConditions,
+  checkKept,
+  checkRetention,
+  checkSeen,
+  checkSettings,
+  conflict,
+  givenRules,
+  inheritPlacement,
+  loweredBy,
+  optionsOf,
+  unknownAlias,
+  withoutRules
+} from './deployment.ts'
+import type { Deployment } from './deployment.ts'
+import type { History } from './history.ts'
+import { merge } from './merge.ts'
+import type { Merge, SavedHistory } from './merge.ts'
 import { fullName } from './names.ts'
 import type { AliasName } from './names.ts'
-import { findSiteProblem } from './site-check.ts'
-import type { BlockHolders } from '../add/holders.ts'
-import type { Users } from '../../access/users.ts'
-
-/** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
-const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
-
-/** Seconds. Timers cannot wait for more than 24 days. */
-const MAX_INTERVAL = 7 * 86_400
-
-/** Bytes of the name, metadata and origins of a version. */
-const MAX_LABELS_SIZE = 1024
+import { Pruning } from './pruning.ts'
+import { compareRuns, isLive, isVersion, versionId, withTag } from './version.ts'
+import type { Version } from './version.ts'
 
 /** Other users who can access one alias. */
 const MAX_SHARES = 100
 
-/** Milliseconds for which a request waits for confirmations. */
-const CONFIRM_TIMEOUT = 2000
+/** Unconfirmed versions that one description explains. */
+const MAX_EXPLAINED = 12
 
-export interface AliasesComponents {
+export interface AliasesComponents extends VersionCostsComponents, ActivationComponents {
   peerId: PeerId
-  livePeers: () => readonly PeerId[]
-  holders: Pick<BlockHolders, 'measure'>
-  content: Pick<ClusterContent, 'open'>
-  users: Pick<Users, 'get'>
-  records: Records
-  table: AliasTable
+  users: Pick<Users, 'get' | 'find'>
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
-  state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'checkWritable' | 'withFactors'>
-  denials: Pick<Denials, 'denies'>
   policies: Pick<Policies, 'select'>
-  confirmations: Pick<Confirmations, 'confirm'>
-  removalGate: Pick<RemovalGate, 'allows' | 'whyNeverSynced'>
+  removalGate: Pick<RemovalGate, 'allows' | 'now' | 'whyNeverSynced'>
 }
 
-/** The settings of a new version. */
-export interface Deployment {
-  readonly options: PinOptions
-  /** @default the existing setting */
-  readonly keep?: number | undefined
-  /** True to refuse a lower `keep` than the existing setting, which would remove versions. @default false */
-  readonly keepsVersions?: boolean
-  /** @default none */
-  readonly follow?: FollowedName | undefined
-  /** See `NewAliasVersion.ifCid`. @default no condition */
-  readonly ifCid?: CID | undefined
-  /** The version that must still be the newest. @default no condition */
-  readonly ifNewest?: Version | undefined
+/** Where the content of a new version is. `allocations` is set for an upload. */
+export type DeployOptions = Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
+
+export interface RestoreHistoryOptions extends AbortOptions {
+  /** Sizes that the records may lack. @default none */
+  sizes?: Sizes
+  /** An operator is not bound by quotas. @default false */
+  checksQuota?: boolean
+  /** @default false */
+  dryRun?: boolean | undefined
+}
+
+/** What is known of the content of a new version before it is stored. */
+interface Content extends Pick<AliasTag, 'base' | 'isEncrypted'> {
+  readonly cid: CID
+  readonly bytes: number | undefined
 }
 
 /** Changes aliases. Does not check permissions. */
 export class Aliases {
   readonly #components: AliasesComponents
+  readonly #costs: VersionCosts
+  readonly #activation: Activation
+  readonly #pruning: Pruning
   /** By owner, which makes the limit on aliases exact on this peer too. */
   readonly #changes = new KeyedQueue<string>()
 
   constructor(components: AliasesComponents) {
     this.#components = components
+    this.#costs = new VersionCosts(components)
+    this.#activation = new Activation(components)
+    this.#pruning = new Pruning({ ...components, costs: this.#costs })
   }
 
-  /** Describes an alias, with the reason why its newest version is pending. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
-  async get(alias: AliasName, { signal }: AbortOptions = {}): Promise<Alias> {
-    const { table } = this.#components
-    const [pending] = table.history(fullName(alias)).pending
-    const obstacle = pending && (await this.#explain(fullName(alias), pending, signal))
-    const [described] = await table.describe([fullName(alias)])
-    if (described === undefined) throw unknownAlias(alias)
+  /** Describes an alias, with the sizes of its versions, and why they are kept or pending. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  async get(alias: AliasName, options: AbortOptions = {}): Promise<Alias> {
+    const [{ table }, name] = [this.#components, fullName(alias)]
+    await table.loaded()
+    const explain = async (version: Version) =>
+      [versionId(version), await this.#activation.explain(name, version, options)] as const
+    const obstacles = new Map(await Promise.all(table.history(name).unconfirmed.slice(0, MAX_EXPLAINED).map(explain)))
+    const described = await this.#describe(alias, table.history(name))
     for (const version of described.versions) {
-      if (!pending || !obstacle || version.version !== versionId(pending) || version.state !== 'pending') continue
+      const obstacle = obstacles.get(version.version)
+      // The version may have been confirmed meanwhile.
+      if (obstacle === undefined || version.state === 'failed' || (version.state !== 'pending' && !version.reason))
+        continue
       version.reason = obstacle.reason
-      if (obstacle.hasError === true) version.state = 'retrying'
+      if (obstacle.hasError === true && version.state === 'pending') version.state = 'retrying'
     }
     return described
   }
 
-  /** @returns why a version is still pending; undefined if it is about to switch or to fail */
-  async #explain(name: string, version: Version, signal: AbortSignal | undefined): Promise<Obstacle | undefined> {
-    const obstacle = await withDeadline(CONFIRM_TIMEOUT, signal, (end) =>
-      this.#findObstacle(version, { signal: end })
-    ).catch((err: unknown): Obstacle => ({ reason: `could not count the replicas: ${messageOf(err)}` }))
-    if (obstacle !== undefined) return obstacle
-    try {
-      await withDeadline(CONFIRM_TIMEOUT, signal, (end) => this.#siteProblem(name, version.cid, { signal: end }))
-      return undefined
-    } catch (err) {
-      // A slow read is no error yet.
-      const hasError = !(err instanceof DOMException)
-      return { reason: `could not read the content to check its _redirects file: ${messageOf(err)}`, hasError }
-    }
+  /** The place of a run that starts now. @throws ClusterError `ERR_RECORDS_INCOMPLETE` */
+  async start(alias: AliasName, abort: AbortOptions): Promise<RunOrder> {
+    return (await this.#latest(alias, abort)).nextOrder(Date.now())
   }
 
   /**
@@ -123,96 +142,134 @@ export class Aliases {
    */
   async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
     const { table, policies, pinning } = this.#components
-    const limits = alias.owner === CLUSTER_OWNER ? LIMITS.cluster : LIMITS.user
-    checkSettings(deployment, limits.interval)
+    checkSettings(alias, deployment)
     const history = await this.#latest(alias, abort)
     checkConditions(history, deployment)
-    const { keep = history.keep, keepsVersions = false } = deployment
-    if (keepsVersions && history.newest !== undefined && keep < history.keep)
-      throw new ClusterError(
-        'ERR_FORBIDDEN',
-        `this token cannot lower the number of kept versions from ${history.keep} to ${keep}. Omit it, or use a token of the owner with the scope "full"`
-      )
-    if (history.newest === undefined && table.names(alias.owner).length >= limits.aliases)
-      throw new ClusterError('ERR_QUOTA', `the maximum of ${limits.aliases} aliases is in use. Remove an alias`)
+    if (table.shares.describe(fullName(alias)).writers.length > 0) checkSeen(alias, history, deployment)
+    checkKept(history, deployment)
+    checkCapacity(alias, history, deployment)
+    if (history.newest === undefined) checkAliasCount(alias, table.names(alias.owner).length)
     const options = inheritPlacement(withoutControl(deployment.options), history.baseline)
-    // Pinning ignores the factors if the content is pinned already, but later versions inherit them.
     if (alias.owner === CLUSTER_OWNER) pinning.withFactors(await policies.select(options, undefined, abort))
     else labelsOf(options)
     return options
   }
 
   /**
-   * Adds a version. If its content is replicated already, it is current when the call resolves.
+   * The error for plaintext from a user.
    *
-   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, and the errors of {@link prepare}
+   * @param alias - undefined for an upload without an alias
+   * @returns undefined if no rule demands encryption
    */
-  async deploy(
-    alias: AliasName,
-    cid: CID,
-    deployment: Deployment,
-    put: Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
-  ): Promise<void> {
-    const { peerId: peer, table, requests, records } = this.#components
-    // An upload fails before it is acknowledged. Other content is checked when it has arrived.
-    const problem = put.allocations && (await this.#siteProblem(fullName(alias), cid, put).catch(() => undefined))
-    if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
-    const { base, bytes = put.bytes } = await this.#compare(alias, cid, put)
-    await this.#changes.run(alias.owner, async () => {
-      const options = await this.prepare(alias, deployment, put)
-      const { name, metadata, origins, replicationFactorMin, replicationFactorMax } = options
-      const history = table.history(fullName(alias))
-      const { keep = history.keep, follow } = deployment
-      const removed = await records.get(REMOVED_ALIASES, fullName(alias))
-      const number = Math.max(history.newest?.alias.number ?? 0, removed?.number ?? 0) + 1
-      const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
-      await requests.put(alias.owner, cid, () => labels, {
-        ...put,
-        bytes,
-        isSeparate: true,
-        isReplacement: history.newest !== undefined,
-        alias: {
-          name: alias.name,
-          number,
-          peer,
-          keep,
-          follow,
-          base: history.versions.some(({ id, failure }) => id === base?.id && failure === '') ? base : undefined,
-          replicationFactorMin,
-          replicationFactorMax,
-          readyAt: Time.ZERO
-        }
-      })
-    })
-    // The version is stored, so the request has succeeded. The controller retries, and logs errors.
-    await withDeadline(CONFIRM_TIMEOUT, put.signal, (signal) => this.reconcile(fullName(alias), { signal })).catch(
-      () => {}
+  async plaintextRefusal(alias: AliasName | undefined, author: string | undefined): Promise<ClusterError | undefined> {
+    const { table, users } = this.#components
+    const refusal = (rule: string, fix: string): ClusterError =>
+      new ClusterError(
+        'ERR_PLAINTEXT',
+        `the content is plaintext, but ${rule}. Upload it with "ipfs-cluster-ctl add --encrypt", or ${fix}`
+      )
+    for (const name of new Set([author, alias?.owner]))
+      if (name !== undefined && (await users.find(name))?.encrypt === true)
+        return refusal(`the user ${name} must encrypt`, 'ask an administrator to change the user')
+    if (alias === undefined || !table.history(fullName(alias)).rules.encrypt) return undefined
+    const name = fullName(alias)
+    return refusal(
+      `the alias ${name} is encrypted`,
+      `allow plaintext with "ipfs-cluster-ctl alias set ${name} --encrypt=false"`
     )
   }
 
-  /** Measures the blocks that a new version shares with the previous one. Without a result, it costs its full size. */
-  async #compare(
-    alias: AliasName,
-    root: CID,
-    { allocations, signal }: Pick<PutRequestOptions, 'allocations' | 'signal'>
-  ): Promise<{ base?: VersionBase; bytes?: number }> {
-    const { table, state, holders, livePeers } = this.#components
-    const previous = table.history(fullName(alias)).intended
-    if (previous === undefined || alias.owner === CLUSTER_OWNER) return {}
-    const [pin, previousPin] = await Promise.all([state.get(root, { signal }), state.get(previous.cid, { signal })])
-    if (allocations === undefined && pin === undefined) return {}
-    const holding = (peers: readonly PeerId[] | null | undefined): readonly PeerId[] =>
-      peers?.length ? peers : livePeers()
-    const peers = holding(allocations ?? pin?.allocations).filter((peer) =>
-      holding(previousPin?.allocations).includes(peer)
+  /** What the owner would no longer be charged for if the lower retention of a deployment applied now. */
+  async creditFor(alias: AliasName, { retention }: Deployment): Promise<Credit> {
+    const history = this.#components.table.history(fullName(alias))
+    const lowered = loweredBy(history, retention)
+    if (lowered === undefined) return NO_CREDIT
+    const obsolete = history.with([], givenRules(lowered)).obsolete(Date.now())
+    return { bytes: await this.#costs.freedBy(history, history.without(obsolete)), pins: obsolete.length }
+  }
+
+  /** Adds the ways in which an alias can free quota to an error. Returns any other error as it is. */
+  withWayOut(alias: AliasName, error: unknown): unknown {
+    const { versions, published, rules } = this.#components.table.history(fullName(alias))
+    const oldest = versions.findLast((version) => isLive(version) && version !== published)
+    if (!(error instanceof QuotaError) || oldest === undefined) return error
+    const flags = RETENTION_RULES.filter((rule) => rules[rule] > 0).map((rule) => `--${RETENTION_OPTIONS[rule]}`)
+    return new ClusterError(
+      'ERR_QUOTA',
+      `${error.message}. To free space in the alias, its owner can repeat the command with a lower ${flags.join(', ')}, ` +
+        `or run "ipfs-cluster-ctl alias rm ${fullName(alias)}@${versionId(oldest)}"`
     )
-    const sizes = await holders.measure({ root, base: previous.cid }, peers, { signal }).catch(() => undefined)
-    if (sizes === undefined) return {}
-    const { bytes, sharedBytes } = sizes
-    return {
-      bytes,
-      ...(sharedBytes > 0 && { base: { id: previous.id, sharedBytes, addedBytes: bytes - sharedBytes } })
+  }
+
+  /**
+   * Adds a version, or repeats the newest one if it has the same content. If the content is replicated already, the run is
+   * confirmed when the call resolves.
+   *
+   * @returns how the result differs from the request
+   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, `ERR_PLAINTEXT`, and the errors of
+   *   {@link prepare}
+   */
+  async deploy(alias: AliasName, cid: CID, deployment: Deployment, put: DeployOptions): Promise<string | undefined> {
+    const content = await this.#examine(alias, cid, deployment, put)
+    const warning = await this.#changes.run(alias.owner, async () => {
+      const options = await this.prepare(alias, deployment, put)
+      const refusal = content.isEncrypted ? undefined : await this.plaintextRefusal(alias, deployment.author)
+      if (refusal !== undefined) throw refusal
+      const store = (): Promise<string | undefined> => this.#store(alias, content, { ...deployment, options }, put)
+      return store().catch(async (error: unknown) => {
+        if (!(error instanceof QuotaError) || !(await this.#pruneForQuota(alias, content, deployment, put))) throw error
+        return store()
+      })
+    })
+    // The version is stored, so the request has succeeded. The controller retries, and logs errors.
+    await this.#reconcileBriefly(alias, put)
+    return warning
+  }
+
+  /** Describes the alias as it would be once a deployment has its replicas. Throws the errors of {@link prepare}. */
+  async preview(alias: AliasName, cid: CID, deployment: Deployment, abort: AbortOptions): Promise<Alias> {
+    const options = await this.prepare(alias, deployment, abort)
+    const content = await this.#examine(alias, cid, deployment, abort)
+    const history = this.#components.table.history(fullName(alias))
+    const [created, repeated] = [Time.now(), repeatedBy(history, cid)]
+    const tag = { ...(await this.#newTag(alias, content, deployment)), order: history.nextOrder(Date.now()) }
+    const added = {
+      ...emptyPin(cid),
+      ...labelsOfVersion(options),
+      id: 'dryrun',
+      owner: alias.owner,
+      created,
+      failure: '',
+      alias: tag
     }
+    const version = withTag(repeated ?? added, { readyAt: created, isRepeated: false })
+    return this.#describe(alias, history.with([version], givenRules(deployment.retention)))
+  }
+
+  /**
+   * Changes the rules of an alias at once.
+   *
+   * @returns the alias before its pruning, so that it shows which versions the new rules remove
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`
+   */
+  async change(
+    alias: AliasName,
+    settings: AliasSettings,
+    { dryRun = false, ...abort }: AbortOptions & { dryRun?: boolean | undefined }
+  ): Promise<Alias> {
+    const [{ records, table }, name] = [this.#components, fullName(alias)]
+    checkRetention(settings)
+    const changed = await this.#changes.run(alias.owner, async () => {
+      const history = await this.#existing(alias, abort)
+      const result = history.with([], { ...givenRules(settings), encrypt: settings.encrypt ?? history.rules.encrypt })
+      if (dryRun) return result
+      await this.#pruning.cancelLowering(name, settings)
+      await records.change(table.rules.set(name, result.rules))
+      return result
+    })
+    const described = await this.#describe(alias, changed)
+    if (!dryRun) await this.#reconcileBriefly(alias, abort)
+    return described
   }
 
   /**
@@ -225,7 +282,7 @@ export class Aliases {
     const { records, table, users } = this.#components
     const name = fullName(alias)
     return this.#changes.run(alias.owner, async () => {
-      if ((await this.#latest(alias, abort)).newest === undefined) throw unknownAlias(alias)
+      await this.#existing(alias, abort)
       if (alias.owner === CLUSTER_OWNER || alias.owner === user)
         throw new ClusterError('ERR_BAD_REQUEST', 'only the alias of a user can be shared, and only with another user')
       const isNew = table.shares.accessOf(name, user) === undefined
@@ -246,102 +303,255 @@ export class Aliases {
     to: string | undefined,
     abort: AbortOptions
   ): Promise<Deployment & { cid: CID }> {
-    const history = await this.#latest(alias, abort)
-    if (history.newest === undefined) throw unknownAlias(alias)
+    const history = await this.#existing(alias, abort)
     const target = history.rollbackTarget(to)
     if (target === undefined)
       throw conflict(to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
-    return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest }
+    return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
   }
 
-  /** @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /** Moves an alias to the trash, and ends its shares. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
   remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {
-    const { records, requests, table } = this.#components
     return this.#changes.run(alias.owner, async () => {
-      const { versions, current, newest } = await this.#latest(alias, abort)
-      if (newest === undefined) throw unknownAlias(alias)
-      const { readers, writers } = table.shares.describe(fullName(alias))
-      await records.change([
-        ...[...readers, ...writers].map((user) => table.shares.revoke(fullName(alias), user)),
-        REMOVED_ALIASES.put(fullName(alias), { number: newest.alias.number, current: current?.id ?? '' })
-      ])
-      // The current version goes last, so that an interruption cannot publish an older one.
-      await requests.remove(versions.filter((version) => version !== current))
-      await requests.remove(versions)
-      await records.change([FOLLOW_FAILURES.delete(fullName(alias))])
+      await this.#existing(alias, abort)
+      await this.#remove(fullName(alias))
     })
+  }
+
+  /** Like {@link remove} for all aliases of a removed user. */
+  removeAllOf(owner: string): Promise<void> {
+    return this.#changes.run(owner, async () => {
+      for (const name of this.#components.table.names(owner)) await this.#remove(name)
+    })
+  }
+
+  /**
+   * Moves one version to the trash.
+   *
+   * @param text - its number or ID
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_ALIAS_CONFLICT` for the current version, and for an ambiguous number
+   */
+  removeVersion(alias: AliasName, text: string, abort: AbortOptions = {}): Promise<void> {
+    const name = fullName(alias)
+    return this.#changes.run(alias.owner, async () => {
+      const history = await this.#existing(alias, abort)
+      const [version, ...others] = history.named(text)
+      if (version === undefined)
+        throw new ClusterError(
+          'ERR_UNKNOWN_ALIAS',
+          `the alias has no version ${quote(text)}. List its versions with "ipfs-cluster-ctl alias show ${name}"`
+        )
+      if (others.length > 0)
+        throw conflict(`has several versions ${text}, so use an ID: ${[version, ...others].map(versionId).join(', ')}`)
+      if (version === history.published)
+        throw new ClusterError(
+          'ERR_ALIAS_CONFLICT',
+          `cannot remove the current version. First add another one or run "ipfs-cluster-ctl alias rollback ${name}", or remove the whole alias`
+        )
+      await (history.versions.length > 1 ? this.#pruning.removeVersion(name, version, abort) : this.#remove(name))
+    })
+  }
+
+  /**
+   * Merges saved versions into a history, as `merge.ts` describes. The caller restores their pins.
+   *
+   * @throws ClusterError `ERR_QUOTA`
+   */
+  restore(
+    alias: AliasName,
+    saved: SavedHistory,
+    { sizes = new Map(), checksQuota = false, dryRun = false, ...abort }: RestoreHistoryOptions
+  ): Promise<Merge & { isChanged: boolean }> {
+    const [{ records, table, requests, removalGate }, name] = [this.#components, fullName(alias)]
+    return this.#changes.run(alias.owner, async () => {
+      const live = table.history(name)
+      const merged = merge(live, saved, Math.max(Date.now(), removalGate.now()))
+      const { history, restored, spared } = merged
+      const rules = history.newest === undefined ? [] : this.#ruleChanges(name, history.rules)
+      const result = { ...merged, isChanged: restored.length + rules.length > 0 }
+      if (checksQuota) await this.#checkRestoreQuota(alias, live, history, sizes)
+      if (dryRun || !result.isChanged) return result
+      // Each step only keeps more, so that a peer which has merged some of them prunes nothing.
+      await this.#pruning.cancelLowering(name, saved.rules)
+      for (const { alias: tag, ...request } of spared)
+        await requests.update(request, (stored) =>
+          isVersion(stored) ? withTag(stored, { sparedUntil: tag.sparedUntil }) : stored
+        )
+      const recorded = await records.getMany(SIZES, [...sizes.keys()])
+      await records.change([
+        ...rules,
+        ...[...sizes].filter((_, i) => recorded[i] === undefined).map(([key, bytes]) => SIZES.put(key, { bytes })),
+        ...restored.map((version) => REQUESTS.put(requestKey(version), version))
+      ])
+      await this.#costs.rebase(live, history, abort)
+      return result
+    })
+  }
+
+  /** True if {@link reconcile} has something to do or to wait for. */
+  hasWork(name: string): boolean {
+    return this.#components.table.history(name).unconfirmed.length > 0 || this.#pruning.isDue(name)
   }
 
   /** Marks the replicated versions of an alias as ready, and prunes it. Several peers can do so at the same time. */
   async reconcile(name: string, options: AbortOptions): Promise<void> {
     const errors: unknown[] = []
-    for (const version of this.#components.table.history(name).pending) {
+    for (const version of this.#components.table.history(name).unconfirmed) {
       // A version that cannot be read must neither hold up the others, nor its own removal.
-      await this.#activate(name, version, options).catch((err: unknown) => errors.push(err))
+      await this.#activation.activate(name, version, options).catch((err: unknown) => errors.push(err))
       options.signal?.throwIfAborted()
     }
-    await this.#prune(name, options)
+    await this.#pruning.prune(name, options)
     if (errors.length > 0) throw errors[0]
   }
 
-  async #activate(name: string, version: Version, options: AbortOptions): Promise<void> {
-    if ((await this.#findObstacle(version, options)) !== undefined) return
-    const failure = await this.#siteProblem(name, version.cid, options)
-    await this.#components.requests.update(version, (stored) => {
-      if (stored.alias?.readyAt.isZero !== true) return stored
-      return failure === undefined
-        ? { ...stored, alias: { ...stored.alias, readyAt: Time.now() } }
-        : { ...stored, failure }
+  async #reconcileBriefly(alias: AliasName, abort: AbortOptions): Promise<void> {
+    const reconcile = (signal: AbortSignal): Promise<void> => this.reconcile(fullName(alias), { signal })
+    await withDeadline(CONFIRM_TIMEOUT, abort.signal, reconcile).catch(() => {})
+  }
+
+  /** An upload is checked before it is acknowledged. Other content is checked when it has arrived, unless it must be encrypted. */
+  async #examine(alias: AliasName, cid: CID, { author }: Deployment, put: DeployOptions): Promise<Content> {
+    const [name, isUpload] = [fullName(alias), put.allocations !== undefined]
+    const refusal = await this.plaintextRefusal(alias, author)
+    const inspecting = isUpload || refusal !== undefined ? this.#activation.inspect(name, cid, put) : undefined
+    const { isEncrypted = false, problem } =
+      (await inspecting?.catch((cause: unknown) => {
+        if (refusal === undefined) return undefined
+        const message = `cannot verify that ${cidToText(cid)} is encrypted: ${messageOf(cause)}. Make it available, or upload it`
+        throw new ClusterError('ERR_PLAINTEXT', message, { cause })
+      })) ?? {}
+    if (refusal !== undefined && !isEncrypted) throw refusal
+    if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
+    const history = this.#components.table.history(name)
+    if (repeatedBy(history, cid) !== undefined) return { cid, isEncrypted, bytes: put.bytes }
+    // Without a quota, the result is only shown, so it must not delay a switch to stored content.
+    const signal = isUpload || alias.owner !== CLUSTER_OWNER ? put.signal : withTimeout(CONFIRM_TIMEOUT, put.signal)
+    const { base, bytes = put.bytes } = await this.#costs.compare(history, cid, { ...put, signal })
+    return { cid, isEncrypted, base, bytes }
+  }
+
+  /** Writes the version of a checked deployment. @returns how the result differs from the request */
+  async #store(
+    alias: AliasName,
+    content: Content,
+    deployment: Deployment,
+    put: DeployOptions
+  ): Promise<string | undefined> {
+    const [{ peerId: peer, table, requests, records }, name] = [this.#components, fullName(alias)]
+    const { options, retention, follow, start } = deployment
+    const history = table.history(name)
+    const next = history.nextOrder(Date.now())
+    const order = start !== undefined && compareRuns(start, next) < 0 ? start : next
+    const winner = history.versions.find((each) => isLive(each) && compareRuns(each.alias.order, order) > 0)
+    const lowered = loweredBy(history, retention)
+    const { replicationFactorMin, replicationFactorMax } = options
+    const run = { peer, follow, replicationFactorMin, replicationFactorMax }
+    // The rules of a later run must not be lowered by an earlier one.
+    const due = winner === undefined ? lowered : undefined
+    const added = { ...(await this.#newTag(alias, content, deployment)), ...run, order, lowered: due }
+    const tagFor = (repeated: AliasTag | undefined): AliasTag => {
+      if (repeated === undefined) return added
+      const renewed = { ...repeated, isRepeated: true, renewedAt: Time.now() }
+      if (winner !== undefined) return renewed
+      return { ...renewed, ...run, order, lowered: withoutRules({ ...repeated.lowered, ...due }) }
+    }
+    const encrypt = history.rules.encrypt || content.isEncrypted
+    const rules = this.#ruleChanges(name, {
+      ...history.rules,
+      ...givenRules(withoutRules(retention, lowered)),
+      encrypt
     })
-  }
-
-  async #prune(name: string, options: AbortOptions): Promise<void> {
-    const { table, requests } = this.#components
-    if (table.history(name).obsolete.length === 0 || !(await this.#components.removalGate.allows(options))) return
-    for (const version of table.history(name).obsolete) {
-      const isObsolete = (): boolean => table.history(name).obsolete.some(({ id }) => id === version.id)
-      if (isObsolete()) await this.#rebase(table.history(name), version.id)
-      await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
+    await this.#pruning.cancelLowering(name, retention)
+    const repeats = repeatedBy(history, content.cid)
+    const version = { repeats: repeats?.id, tagFor, related: rules }
+    try {
+      const { pin } = await requests.put(
+        alias.owner,
+        content.cid,
+        (previous) => (winner && previous) ?? labelsOfVersion(options),
+        {
+          ...put,
+          bytes: content.bytes,
+          isReplacement: history.newest !== undefined,
+          version
+        }
+      )
+      if (repeats?.alias.follow !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
+      const notice = winner && !repeats ? lateNotice(winner, lowered !== undefined) : undefined
+      return [notice, pin.warning].filter(Boolean).join('; ') || undefined
+    } catch (error) {
+      if (table.history(name).newest === undefined) await records.change(table.rules.clear(name))
+      throw error
     }
   }
 
-  /** Content that has been current is not read again, so that a rollback depends on no IPFS node. */
-  async #siteProblem(name: string, cid: CID, options: AbortOptions): Promise<string | undefined> {
-    const { table, content } = this.#components
-    const isKnown = table.history(name).versions.some((each) => each.cid.equals(cid) && !each.alias.readyAt.isZero)
-    return isKnown ? undefined : findSiteProblem(content, cid, options)
+  /** A new alias writes all of its rules, because a removal of an earlier one can still be deleting equal ones. */
+  #ruleChanges(name: string, rules: AliasRules): Change[] {
+    const { table } = this.#components
+    return table.history(name).newest === undefined ? table.rules.replace(name, rules) : table.rules.set(name, rules)
   }
 
-  /** Passes the base of a version that is pruned early on to its successors, which would otherwise cost their full size. */
-  async #rebase({ versions }: History, pruned: string): Promise<void> {
-    const base = versions.find(({ id }) => id === pruned)?.alias.base
-    if (base === undefined || !versions.some(({ id }) => id === base.id)) return
-    for (const successor of versions.filter(({ alias }) => alias.base?.id === pruned)) {
-      await this.#components.requests.update(successor, (stored) => {
-        const own = stored.alias?.base
-        if (stored.alias === undefined || own?.id !== pruned) return stored
-        const sharedBytes = Math.max(0, own.sharedBytes - base.addedBytes)
-        const addedBytes = own.addedBytes + own.sharedBytes - sharedBytes
-        return { ...stored, alias: { ...stored.alias, base: { id: base.id, sharedBytes, addedBytes } } }
-      })
-    }
+  /** The part of a tag that an unchanged run keeps. */
+  async #newTag(alias: AliasName, { base, isEncrypted }: Content, { author = '' }: Deployment): Promise<AliasTag> {
+    const [{ records, table }, name] = [this.#components, fullName(alias)]
+    const removed = (await records.get(VERSION_NUMBERS, name))?.value ?? 0
+    const { versions, highestNumber } = table.history(name)
+    const hasBase = versions.some((version) => version.id === base?.id && isLive(version))
+    const number = Math.max(highestNumber, removed) + 1
+    return { ...AliasTag.zero(), name: alias.name, number, author, isEncrypted, base: hasBase ? base : undefined }
   }
 
-  /** @returns undefined if a version can become current */
-  async #findObstacle({ cid, owner }: Version, options: AbortOptions): Promise<Obstacle | undefined> {
-    const { state, confirmations, records, denials } = this.#components
-    if (await denials.denies(cid)) return { reason: 'the CID is on a denylist', hasError: true }
-    const pin = await state.get(cid, options)
-    if (pin === undefined || (pin.type === 'pin' && pin.maxDepth === 0))
-      return { reason: 'the pinset has no recursive pin for the CID' }
-    const unconfirmed = await confirmations.confirm(pin, options)
-    if (unconfirmed !== undefined) return { ...unconfirmed, reason: `too few replicas: ${unconfirmed.reason}` }
-    // Otherwise, a version above the quota could prune its predecessors before it fails.
-    const hasQuota = ((await records.get(USERS, owner))?.maxBytes ?? 0) > 0
-    return hasQuota && !(await records.has(SIZES, pinKey(cid))) ? { reason: 'the size is being measured' } : undefined
+  /** Applies the lower retention of a deployment before its version exists. @returns false if that would not make it fit */
+  async #pruneForQuota(
+    alias: AliasName,
+    { base, bytes }: Content,
+    deployment: Deployment,
+    abort: AbortOptions
+  ): Promise<boolean> {
+    const { table, users } = this.#components
+    const credit = await this.creditFor(alias, deployment)
+    if (credit.pins === 0) return false
+    const demand = { isNewRequest: true, isReplacement: true, isNewContent: true, bytes: base?.addedBytes ?? bytes }
+    checkQuotas(withCredit(await users.get(alias.owner), credit), demand)
+    return this.#pruning.prune(fullName(alias), abort, loweredBy(table.history(fullName(alias)), deployment.retention))
   }
 
-  /** A version that is numbered from an outdated history would lose against the older versions that are missing. */
+  async #checkRestoreQuota(alias: AliasName, live: History, merged: History, known: Sizes): Promise<void> {
+    const { table, users } = this.#components
+    if (live.newest === undefined) checkAliasCount(alias, table.names(alias.owner).length)
+    const sizes = await this.#costs.sizesOf(merged, known)
+    const bytes = costOf(merged, sizes) - costOf(live, sizes)
+    checkRestore(await users.get(alias.owner), { bytes, pins: merged.versions.length - live.versions.length })
+  }
+
+  async #remove(name: string): Promise<void> {
+    const { records, table } = this.#components
+    const { readers, writers } = table.shares.describe(name)
+    await records.change([...readers, ...writers].map((user) => table.shares.revoke(name, user)))
+    await this.#pruning.removeAll(name)
+    await records.change([FOLLOW_FAILURES.delete(name)])
+  }
+
+  async #describe(alias: AliasName, history: History): Promise<Alias> {
+    const described = await this.#components.table.describeHistory(fullName(alias), history)
+    if (described === undefined) throw unknownAlias(alias)
+    const reasons = history.reasons(Date.now())
+    const sizes = versionSizes(history, await this.#costs.sizesOf(history))
+    const details = history.versions.map((version) => ({
+      ...sizes.get(version),
+      keptBy: isLive(version) ? reasons.get(version) : []
+    }))
+    return { ...described, versions: described.versions.map((version, i) => ({ ...version, ...details[i] })) }
+  }
+
+  async #existing(alias: AliasName, options: AbortOptions): Promise<History> {
+    const history = await this.#latest(alias, options)
+    if (history.newest === undefined) throw unknownAlias(alias)
+    return history
+  }
+
+  /** A run that starts from an outdated history could lose against the older versions that are missing. */
   async #latest(alias: AliasName, options: AbortOptions): Promise<History> {
     const { pinning, records, table } = this.#components
     pinning.checkWritable()
@@ -360,61 +570,20 @@ export class Aliases {
   }
 }
 
-type Obstacle = Pick<Unconfirmed, 'reason' | 'hasError'>
+/** The version that a run with this content repeats, instead of adding one. */
+function repeatedBy({ newest }: History, cid: CID): Version | undefined {
+  return newest !== undefined && isLive(newest) && newest.cid.equals(cid) ? newest : undefined
+}
 
-/** The options with which a version was deployed. */
-export function optionsOf({
+function labelsOfVersion({
   name,
   metadata,
-  alias: { replicationFactorMin, replicationFactorMax }
-}: Version): PinOptions {
-  return { ...defaultPinOptions(), name, metadata, replicationFactorMin, replicationFactorMax }
+  origins
+}: PinOptions): Pick<Version, 'name' | 'metadata' | 'origins' | 'expireAt'> {
+  return { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
 }
 
-function inheritPlacement(options: PinOptions, previous: Version | undefined): PinOptions {
-  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
-  if (previous === undefined || hasFactors || policyNameOf(options) !== undefined) return options
-  const { replicationFactorMin, replicationFactorMax } = previous.alias
-  return withPolicyName({ ...options, replicationFactorMin, replicationFactorMax }, policyNameOf(previous))
-}
-
-function checkSettings({ options, keep = 1, follow }: Deployment, minInterval: number): void {
-  const invalid = (message: string): ClusterError => new ClusterError('ERR_BAD_REQUEST', message)
-  if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEEP)
-    throw invalid(
-      `cannot keep ${keep} versions. Use a number from 1 to ${MAX_KEEP}, which includes the current version`
-    )
-  if (follow?.path.startsWith('/ipns/') === false)
-    throw invalid('cannot follow a CID, because it never changes. Use a target of the form /ipns/NAME')
-  if (
-    follow &&
-    !(Number.isInteger(follow.interval) && follow.interval >= minInterval && follow.interval <= MAX_INTERVAL)
-  )
-    throw invalid(`cannot follow a name every ${follow.interval}s. Use an interval from ${minInterval}s to 7 days`)
-  if (
-    Buffer.byteLength(JSON.stringify([options.name, options.metadata, options.origins, follow?.path])) > MAX_LABELS_SIZE
-  )
-    throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
-}
-
-function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest }: Deployment): void {
-  if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict('was changed by another request')
-  if (ifCid === undefined || ifCid.equals(intended?.cid)) return
-  if (intended === undefined) throw conflict(`has no content, but the request expects ${cidToText(ifCid)}`)
-  const verb = intended === current ? 'points' : 'is switching'
-  throw conflict(`${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
-}
-
-function conflict(problem: string): ClusterError {
-  return new ClusterError(
-    'ERR_ALIAS_CONFLICT',
-    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias show"`
-  )
-}
-
-function unknownAlias(alias: AliasName): ClusterError {
-  return new ClusterError(
-    'ERR_UNKNOWN_ALIAS',
-    `the alias ${quote(fullName(alias))} does not exist. List the aliases with "ipfs-cluster-ctl alias ls"`
-  )
+function lateNotice(winner: Version, isLowered: boolean): string {
+  const notice = `a run that started later has added version ${versionId(winner)}, so this content is stored as a previous version`
+  return isLowered ? `${notice}, and the retention is not lowered` : notice
 }

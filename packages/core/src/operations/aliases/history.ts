@@ -1,34 +1,32 @@
-import { compareText, DEFAULT_KEEP } from '@ipfs-cluster/api'
-import type { Alias, AliasTag, AliasVersion, PinRequest } from '@ipfs-cluster/api'
+import { AliasRules, DEFAULT_KEEP, MAX_KEEP, Time } from '@ipfs-cluster/api'
+import type { Alias, AliasVersion, KeepReason, RunOrder } from '@ipfs-cluster/api'
+import { TAKEDOWN } from '../requests/request-view.ts'
+import { retain } from './retention.ts'
+import { isLive, isPending, isReady, isUnconfirmed, newestFirst, versionId, wasReady } from './version.ts'
+import type { Version } from './version.ts'
 
-/** Versions that can wait for their replicas, or have failed, ahead of the current one. */
-export const MAX_UNFINISHED = 10
+/** Failed deployments that are listed ahead of the current version. */
+export const MAX_FAILED = 10
 
-/** A pin request that is a version of an alias. */
-export interface Version extends PinRequest {
-  alias: AliasTag
-}
-
-export function isVersion(request: PinRequest | undefined): request is Version {
-  return request?.alias !== undefined
-}
-
-/** See `AliasVersion.version`. */
-export function versionId({ alias, id }: Version): string {
-  return `${alias.number}-${id.slice(-6)}`
-}
-
-/** The versions of one alias. Immutable. Peers that have the same versions derive the same results. */
+/** The versions and the rules of one alias. Immutable. Peers that have the same records derive the same results. */
 export class History {
-  /** Newest first. The request ID starts with a time, but it only orders versions with the same number. */
+  /** Newest first, in the order of their runs. */
   readonly versions: readonly Version[]
-  /** The newest version that has reached its minimum number of replicas. If an operator has removed that, no older one takes over. */
-  readonly current: Version | undefined
+  /** The newest version that has reached its minimum number of replicas. If it has failed since, no older one takes over. */
+  readonly published: Version | undefined
+  readonly rules: AliasRules
 
-  constructor(versions: readonly Version[] = []) {
-    this.versions = versions.toSorted((a, b) => b.alias.number - a.alias.number || compareText(b.id, a.id))
-    const published = this.versions.find(({ alias }) => !alias.readyAt.isZero)
-    this.current = published?.failure === '' ? published : undefined
+  /** @param stored - the rules that have a record. Those of an alias without versions are left over, and are ignored */
+  constructor(versions: readonly Version[] = [], stored: Partial<AliasRules> = {}) {
+    this.versions = versions.toSorted(newestFirst)
+    this.published = this.versions.find(wasReady)
+    // A lost record is no reason to remove versions.
+    const keep = Math.min(MAX_KEEP, Math.max(DEFAULT_KEEP, versions.length))
+    this.rules = { ...AliasRules.zero(), keep, ...(versions.length > 0 && stored) }
+  }
+
+  get current(): Version | undefined {
+    return this.published !== undefined && isLive(this.published) ? this.published : undefined
   }
 
   get newest(): Version | undefined {
@@ -37,95 +35,101 @@ export class History {
 
   /** The version that will be current if all pending versions succeed. */
   get intended(): Version | undefined {
-    return this.versions.find(({ failure }) => failure === '')
+    return this.versions.find(isLive)
   }
 
-  /** The version whose settings a new one inherits. Those of an unfinished deployment may be the reason why it fails. */
+  /** The version whose placement a new one inherits. That of an unfinished deployment may be the reason why it fails. */
   get baseline(): Version | undefined {
     return this.current ?? this.newest
   }
 
-  get keep(): number {
-    return this.baseline?.alias.keep ?? DEFAULT_KEEP
-  }
-
   get pending(): Version[] {
-    return this.versions.filter((version) => version.failure === '' && !isReady(version))
+    return this.versions.filter(isPending)
   }
 
-  /** The versions to prune. Unfinished deployments and repetitions of a CID do not displace a rollback target. */
-  get obsolete(): Version[] {
-    const { versions } = this
-    const published = versions.find(({ alias }) => !alias.readyAt.isZero)
-    const unfinished = versions.slice(0, published && versions.indexOf(published))
-    // A peer that lacked some versions gives a later deployment a lower number.
-    const later = versions.filter(
-      (version) =>
-        published !== undefined &&
-        isReady(version) &&
-        version.alias.peer !== published.alias.peer &&
-        version.id > published.id
+  /** The pending versions, and those that an unchanged run waits for. */
+  get unconfirmed(): Version[] {
+    return this.versions.filter(isUnconfirmed)
+  }
+
+  /** The versions whose lowered rules are due, oldest first. */
+  get lowering(): Version[] {
+    return this.versions.filter((each) => each.alias.lowered && isReady(each) && !isUnconfirmed(each)).reverse()
+  }
+
+  /** 0 without versions. */
+  get highestNumber(): number {
+    return this.versions.reduce((max, { alias }) => Math.max(max, alias.number), 0)
+  }
+
+  /** See {@link retain}. */
+  reasons(now: number): Map<Version, KeepReason[]> {
+    return retain(this.versions, this.rules, now)
+  }
+
+  /** The versions to prune at a time in Unix milliseconds. */
+  obsolete(now: number): Version[] {
+    const { versions, published } = this
+    const reasons = this.reasons(now)
+    // A failed version has no content. It only shows why a deployment has failed, unless the trash can revive it.
+    const ahead = versions.slice(0, published && versions.indexOf(published))
+    const listed = new Set([published, ...ahead.filter((each) => !isLive(each)).slice(0, MAX_FAILED)])
+    const hasContent = (version: Version): boolean => isLive(version) || version.failure === TAKEDOWN
+    return versions.filter((each) => (hasContent(each) ? reasons.get(each)?.length === 0 : !listed.has(each)))
+  }
+
+  /** The place of a run that starts at a time in Unix milliseconds. It beats all versions, whatever their clocks were. */
+  nextOrder(now: number): RunOrder {
+    const { epoch = 0, started = 0 } = this.newest?.alias.order ?? {}
+    return { epoch: now > started ? epoch : epoch + 1, started: now }
+  }
+
+  /** Adds versions, or replaces those with the same request IDs. */
+  with(versions: readonly Version[], rules: Partial<AliasRules> = {}): History {
+    return new History([...this.without(versions).versions, ...versions], { ...this.rules, ...rules })
+  }
+
+  without(versions: readonly Pick<Version, 'id'>[]): History {
+    const ids = new Set(versions.map(({ id }) => id))
+    return new History(
+      this.versions.filter(({ id }) => !ids.has(id)),
+      this.rules
     )
-    const changes = versions.filter(isReady).filter(({ cid }, i, all) => !cid.equals(all[i - 1]?.cid))
-    const kept = new Set([published, later[0], ...unfinished.slice(0, MAX_UNFINISHED), ...changes.slice(0, this.keep)])
-    // Peers that deploy concurrently assign the same number, and neither version supersedes the other.
-    const isConcurrent = ({ alias, failure, cid }: Version): boolean =>
-      failure === '' &&
-      [...kept].some(
-        (each) => each?.alias.number === alias.number && each.alias.peer !== alias.peer && !each.cid.equals(cid)
-      )
-    return versions.filter((version) => !kept.has(version) && !isConcurrent(version))
-  }
-
-  /** Adds, replaces or removes the version with a request ID. */
-  with(id: string, version: Version | undefined): History {
-    return new History(this.versions.filter((each) => each.id !== id).concat(version ?? []))
-  }
-
-  /**
-   * The request IDs of the saved versions that are older than all of this history, and would not be pruned. Empty unless
-   * a version is in both: otherwise, the name was reused for other content.
-   */
-  missingPredecessors(saved: readonly Version[]): Set<string> {
-    const oldest = this.versions.at(-1)
-    if (oldest === undefined || this.current === undefined || !saved.some(({ id }) => id === oldest.id))
-      return new Set()
-    const older = saved.filter((version) => isReady(version) && version.alias.number < oldest.alias.number)
-    const { obsolete } = new History([...this.versions, ...older])
-    return new Set(older.filter((version) => !obsolete.includes(version)).map(({ id }) => id))
   }
 
   /** @param to - see `AliasRollback.to` */
   rollbackTarget(to: string | undefined): Version | undefined {
-    const ready = this.versions.filter(isReady)
-    if (to === undefined) return ready.find(({ cid }) => !cid.equals(this.current?.cid))
-    return ready.find((version) => isNamed(version, to))
+    if (to === undefined) return this.versions.find((each) => isReady(each) && !each.cid.equals(this.current?.cid))
+    return this.named(to).find(isReady)
   }
 
-  /** A version that has not failed, by its ID or its number. */
-  find(text: string): Version | undefined {
-    return this.versions.find((version) => version.failure === '' && isNamed(version, text))
+  /** The versions with an ID or a number, newest first. Concurrent runs and restores can repeat a number. */
+  named(text: string): Version[] {
+    return this.versions.filter((version) => text === versionId(version) || text === String(version.alias.number))
   }
 
   describe(): Omit<Alias, 'name' | 'followError' | 'readers' | 'writers'> {
-    const { current, keep, newest } = this
-    const versions = this.versions.map((version): AliasVersion => {
-      const { cid, created, name, metadata, failure: reason } = version
-      return { version: versionId(version), cid, state: this.#stateOf(version), created, name, metadata, reason }
-    })
-    return { version: current && versionId(current), cid: current?.cid, keep, follow: newest?.alias.follow, versions }
+    const { current, newest, rules } = this
+    const successes = this.versions.map(({ alias }) => alias.succeededAt).filter((time) => !time.isZero)
+    return {
+      ...rules,
+      version: current && versionId(current),
+      cid: current?.cid,
+      lastSuccess: successes[0] ?? Time.ZERO,
+      follow: newest?.alias.follow,
+      versions: this.versions.map((version) => this.#describe(version))
+    }
+  }
+
+  #describe(version: Version): AliasVersion {
+    const { cid, created, name, metadata, failure, alias } = version
+    const reason = failure || (alias.isRepeated && wasReady(version) ? 'the replicas are being confirmed' : '')
+    const state = this.#stateOf(version)
+    return { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
   }
 
   #stateOf(version: Version): AliasVersion['state'] {
     if (isReady(version)) return version === this.current ? 'current' : 'previous'
-    return version.failure === '' ? 'pending' : 'failed'
+    return isLive(version) ? 'pending' : 'failed'
   }
-}
-
-function isReady({ failure, alias }: Version): boolean {
-  return failure === '' && !alias.readyAt.isZero
-}
-
-function isNamed(version: Version, text: string): boolean {
-  return text === versionId(version) || text === String(version.alias.number)
 }

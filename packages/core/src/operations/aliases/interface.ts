@@ -1,6 +1,11 @@
-import type { Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import type { Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+
+export interface AliasChangeOptions extends AbortOptions {
+  /** Changes nothing, and returns the alias as it would be. @default false */
+  dryRun?: boolean | undefined
+}
 
 /**
  * The aliases of a cluster. A name has the form `NAME` or `USER:NAME`. Callers with the role `user` can access their own
@@ -9,16 +14,26 @@ import type { CID } from 'multiformats/cid'
 export interface ClusterAliases {
   /** Returns the CID of the current version from memory, or with `NAME@VERSION` that of another. Undefined if there is none. */
   resolve(name: string): Promise<CID | undefined>
-  /** All aliases, sorted by name. Does not explain pending versions. */
+  /** All aliases, sorted by name. Omits the sizes of the versions, and why they are kept or pending. */
   list(): Promise<Alias[]>
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS` */
   get(name: string, options?: AbortOptions): Promise<Alias>
+  /** Starts a run, which `AliasTarget.run` continues. Call it before reading the content. Changes nothing. */
+  startRun(name: string, options?: AbortOptions): Promise<AliasRun>
+  /**
+   * Changes the rules of an alias at once.
+   *
+   * @returns the alias with the new rules. They remove the versions that have no `keptBy`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   */
+  change(name: string, settings: AliasSettings, options?: AliasChangeOptions): Promise<Alias>
   /**
    * Adds a version, and pins its content. The alias switches when the content has its minimum number of replicas.
+   * If the newest version has the same content, it gets the settings instead.
    *
-   * @throws ClusterError `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, and the errors of `Cluster.pinPath`
+   * @throws ClusterError `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_PLAINTEXT`, and the errors of `Cluster.pinPath`
    */
-  set(name: string, version: NewAliasVersion, options?: AbortOptions): Promise<Alias>
+  set(name: string, version: NewAliasVersion, options?: AliasChangeOptions): Promise<Alias>
   /**
    * Adds a version with the content of an earlier one. The alias stops following a name.
    *
@@ -34,9 +49,16 @@ export interface ClusterAliases {
   /** Withdraws that access. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
   unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>
   /**
-   * Removes all versions. Content without other requests is unpinned after the grace period.
+   * Moves the alias to the trash, with all versions. Content without other requests is unpinned after the grace period.
    *
    * @throws ClusterError `ERR_UNKNOWN_ALIAS`
    */
   remove(name: string, options?: AbortOptions): Promise<void>
+  /**
+   * Moves one version to the trash.
+   *
+   * @param version - its number or ID
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_ALIAS_CONFLICT` for the current version
+   */
+  removeVersion(name: string, version: string, options?: AbortOptions): Promise<void>
 }

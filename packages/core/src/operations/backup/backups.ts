@@ -20,7 +20,7 @@ import type { RemovalGate } from '../../members/removal-gate.ts'
 import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { asRequested, isChildPin, isRequested, Ledger, policyNameOf } from '../../state/index.ts'
 import type { LedgerStore, PinState, StoredPin } from '../../state/index.ts'
-import type { Version } from '../aliases/history.ts'
+import type { Version } from '../aliases/version.ts'
 import type { AliasTable } from '../aliases/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
@@ -116,8 +116,12 @@ export class Backups {
       const pinned = new Set((await state.getStored(keys, run)).map(({ key }) => key))
       for (const key of keys) if (!pinned.has(key)) yield await this.#withRequests(key, {})
     }
-    for (const name of table.names())
-      yield [{ versions: await Promise.all(table.history(name).versions.map((each) => this.#version(each, run))) }]
+    for (const name of table.names()) {
+      const { versions, rules } = table.history(name)
+      const contents = await pMap(versions, (each) => this.#version(each, run), { concurrency: CONCURRENCY })
+      // The alias may have been removed meanwhile.
+      if (contents.length > 0) yield [{ versions: contents, rules }]
+    }
   }
 
   async #pinEntries(batch: readonly StoredPin[], run: Run): Promise<Partial<BackupEntry>[]> {

@@ -5,7 +5,6 @@ import {
   IDENTITIES,
   POLICIES,
   PUBLIC_KEYS,
-  REMOVED_ALIASES,
   REMOVED_USERS,
   REVOKED_CREATORS,
   REVOKED_FAMILIES,
@@ -14,6 +13,7 @@ import {
   SHARES,
   TOKENS,
   USERS,
+  VERSION_NUMBERS,
   WEBHOOKS
 } from '../../consensus/records/index.ts'
 import type { RecordKind } from '../../consensus/records/index.ts'
@@ -22,7 +22,8 @@ export type AnyKind = Pick<RecordKind<unknown>, 'prefix' | 'idOf' | 'decode'>
 
 /**
  * The records of a backup, in the order of a restore. Access is withdrawn before it is granted, so that an interruption
- * cannot revive a token. Pin requests and sizes are stored with their pins. Releases are left out, because they remove.
+ * cannot revive a token. Pin requests and sizes are stored with their pins, and rules with their aliases.
+ * Releases and removed versions are left out, because they belong to the trash.
  */
 export const BACKUP_KINDS: readonly AnyKind[] = [
   REMOVED_USERS,
@@ -38,7 +39,7 @@ export const BACKUP_KINDS: readonly AnyKind[] = [
   PUBLIC_KEYS,
   IDENTITIES,
   TOKENS,
-  REMOVED_ALIASES,
+  VERSION_NUMBERS,
   SHARES,
   WEBHOOKS
 ]

@@ -1,6 +1,7 @@
-import { cidToText, clientMetadata, Time, withControl } from '@ipfs-cluster/api'
+import { clientMetadata, Time, withControl } from '@ipfs-cluster/api'
 import type {
   BackupContent,
+  BackupEntry,
   PeerId,
   Pin,
   PinChanges,
@@ -8,6 +9,7 @@ import type {
   RestoreOptions,
   RestoreResult
 } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
@@ -22,8 +24,11 @@ import { pinKey } from '../../state/codec/index.ts'
 import { asRequested, isChildPin, isRequested, policyNameOf, unreadablePin, withMove } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
 import { retentionOf, sharedPin, withRetention } from '../../state/retention.ts'
-import { isVersion } from '../aliases/history.ts'
-import type { AliasTable } from '../aliases/index.ts'
+import { fullName } from '../aliases/index.ts'
+import type { Aliases, AliasName, AliasTable } from '../aliases/index.ts'
+import { lacks, NOT_RESTORED, sparedNotice } from '../aliases/merge.ts'
+import { isLive, isVersion, versionId } from '../aliases/version.ts'
+import type { Version } from '../aliases/version.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
 import type { Owners } from '../removal/owners.ts'
@@ -37,7 +42,7 @@ const EXPIRED = 'it has expired. To restore it without an expiry, add --expired'
 const AS_REPLICAS = 'restored as replicas, because its shards are not on the IPFS nodes'
 
 export interface ContentRestoreComponents {
-  state: Pick<PinState, 'get' | 'lookup' | 'has'>
+  state: Pick<PinState, 'get' | 'lookup'>
   records: Records
   ipfs: Pick<IpfsConnector, 'getBlock'>
   removalGate: Pick<RemovalGate, 'now'>
@@ -47,11 +52,12 @@ export interface ContentRestoreComponents {
   requests: Pick<PinRequests, 'exclusively'>
   owners: Pick<Owners, 'exist'>
   table: Pick<AliasTable, 'history'>
+  aliases: Pick<Aliases, 'restore'>
   /** True for a peer that is online or expected to return. */
   isMember: (peer: PeerId) => boolean
 }
 
-export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, 'cids' | 'expired' | 'dryRun'> {
+export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, 'expired' | 'dryRun'> {
   /** False if only the content of users is restored. */
   includesOperator: boolean
   /** True if the backup has a denial of the CID. */
@@ -62,7 +68,7 @@ export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, '
 
 export interface Outcome {
   readonly outcome: RestoreResult['outcome']
-  readonly reason?: string
+  readonly reason?: string | undefined
 }
 
 /** The requests to write for an entry, and why others are left out. */
@@ -96,45 +102,43 @@ export class ContentRestore {
     })
   }
 
-  /** An alias that exists gets only earlier versions of its own history, because any other could go live. */
-  async restoreAlias(name: string, versions: readonly BackupContent[]): Promise<Outcome> {
-    const { state, table, requests } = this.#components
-    const history = table.history(name)
-    const { versions: existing, current } = history
-    const earlier = history.missingPredecessors(versions.flatMap((each) => each.requests).filter(isVersion))
-    const wanted: PinRequest[] = []
+  /** Merges the versions of an alias into its history. One whose pin fails does not hold up the others. */
+  async restoreAlias(alias: AliasName, { versions, rules }: Pick<BackupEntry, 'versions' | 'rules'>): Promise<Outcome> {
+    const { aliases, table, requests } = this.#components
+    if (await this.#isRemovedSince(alias.owner)) return { outcome: 'skipped', reason: removedSince(alias.owner) }
+    const saved: Version[] = []
     const outcomes: Outcome[] = []
-    const unpinned: CID[] = []
     for (const content of versions) {
       const [version] = content.requests
-      if (version === undefined) continue
-      const stored = existing.find(({ id }) => id === version.id)
-      const isAhead =
-        stored !== undefined && current !== undefined && existing.indexOf(stored) < existing.indexOf(current)
-      if (stored === undefined ? existing.length > 0 && !earlier.has(version.id) : isAhead && stored.failure !== '') {
-        if (version.failure === '' && !(await state.has(version.cid))) unpinned.push(version.cid)
-        continue
-      }
-      const missing = await this.#missing(content.requests)
-      const outcome: Outcome =
-        version.failure === ''
-          ? await requests.exclusively(pinKey(version.cid), () => this.#pin(version.cid, content, missing))
-          : { outcome: 'present' }
-      outcomes.push(outcome)
-      // A version that stays out must not let an older one go live.
-      const failure = version.failure || (outcome.outcome === 'restored' ? '' : TAKEDOWN)
-      if (stored === undefined || failure === '') wanted.push(...missing.requests.map((each) => ({ ...each, failure })))
+      if (!isVersion(version)) continue
+      const isMissing = isLive(version) && lacks(table.history(fullName(alias)), version)
+      const restorePin = (): Promise<Outcome> =>
+        this.#pin(version.cid, content, { requests: isMissing ? [version] : [], reason: '' })
+      const outcome: Outcome = isLive(version)
+        ? await requests
+            .exclusively(pinKey(version.cid), restorePin)
+            .catch((err: unknown) => ({ outcome: 'failed', reason: messageOf(err) }))
+        : { outcome: 'present' }
+      this.#options.signal?.throwIfAborted()
+      outcomes.push({ ...outcome, reason: outcome.reason && `version ${versionId(version)}: ${outcome.reason}` })
+      saved.push(isMissing && outcome.outcome !== 'restored' ? { ...version, failure: NOT_RESTORED } : version)
     }
-    await this.#write(wanted)
-    if (unpinned.length > 0) {
-      const reason = `the alias has other versions now. To keep the earlier ones, pin ${unpinned.map(cidToText).join(' ')}`
-      const isSelected = this.#init.cids?.some((cid) => unpinned.some((each) => each.toV1().equals(cid.toV1())))
-      if (isSelected === true) return { outcome: 'failed', reason }
-      outcomes.unshift({ outcome: 'skipped', reason })
-    }
-    const reason = outcomes.find((each) => each.reason)?.reason ?? ''
-    const isRestored = wanted.length > 0 || outcomes.some(({ outcome }) => outcome === 'restored')
-    return { outcome: isRestored ? 'restored' : reason === '' ? 'present' : 'skipped', reason }
+    const { isChanged, spared } = await aliases.restore(
+      alias,
+      { versions: saved, rules },
+      { ...this.#options, dryRun: this.#init.dryRun }
+    )
+    const find = (wanted: Outcome['outcome']): Outcome | undefined => outcomes.find(({ outcome }) => outcome === wanted)
+    const failed = find('failed')
+    const problem = failed?.reason ?? outcomes.find(({ reason }) => reason)?.reason
+    const reason = [problem, sparedNotice(fullName(alias), spared)].filter(Boolean).join('; ')
+    const { outcome = 'present' } =
+      failed ?? (isChanged ? { outcome: 'restored' } : (find('restored') ?? find('skipped'))) ?? {}
+    return { outcome, reason }
+  }
+
+  async #isRemovedSince(user: string): Promise<boolean> {
+    return !this.#init.wasRemoved(user) && (await this.#components.records.has(REMOVED_USERS, user))
   }
 
   /** The requests that the cluster lacks, and those that an operator has ended. */
@@ -146,8 +150,7 @@ export class ContentRestore {
       const request = stored[i] ?? saved
       if (request !== saved && request.failure !== TAKEDOWN) continue
       const hasExpired = !request.expireAt.isZero && this.#hasPassed(request.expireAt.seconds)
-      if (!this.#init.wasRemoved(request.owner) && (await records.has(REMOVED_USERS, request.owner)))
-        missing.reason = `the user ${request.owner} was removed after the backup`
+      if (await this.#isRemovedSince(request.owner)) missing.reason = removedSince(request.owner)
       else if (hasExpired && this.#init.expired !== true) missing.reason = EXPIRED
       else
         missing.requests.push({
@@ -192,7 +195,7 @@ export class ContentRestore {
       const owned = lacksClaim ? withRetention(pin, { claim, end: claim }) : asRequested(pin, policyNameOf(pin))
       await this.#create(hasOwners ? sharedPin(owned, Infinity) : owned, shards)
     } else if (current !== undefined) {
-      if (missing.requests.length > 0) await pinning.pinRequested(cid, { ...options, isAccepted: true })
+      if (missing.requests.length > 0) await pinning.pinRequested(cid, options)
       if (lacksClaim && pin !== undefined) await this.#addClaim(pin, claim, current)
     }
     if (size !== undefined && !(await records.has(SIZES, key))) await records.change([SIZES.put(key, { bytes: size })])
@@ -254,4 +257,8 @@ export class ContentRestore {
   #hasPassed(time: number): boolean {
     return 1000 * time <= this.#components.removalGate.now()
   }
+}
+
+function removedSince(user: string): string {
+  return `the user ${user} was removed after the backup`
 }

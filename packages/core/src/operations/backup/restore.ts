@@ -1,6 +1,6 @@
 /**
  * One restore of a backup into the running cluster. It only adds: whatever the cluster has is newer than the backup, so
- * existing records, pins, requests and aliases keep their values. A restore can therefore be repeated.
+ * existing records, pins and requests keep their values, and an alias its current version. A restore can therefore be repeated.
  */
 import {
   BACKUP_FORMAT,
@@ -36,6 +36,7 @@ import {
   WEBHOOKS
 } from '../../consensus/records/index.ts'
 import type { RecordKind } from '../../consensus/records/index.ts'
+import { checkRetention } from '../aliases/deployment.ts'
 import { fullName } from '../aliases/index.ts'
 import { BACKUP_KINDS } from './record-kinds.ts'
 import type { AnyKind } from './record-kinds.ts'
@@ -138,7 +139,7 @@ export class Restore {
     const results = await Promise.all(
       batch.map(async ({ subject, run }) => {
         const outcome = await run().catch((err: unknown): Outcome => ({ outcome: 'failed', reason: messageOf(err) }))
-        return outcome === undefined ? [] : { subject, reason: '', ...outcome }
+        return outcome === undefined ? [] : { subject, outcome: outcome.outcome, reason: outcome.reason ?? '' }
       })
     )
     this.#options.signal?.throwIfAborted()
@@ -167,20 +168,21 @@ export class Restore {
     const isAlias = (each: PinRequest): boolean => each.alias?.name === alias?.name && (!alias || each.owner === owner)
     if (!requests.every(isAlias) || entry.versions.some((version) => version.requests.length !== 1 || !alias))
       throw new Error('its requests do not belong together')
+    checkRetention(entry.rules)
     const chosen = requests.filter((request) => selects(this.#users, request.owner))
     const isSelected =
       (this.#users.size === 0 || chosen.length > 0) &&
       cids.filter((cid) => this.#cids.size === 0 || selects(this.#cids, cidToText(cid.toV1()))).length > 0
-    const [cid, name] = [validCidOf(contents[0] ?? entry), alias && fullName({ owner, name: alias.name })]
+    const [cid, name] = [validCidOf(contents[0] ?? entry), alias && { owner, name: alias.name }]
     const run = async (): Promise<Outcome | undefined> => {
       if (!isSelected) return undefined
       return name === undefined
         ? this.#content.restorePin(cid, { ...entry, requests: chosen })
-        : this.#content.restoreAlias(name, entry.versions)
+        : this.#content.restoreAlias(name, entry)
     }
     return name === undefined
       ? { phase: 'pins', subject: cidToText(cid), run }
-      : { phase: 'aliases', subject: `alias:${name}`, run }
+      : { phase: 'aliases', subject: `alias:${fullName(name)}`, run }
   }
 
   #recordJob({ key, value: text }: BackupEntry): Job {

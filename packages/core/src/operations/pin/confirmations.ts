@@ -33,7 +33,7 @@ export interface Unconfirmed {
 export interface ConfirmOptions extends AbortOptions {
   /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
   onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
-  /** Replicas of each allocated pin and shard that are sufficient. Absent: its minimum. */
+  /** Replicas of the pin, or of each shard, that are required. Absent: its minimum. */
   replicas?: number | undefined
   /** Set it to false if no removal depends on the result, so that the peers need not sample their replicas. @default true */
   readsBytes?: boolean
@@ -124,16 +124,19 @@ export class Confirmations {
   }
 
   async #confirmAny(cid: CID, options: ConfirmOptions): Promise<Unconfirmed | undefined> {
+    const { replicas: needed = 1 } = options
     const obstacles: Unconfirmed[] = []
+    const nodes = new Set<string>()
     const volunteers = new Set(this.#components.volunteers())
     for (const peer of this.#components.livePeers()) {
       if (!this.#components.isTrusted(peer) || volunteers.has(peer)) continue
-      const obstacle = await this.#ask(peer, cid, options)
-      if (obstacle === undefined) return undefined
-      obstacles.push(obstacle)
+      const obstacle = await this.#ask(peer, cid, options, nodes)
+      if (obstacle !== undefined) obstacles.push(obstacle)
+      else if (nodes.size >= needed) return undefined
     }
     const isFailed = obstacles.length > 0 && obstacles.every(({ hasError }) => hasError)
-    return { ...summarize('no trusted peer has a replica', obstacles), ...(isFailed && { isFailed }) }
+    const count = nodes.size === 0 ? 'no trusted peer has a replica' : `${nodes.size} of ${needed}`
+    return { ...summarize(count, obstacles), ...(isFailed && { isFailed }) }
   }
 
   async #confirmShards(
@@ -166,12 +169,7 @@ export class Confirmations {
    * @param nodes - the IPFS nodes that have confirmed so far, to which that of the peer is added
    * @returns undefined if the peer confirms its replica
    */
-  async #ask(
-    peer: PeerId,
-    cid: CID,
-    options: ConfirmOptions,
-    nodes = new Set<string>()
-  ): Promise<Unconfirmed | undefined> {
+  async #ask(peer: PeerId, cid: CID, options: ConfirmOptions, nodes: Set<string>): Promise<Unconfirmed | undefined> {
     try {
       const member = this.#components.member(peer)
       const { readsBytes = true } = options

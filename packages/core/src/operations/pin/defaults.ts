@@ -22,3 +22,6 @@ export const DEFAULT_REPLICATION_FACTOR = -1
 
 /** Time between the removal of the last request and the expiry of its pin, in which late requests can arrive. */
 export const DEFAULT_GRACE_PERIOD = 3_600_000
+
+/** Milliseconds for which the records of a release and of a removed version are kept. */
+export const RELEASE_RETENTION = 30 * 86_400_000

@@ -13,7 +13,7 @@ export interface ReplicationDefaults {
  *
  * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
  */
-export function withReplicationFactors<T extends PinOptions>(pin: T, defaults: ReplicationDefaults): T {
+export function withReplicationFactors<T extends ReplicationDefaults>(pin: T, defaults: ReplicationDefaults): T {
   const min = pin.replicationFactorMin === 0 ? defaults.replicationFactorMin : pin.replicationFactorMin
   const max = pin.replicationFactorMax === 0 ? defaults.replicationFactorMax : pin.replicationFactorMax
   checkReplicationFactors(min, max)

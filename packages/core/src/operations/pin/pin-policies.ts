@@ -153,7 +153,7 @@ export class PinPolicies {
   /** True unless the allocations of a pin violate its policy. */
   complies(pin: Pin): boolean {
     const { policies } = this.#components
-    const policy = policies.find(policyNameOf(pin))
+    const policy = policies.findFor(pin)
     return policy === undefined || violationOf(policy, policies.peers(), pin) === undefined
   }
 

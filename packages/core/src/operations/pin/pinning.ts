@@ -18,7 +18,7 @@ import { BurstLog, messageOf, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Denials } from '../../access/denylist/index.ts'
-import { withChosenPeers } from '../../allocation/allocator/index.ts'
+import { isShortage, withChosenPeers } from '../../allocation/allocator/index.ts'
 import type { AllocationExplanation, Allocator, PeerVerdict, StorageTrust } from '../../allocation/allocator/index.ts'
 import { factorsOf, haveSameFactors } from '../../allocation/policies/index.ts'
 import type { Cause, PinWriter } from '../../consensus/index.ts'
@@ -29,6 +29,7 @@ import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import { isSamePin } from '../../state/codec/pin.ts'
 import {
   asRequested,
+  isChildPin,
   isCodedPin,
   isPinnedEverywhere,
   isReplicated,
@@ -56,6 +57,7 @@ import {
 import type { ReplicationDefaults } from './pin-checks.ts'
 import { PinPolicies } from './pin-policies.ts'
 import type { PinPoliciesComponents, TransitionOptions } from './pin-policies.ts'
+import type { PlacedRequest, Placements } from './placements.ts'
 import type { ChildPins } from './sharded/child-pins.ts'
 import { RecentShards } from './sharded/recent-shards.ts'
 
@@ -66,6 +68,7 @@ export interface PinningComponents extends PinPoliciesComponents {
   allocator: Allocator
   isTrustedToStore: StorageTrust
   childPins: ChildPins
+  placements: Placements
   /** Resolves when these pins are pinned on their peers. */
   untilPinned(pins: AsyncIterable<Pin>, options: AbortOptions): Promise<void>
   denials: Pick<Denials, 'check' | 'checkPath'>
@@ -86,11 +89,16 @@ export interface AllocateOptions extends ChangeOptions {
   size?: number | undefined
 }
 
-/** The placement of a new pin for a pin request. Without a policy and factors, the defaults of the cluster apply. */
-export interface RequestedPlacement {
-  policy?: string | undefined
-  /** 0 stands for the default. */
-  factors?: ReplicationDefaults | undefined
+/** Options of a pin for pin requests. */
+export interface PinRequestedOptions extends AbortOptions {
+  /**
+   * The new request. Without it, the pin is for requests that were accepted earlier. The denylists are then skipped,
+   * because denying alone must not end a pin.
+   */
+  request?: PlacedRequest
+  /** Peers that have the content. @default chosen by the allocator */
+  allocations?: readonly PeerId[] | undefined
+  origins?: Multiaddr[]
 }
 
 /** Changes the pinset: checks and allocates pins, and passes them to the consensus. */
@@ -132,7 +140,8 @@ export class Pinning {
     const desired = pinWithOptions(cid, pinOptions)
     const existing = await this.#components.consensus.state.get(cid, options)
     if (existing !== undefined && isCodedPin(existing)) return this.#repinCoded(existing, desired, options)
-    return this.#put(await this.#components.policies.select(desired, existing, options), existing, options)
+    const own = existing && this.#components.placements.unshared(existing)
+    return this.#put(await this.#components.policies.select(desired, own, options), existing, options)
   }
 
   /** Pins an erasure-coded pin again: it gets the requested name, metadata and expiry, and keeps its code. */
@@ -161,7 +170,11 @@ export class Pinning {
   }
 
   async #put(desired: Pin, existing: Pin | undefined, options: AllocateOptions): Promise<Pin> {
-    const pin = await this.#prepare({ ...desired, timestamp: Time.now() }, existing, options)
+    const pin = await this.#prepare(
+      await this.#share({ ...desired, timestamp: Time.now() }, existing),
+      existing,
+      options
+    )
     await this.#components.writer.put(pin, existing === undefined ? options : { ...options, isRepin: true })
     return pin
   }
@@ -191,7 +204,7 @@ export class Pinning {
       // The expiry of an operator applies to their claim, and creates one.
       const { claim, end } = retentionOf(current)
       const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
-      const changed = await this.#changed(base, existing, changes, options)
+      const changed = await this.#changed(base, existing, changes, { ...options, ignoresDefaults: !create })
       if (!create) checkPreferenceApplied(changed, changes)
       return changed
     }
@@ -206,12 +219,21 @@ export class Pinning {
     base: Pin,
     existing: Pin | undefined,
     changes: PinChanges,
-    options: TransitionOptions & AllocateOptions
+    { ignoresDefaults = false, ...options }: TransitionOptions & AllocateOptions & { ignoresDefaults?: boolean }
   ): Promise<Pin> {
+    const { placements } = this.#components
     checkChange(base, changes)
-    const changed = withControl(withPinChanges(base, changes), controlOf(base))
-    const wanted = await this.#pinPolicies.change(changed, existing, changes, options)
-    const isReallocated = existing === undefined || requiresAllocation(existing, changes)
+    const isPlaced = changesPlacement(changes) && base.type !== 'meta-pin'
+    const isByOperator = isPlaced && options.transitionFrom === undefined
+    const own = isByOperator ? placements.unshared(base) : base
+    const changed = withControl(withPinChanges(own, changes), controlOf(own))
+    const selected = await this.#pinPolicies.change(changed, existing, changes, options)
+    const claimed = isByOperator ? placements.claim(selected) : selected
+    const wanted = isPlaced
+      ? await this.#share(claimed, existing, { ignoresDefaults: ignoresDefaults && isByOperator })
+      : claimed
+    const isReallocated =
+      existing === undefined || hasPreference(changes) || (isPlaced && !haveSameFactors(existing, wanted))
     const before = existing && withPreferredFirst(existing, changes)
     const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, before, options)
     await this.#pinPolicies.updateShards(prepared, existing, options)
@@ -245,52 +267,104 @@ export class Pinning {
   }
 
   /**
-   * Pins a CID for the pin requests of users. An existing pin keeps its options and its type. It is written again anyway,
-   * so that it survives a concurrent removal.
+   * Pins a CID for pin requests. An existing pin keeps its labels and its type, and gets the replicas that a new request
+   * adds. It is written again anyway, so that it survives a concurrent removal.
    *
-   * @param options - `allocations` and the placement apply only to a new pin. `isAccepted` skips the denylists for a
-   *   request that was accepted earlier, because denying alone must not end a pin
-   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG, `ERR_DENIED`
+   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG, `ERR_PIN_OWNED` if the pin cannot get the minimum
+   *   of the request, `ERR_DENIED`
    */
   async pinRequested(
     cid: CID,
-    {
-      allocations = [],
-      origins = [],
-      policy,
-      factors,
-      isAccepted = false,
-      ...options
-    }: AbortOptions &
-      RequestedPlacement & {
-        allocations?: readonly PeerId[] | undefined
-        origins?: Multiaddr[]
-        isAccepted?: boolean
-      } = {}
+    { request, allocations = [], origins = [], ...options }: PinRequestedOptions = {}
   ): Promise<Pin> {
     this.checkWritable()
-    const { consensus, writer, policies, denials } = this.#components
-    if (!isAccepted) await denials.check(cid)
-    const { replicationFactorMin = 0, replicationFactorMax = 0 } = factors ?? {}
-    const defaultPolicy = replicationFactorMin === 0 && replicationFactorMax === 0 ? policies.defaultName : undefined
-    const desired = asRequested(
-      { ...emptyPin(cid), replicationFactorMin, replicationFactorMax },
-      policy ?? defaultPolicy
-    )
+    const { consensus, writer, policies, denials, placements } = this.#components
+    if (request !== undefined) await denials.check(cid)
     const edit = async (read: Pin | undefined): Promise<Pin> => {
       // An unreadable pin may be that of an operator.
       const existing = read ?? (await consensus.state.lookup(cid, options))
       if (existing === 'damaged') throw unreadablePin(cid)
       if (existing !== undefined) {
         const kept = keptForRequest(existing, origins)
-        // The policy of former owners does not apply to the new one.
-        const name = isReleased(existing) && !isAccepted ? policyNameOf(desired) : undefined
-        if (name === undefined || name === policyNameOf(existing)) return kept
-        return this.#changed(kept, existing, { metadata: { [POLICY_KEY]: name } }, options)
+        return request === undefined ? kept : this.#raise(kept, existing, request, { ...options, allocations })
       }
+      const bare = asRequested(emptyPin(cid), policies.defaultName)
+      const desired = request === undefined ? await placements.share(bare) : placements.assign(bare, request)
       return this.#prepare({ ...desired, allocations: [...allocations], origins }, undefined, options)
     }
     return (await writer.update(cid, 'keep', edit, options)).pin
+  }
+
+  async #raise(
+    kept: Pin,
+    existing: Pin,
+    request: PlacedRequest,
+    options: AbortOptions & { allocations: readonly PeerId[] }
+  ): Promise<Pin> {
+    const { placements } = this.#components
+    // The placement of former owners does not apply to the new one.
+    const wanted = isReleased(existing) ? placements.assign(kept, request) : placements.raise(kept, request)
+    const own = placements.assign(emptyPin(kept.cid), request)
+    // Such a pin satisfies any minimum only if the cluster has that many peers.
+    if (isPinnedEverywhere(wanted)) await this.#allocations(withReplicationFactors(own, this.#init), undefined, options)
+    const pin = await this.#replace(kept, wanted, options).catch((cause: unknown) => {
+      if (!isShortage(cause)) throw cause
+      // The controller adds the rest when there are enough peers.
+      if (placements.meets(kept, request)) return kept
+      // The error of another policy would name it.
+      throw policyNameOf(wanted) === policyNameOf(own) ? cause : cannotRaise(kept.cid)
+    })
+    if (!placements.meets(pin, request)) throw cannotRaise(kept.cid)
+    return pin
+  }
+
+  /** Gives a pin the placement that its owners need now. Does nothing if the pin has changed since it was read. */
+  async follow(pin: Pin, shared: Pin, options: AbortOptions): Promise<boolean> {
+    this.checkWritable()
+    return this.#components.writer.swap(pin, await this.#replace(pin, shared, options), 'edit', options)
+  }
+
+  /**
+   * Allocates a stored pin again for other factors or another policy. A sharded pin can only get the policy, for which it is
+   * converted later.
+   *
+   * @param options - `allocations` are preferred for added replicas
+   */
+  async #replace(
+    pin: Pin,
+    wanted: Pin,
+    { allocations = [], ...options }: AbortOptions & { allocations?: readonly PeerId[] }
+  ): Promise<Pin> {
+    const name = policyNameOf(wanted)
+    const hasNewPolicy = name !== policyNameOf(pin)
+    if (pin.type === 'meta-pin') {
+      if (!hasNewPolicy || name === undefined || !isRequested(pin)) return pin
+      return this.#changed(pin, pin, { metadata: { [POLICY_KEY]: name } }, options)
+    }
+    if (!hasNewPolicy && haveSameFactors(pin, wanted)) return wanted
+    return this.#prepare(
+      { ...toReallocate(wanted, allocations), ...(hasNewPolicy && { timestamp: Time.now() }) },
+      pin,
+      options
+    )
+  }
+
+  /**
+   * Adds the demands of the pin requests to the placement that an operator has given a pin.
+   *
+   * @throws ClusterError `ERR_PIN_OWNED` for shards with too little redundancy
+   */
+  async #share(desired: Pin, existing: Pin | undefined, { ignoresDefaults = false } = {}): Promise<Pin> {
+    const { placements } = this.#components
+    if (existing === undefined || isChildPin(desired) || desired.mode === 'direct') return desired
+    if (desired.type === 'meta-pin') {
+      if (existing.type !== 'meta-pin' || !haveSameFactors(desired, existing)) await placements.checkSharded(desired)
+      return withControl(desired, { raised: undefined })
+    }
+    const pin = withReplicationFactors(desired, this.#init)
+    const shared = await placements.share(pin, { ignoresDefaults })
+    const isSame = haveSameFactors(shared, pin) && policyNameOf(shared) === policyNameOf(pin)
+    return isSame ? shared : toReallocate(shared, pin.allocations ?? [])
   }
 
   /** The shards and the cluster DAG of a sharded pin; empty for any other CID. */
@@ -366,7 +440,7 @@ export class Pinning {
     const { allocator, consensus, policies } = this.#components
     const existing = await consensus.state.get(cid, options)
     const desired = existing ?? withPolicyName(pinWithOptions(cid, defaultPinOptions()), policies.defaultName)
-    const policy = policies.find(policyNameOf(desired))
+    const policy = policies.findFor(desired)
     if (policy === undefined && policyNameOf(desired) !== undefined && policies.isEnabled) return undefined
     const pin = withReplicationFactors(
       { ...desired, ...(policy && isReplicated(desired) && factorsOf(policy)) },
@@ -446,7 +520,8 @@ export class Pinning {
         await this.#components.denials.check(rootPin.cid)
         const existing = await consensus.state.get(rootPin.cid, options)
         const added = { ...rootPin, timestamp: Time.now() }
-        const desired = isPolicyNamed ? added : this.#pinPolicies.inherit(added, existing)
+        const own = existing && this.#components.placements.unshared(existing)
+        const desired = await this.#share(isPolicyNamed ? added : this.#pinPolicies.inherit(added, own), existing)
         await this.#pinPolicies.updateShards(desired, rootPin, options)
         return { existing, pin: await this.#prepare(desired, existing, { ...options, isNewContent: true }) }
       })
@@ -463,7 +538,7 @@ export class Pinning {
       const existing = read ?? (await this.get(rootPin.cid, options))
       const { replacedBy } = controlOf(existing)
       const labeled = withControl(withLabels({ ...rootPin, timestamp: Time.now() }, existing), { replacedBy })
-      const wanted = this.#pinPolicies.converted(labeled, rootPin)
+      const wanted = await this.#share(this.#pinPolicies.converted(labeled, rootPin), existing)
       const pin = await this.#prepare(wanted, existing, { ...options, isNewContent: true })
       options.signal?.throwIfAborted()
       await this.#recordConversions([{ existing, pin }])
@@ -547,6 +622,9 @@ export class Pinning {
     // Content that is only named by its CID cannot be coded, so it gets the replicas that the pin would have.
     if (isCodedPin(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
+    // Other owners can need another placement than that of the source.
+    if (replaced !== undefined && (await this.#components.placements.share(pin)) !== pin)
+      return this.#put(pin, replaced, options)
     const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
     await this.#components.writer.put(withRequestsOf(replaced, placed), {
       ...options,
@@ -574,13 +652,31 @@ export function updatedPin(source: Pin, to: CID, { name, expireAt }: PinOptions)
   return withControl(pin, { ...moveOf(source), chosen: controlOf(source).chosen })
 }
 
-/**
- * True if changes require a new allocation. Otherwise a pin keeps its allocations, including peers that are offline.
- */
-function requiresAllocation(pin: Pin, changes: PinChanges): boolean {
-  const { replicationFactorMin: min, replicationFactorMax: max } = { ...pin, ...changes }
-  const hasPreference = (changes.userAllocations ?? []).length > 0
-  return min !== pin.replicationFactorMin || max !== pin.replicationFactorMax || hasPreference
+/** True if changes set the replication factors or the policy. */
+export function changesPlacement({
+  replicationFactorMin: min,
+  replicationFactorMax: max,
+  metadata
+}: PinChanges): boolean {
+  return min !== undefined || max !== undefined || metadata === null || metadata?.[POLICY_KEY] !== undefined
+}
+
+function hasPreference({ userAllocations }: PinChanges): boolean {
+  return (userAllocations ?? []).length > 0
+}
+
+/** Leaves the peers of a pin to the allocator. A policy allows no preference. */
+function toReallocate(pin: Pin, preferred: readonly PeerId[]): Pin {
+  const userAllocations = policyNameOf(pin) === undefined ? [...(pin.userAllocations ?? []), ...preferred] : []
+  return { ...pin, allocations: [], userAllocations: userAllocations.length > 0 ? userAllocations : null }
+}
+
+function cannotRaise(cid: CID): ClusterError {
+  return new ClusterError(
+    'ERR_PIN_OWNED',
+    `cannot give ${cidToText(cid)} the requested replicas: they cannot be combined with the placement or the shards that the CID has. ` +
+      'Request fewer replicas, or ask an operator to change the pin'
+  )
 }
 
 /** The allocator keeps the first peers of a pin that has too many. */

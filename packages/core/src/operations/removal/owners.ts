@@ -1,16 +1,11 @@
-import { PinRequest, POLICY_KEY, Time } from '@ipfs-cluster/api'
-import type { Pin, PinOwner, ReleaseRecord } from '@ipfs-cluster/api'
+import { PinRequest, Time } from '@ipfs-cluster/api'
+import type { PinOwner, ReleaseRecord } from '@ipfs-cluster/api'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Policies } from '../../allocation/policies/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { CLUSTER_OWNER } from '../../consensus/records/kinds.ts'
-import { isRequested } from '../../state/control.ts'
-import { policyNameOf } from '../../state/policy-pins.ts'
 import { fullName } from '../aliases/index.ts'
-import type { Pinning } from '../pin/pinning.ts'
 import type { PinRequests } from '../requests/index.ts'
 
 /** Owners that are listed for one CID. */
@@ -23,11 +18,9 @@ const MAX_RELEASE_SIZE = 256 * 1024
 const MAX_UNPINNED = 10_000
 
 export interface OwnersComponents {
-  state: Pick<PinState, 'get' | 'getStored'>
+  state: Pick<PinState, 'getStored'>
   records: Records
-  requests: Pick<PinRequests, 'ofOwners' | 'requestedPlacement'>
-  policies: Pick<Policies, 'find' | 'defaultName'>
-  pinning: Pick<Pinning, 'change'>
+  requests: Pick<PinRequests, 'ofOwners'>
 }
 
 /** The users and aliases that keep CIDs pinned. `state/retention.ts` describes the claim of the operator. */
@@ -69,25 +62,6 @@ export class Owners {
     const keys = await records.index.filterRequested([...this.#unpinned])
     for (const { key } of await state.getStored([...keys])) keys.delete(key)
     return (this.#unpinned = keys).size
-  }
-
-  /** The policy that the oldest pin request chooses, unless the pin has it, has moved on from it, or has a claim. */
-  async pendingPolicy(pin: Pin | undefined): Promise<string | undefined> {
-    const { requests, policies } = this.#components
-    if (pin === undefined || !isRequested(pin) || !(await this.exist(pinKey(pin.cid)))) return undefined
-    const { policy, factors } = await requests.requestedPlacement(pinKey(pin.cid))
-    const wanted = policies.find(policy ?? (factors?.replicationFactorMax ? undefined : policies.defaultName))
-    const chain = new Set<string | undefined>()
-    for (let each = wanted; each !== undefined && !chain.has(each.name); each = policies.find(each.after?.policy))
-      chain.add(each.name)
-    return chain.has(policyNameOf(pin)) ? undefined : wanted?.name
-  }
-
-  /** Applies {@link pendingPolicy}. Call it after the owner who chose the policy has left. */
-  async followPolicy(cid: CID, options: AbortOptions): Promise<void> {
-    const { state, pinning } = this.#components
-    const policy = await this.pendingPolicy(await state.get(cid, options))
-    if (policy !== undefined) await pinning.change(cid, { metadata: { [POLICY_KEY]: policy } }, options)
   }
 }
 

@@ -3,7 +3,7 @@ import { cidToText, ClusterError, emptyPin, isReleased, ownerLabel, Time } from 
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
-import { BurstLog, messageOf } from '@ipfs-cluster/runtime'
+import { BurstLog } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Policies } from '../../allocation/policies/index.ts'
@@ -145,15 +145,11 @@ export class Removals {
     })
   }
 
-  /** Hands a pin over to its pin requests. @returns false if it has changed */
+  /** Hands a pin over to its pin requests, whose controller then decides its placement. @returns false if it has changed */
   async #endClaim(pin: Pin, requestedUntil: number, options: ChangeOptions): Promise<boolean> {
-    const { log, writer, policies, owners } = this.#components
+    const { writer, policies } = this.#components
     const requested = sharedPin(asRequested(pin, policies.find(policyNameOf(pin))?.name), requestedUntil)
-    if (!(await writer.swap(pin, requested, 'keep', options))) return false
-    await owners
-      .followPolicy(pin.cid, options)
-      .catch((err: unknown) => log.warn(`${cidToText(pin.cid)} keeps the policy of the operator: ${messageOf(err)}`))
-    return true
+    return writer.swap(pin, requested, 'keep', options)
   }
 
   async #removeNow(pin: Pin, options: ChangeOptions): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Pin, PinRequest, Usage } from '@ipfs-cluster/api'
+import type { PinRequest, PinResult, Usage } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { CreationRange } from '../../state/index.ts'
@@ -10,7 +10,7 @@ export type RequestLabels = Pick<PinRequest, 'name' | 'metadata' | 'origins' | '
 export interface OwnedPin {
   readonly request: PinRequest
   /** The placement of the shared pin, with the labels of the request. */
-  readonly pin: Pin
+  readonly pin: PinResult
   /** Set if the request has failed or has no pin. Otherwise, the status of the shared pin applies. */
   readonly verdict?: { readonly status: 'pin_queued' | 'pin_error'; readonly error: string }
 }

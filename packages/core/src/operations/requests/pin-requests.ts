@@ -9,7 +9,9 @@ import type { Users } from '../../access/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Denials } from '../../access/denylist/index.ts'
 import { retentionOf } from '../../state/retention.ts'
-import type { Pinning, RequestedPlacement } from '../pin/pinning.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import { hasChosenPlacement } from '../pin/placements.ts'
+import type { Placements } from '../pin/placements.ts'
 import {
   CLUSTER_OWNER,
   RECORD_BATCH_SIZE,
@@ -34,12 +36,16 @@ import { ownedPin, TAKEDOWN } from './request-view.ts'
 /** Number and `labelsSize` of the requests of one user for one CID, which are read together. */
 const MAX_DUPLICATES = { count: 1000, bytes: 256 * 1024 }
 
+/** Milliseconds by which a burst of requests can push their creation time ahead of the clock. */
+const MAX_CREATION_LEAD = 10_000
+
 export interface PinRequestsComponents {
   records: Records
   users: Pick<Users, 'get'>
   policies: Pick<Policies, 'selectFor'>
   state: Pick<PinState, 'get'>
   pinning: Pick<Pinning, 'pinRequested'>
+  placements: Pick<Placements, 'resolve' | 'viewFor'>
   denials: Pick<Denials, 'check'>
 }
 
@@ -52,8 +58,17 @@ export interface PutRequestOptions extends AbortOptions {
   allocations?: readonly PeerId[] | undefined
   /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
   bytes?: number | undefined
-  /** Makes the request a version of an alias. Requires `isSeparate`. @default none */
-  alias?: AliasTag
+  /** Makes the request a version of an alias, and replaces `isSeparate`. @default none */
+  version?: NewVersion
+}
+
+export interface NewVersion {
+  /** ID of the version to update instead, if it is still live. */
+  readonly repeats: string | undefined
+  /** @param repeated - the tag of that version */
+  readonly tagFor: (repeated: AliasTag | undefined) => AliasTag
+  /** Changes to make just before the request is written, if it is admitted. */
+  readonly related: readonly Change[]
 }
 
 /** Stores the pin requests of all users, and pins their content. The `pin-requests` controller releases it. */
@@ -128,7 +143,7 @@ export class PinRequests {
     return this.#components.policies.selectFor(await this.#components.users.get(owner), policyNameOf(labels))
   }
 
-  /** The oldest live request for a pin key, which chooses the placement. */
+  /** The oldest live request for a pin key. */
   async oldest(key: string): Promise<PinRequest | undefined> {
     let oldest: PinRequest | undefined
     for await (const request of this.ofOwners(key))
@@ -136,15 +151,15 @@ export class PinRequests {
     return oldest
   }
 
-  /** The placement for a pin key whose requests were accepted earlier. */
-  async requestedPlacement(key: string): Promise<RequestedPlacement> {
-    const request = await this.oldest(key)
-    const policy = request && (policyNameOf(request) ?? (await this.#records.get(USERS, request.owner))?.policy)
-    return { policy, factors: request?.alias }
+  async join(request: PinRequest): Promise<OwnedPin> {
+    return ownedPin(request, await this.#components.state.get(request.cid), this.#components.placements)
   }
 
-  async join(request: PinRequest): Promise<OwnedPin> {
-    return ownedPin(request, await this.#components.state.get(request.cid))
+  /** Leaves the placement of a CID to the operator, for the requests that have only a default. */
+  async dropDefaults(cid: CID): Promise<void> {
+    const hasDefault = (request: PinRequest): boolean => request.placement !== undefined && !hasChosenPlacement(request)
+    for await (const request of this.#records.tracksRequests ? this.ofOwners(pinKey(cid)) : [])
+      await this.update(request, (current) => (hasDefault(current) ? { ...current, placement: undefined } : current))
   }
 
   /**
@@ -157,8 +172,9 @@ export class PinRequests {
     owner: string,
     cid: CID,
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
-    { isSeparate = false, isReplacement = false, bytes, alias, ...options }: PutRequestOptions = {}
+    { isSeparate = false, isReplacement = false, bytes, version, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
+    const { placements, pinning } = this.#components
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
       // Before the request is written, because other peers act on it.
@@ -167,22 +183,28 @@ export class PinRequests {
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true)
       const existing = await this.find(owner, key)
-      const previous = isSeparate ? undefined : existing.findLast((each) => each.alias === undefined)
+      const isUpdated = (each: PinRequest): boolean =>
+        version === undefined
+          ? !isSeparate && each.alias === undefined
+          : each.id === version.repeats && each.failure === ''
+      const previous = existing.findLast(isUpdated)
       const { id, created } = previous ?? this.#newIdentity()
+      const [labels, alias] = [labelsFor(previous), version?.tagFor(previous?.alias)]
+      const placement = await placements.resolve(await this.policyFor(owner, labels), alias, options)
       const request: PinRequest = {
-        ...labelsFor(previous),
+        ...labels,
         id,
         owner,
         cid,
         created,
         failure: '',
         replacedBy: undefined,
+        placement,
         alias
       }
       // Listings show the request as a pin.
       checkStorable({ ...emptyPin(cid), ...request })
       checkDuplicates([...existing.filter((each) => each !== previous), request])
-      const policy = await this.policyFor(owner, request)
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
@@ -195,14 +217,12 @@ export class PinRequests {
             bytes: cost
           })
         const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
-        await this.#records.change([...size, REQUESTS.put(requestKey(request), request), RELEASES.delete(key)])
+        const put = REQUESTS.put(requestKey(request), request)
+        await this.#records.change([...(version?.related ?? []), ...size, put, RELEASES.delete(key)])
       })
       try {
         const origins = publicOrigins(request.origins)
-        return ownedPin(
-          request,
-          await this.#components.pinning.pinRequested(cid, { ...options, origins, policy, factors: alias })
-        )
+        return ownedPin(request, await pinning.pinRequested(cid, { ...options, origins, request }), placements)
       } catch (err) {
         await this.#write(request, previous)
         throw err
@@ -372,7 +392,9 @@ export class PinRequests {
 
   /** Clients of the Pinning Service API paginate by the creation time, so each request gets its own millisecond. */
   #newIdentity(): Pick<PinRequest, 'id' | 'created'> {
-    const time = (this.#lastCreated = Math.max(Date.now(), this.#lastCreated + 1))
+    const [now, next] = [Date.now(), this.#lastCreated + 1]
+    // After a clock was set back, its wrong time must not pass on to later requests: it decides their retention.
+    const time = (this.#lastCreated = next > now && next - now <= MAX_CREATION_LEAD ? next : now)
     return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }
   }
 }

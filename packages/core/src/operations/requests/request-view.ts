@@ -1,6 +1,7 @@
 import { emptyPin } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
-import { policyNameOf, withPolicyName } from '../../state/policy-pins.ts'
+import { withPolicyName } from '../../state/policy-pins.ts'
+import type { Placements } from '../pin/placements.ts'
 import type { OwnedPin } from './interface.ts'
 
 /** Milliseconds for which a new request can lack its pin, because the two replicate independently. */
@@ -16,7 +17,11 @@ const NO_PIN = 'the CID is not in the pinset. The cluster pins it again automati
  *
  * @param shared - undefined if the CID is not in the pinset
  */
-export function ownedPin(request: PinRequest, shared: Pin | undefined): OwnedPin {
+export function ownedPin(
+  request: PinRequest,
+  shared: Pin | undefined,
+  placements: Pick<Placements, 'viewFor'>
+): OwnedPin {
   const { cid, name, metadata, origins, expireAt, created, failure } = request
   const own = { ...emptyPin(cid), name, metadata, origins, expireAt, timestamp: created.truncate() }
   if (failure !== '') return { request, pin: own, verdict: { status: 'pin_error', error: failure } }
@@ -28,12 +33,8 @@ export function ownedPin(request: PinRequest, shared: Pin | undefined): OwnedPin
       verdict: isNew ? { status: 'pin_queued', error: '' } : { status: 'pin_error', error: NO_PIN }
     }
   }
-  const { type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax } = shared
-  return {
-    request,
-    pin: withPolicyName(
-      { ...own, type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax },
-      policyNameOf(shared) ?? policyNameOf(request)
-    )
-  }
+  const { type, maxDepth, reference, allocations, replicationFactorMax } = shared
+  const { policy, replicationFactorMin, warning } = placements.viewFor(request, shared)
+  const pin = { ...own, type, maxDepth, reference, allocations, replicationFactorMin, replicationFactorMax }
+  return { request, pin: { ...withPolicyName(pin, policy), ...(warning !== undefined && { warning }) } }
 }

@@ -7,7 +7,8 @@ import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Reservation } from './interface.ts'
-import { bytesError, bytesLeft, checkPins, checkQuotas } from './quotas.ts'
+import { bytesError, bytesLeft, checkPins, checkQuotas, NO_CREDIT, withCredit } from './quotas.ts'
+import type { Credit } from './quotas.ts'
 
 export interface ReservationsComponents {
   log: Logger
@@ -43,12 +44,13 @@ export class Reservations {
 
   /**
    * @param maxBytes - limit of this upload alone; 0 for none
+   * @param credit - usage that is removed before the upload is pinned, if it does not fit otherwise
    * @throws ClusterError `ERR_QUOTA` if the quota on bytes or pins is used up, `ERR_UNKNOWN_USER`
    */
-  async reserve(owner: string, maxBytes: number = 0): Promise<Reservation> {
+  async reserve(owner: string, maxBytes: number = 0, credit: Credit = NO_CREDIT): Promise<Reservation> {
     const { records, users } = this.#components
     const user = await users.get(owner)
-    checkQuotas(user, { isNewRequest: true, isNewContent: true, bytes: 1 })
+    checkQuotas(withCredit(user, credit), { isNewRequest: true, isNewContent: true, bytes: 1 })
     const account = this.#accounts.get(owner) ?? this.#open(user)
     account.user = user
     const stored = { bytes: 0, pins: 0 }
@@ -71,7 +73,8 @@ export class Reservations {
     account.uploads.add(upload)
     const grow = (bytes: number): void => {
       if (account.uploads.has(upload) && account.isStale) this.#refresh(account)
-      if (refusal === undefined) makeRoom(account, upload, bytes, maxBytes)
+      if (refusal === undefined)
+        makeRoom({ ...account, user: withCredit(account.user, credit) }, upload, bytes, maxBytes)
       if (refusal !== undefined) throw refusal
       stored.bytes += bytes
       if (account.uploads.has(upload)) account.reserved += bytes
@@ -80,7 +83,7 @@ export class Reservations {
       grow,
       release,
       countRoots(count) {
-        checkPins(account.user, count)
+        checkPins(withCredit(account.user, credit), count)
         stored.pins = count
       },
       async keep(roots) {

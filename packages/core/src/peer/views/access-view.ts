@@ -10,7 +10,7 @@ import type { UseCases } from '../use-cases.ts'
 
 /** Users and tokens as one caller sees them. */
 export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
-  const { users, tokens, identities, creations, requests } = useCases
+  const { users, tokens, identities, creations, requests, aliases } = useCases
   const { caller, call, authorize } = gate
   const { token, role = 'admin', expiresAt = Infinity } = caller
   const creator = creatorFor(caller)
@@ -42,6 +42,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
     removeUser: (user, { unpin = false, revoke = false, ...options } = {}) =>
       call({ kind: 'remove-user', user }, options, async () => {
         await users.remove(user)
+        if (unpin) await aliases.removeAllOf(user)
         if (unpin) for await (const batch of requests.byCreation(user)) await requests.remove(batch)
         return revoke ? creations.revoke(user) : creations.list(user)
       }),

@@ -1,17 +1,22 @@
-import { ACTIONS, ClusterError, defaultPinOptions, parseIpfsPath } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, Alias, AliasAccess } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, defaultPinOptions, parseIpfsPath, retentionChanges } from '@ipfs-cluster/api'
+import type { Alias, AliasAccess } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { AddEntry } from '../../content/import/interface.ts'
 import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
+import type { Change } from '../../access/admission/index.ts'
+import { formatRun } from '../../operations/aliases/deployment.ts'
 import { fullName, parseAliasName } from '../../operations/aliases/index.ts'
-import type { AliasName, AliasTable, ClusterAliases, Deployment } from '../../operations/aliases/index.ts'
-import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
-import { withPolicyName } from '../../state/index.ts'
+import type {
+  AliasChangeOptions,
+  AliasName,
+  AliasTable,
+  ClusterAliases,
+  Deployment
+} from '../../operations/aliases/index.ts'
+import { isLive } from '../../operations/aliases/version.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
-import { uploadRequested } from './requested-upload.ts'
 
 /**
  * The aliases as one caller sees them.
@@ -23,11 +28,30 @@ export function aliasesView(
   gate: Gate,
   resolve: Cluster['resolve']
 ): ClusterAliases {
-  const deploy = async (alias: AliasName, cid: CID, deployment: Deployment, abort: AbortOptions): Promise<Alias> => {
+  /** A dry run is not audited, because it changes nothing. */
+  const call = async <T>(
+    change: Change,
+    { dryRun, signal }: AliasChangeOptions,
+    action: () => Promise<T>
+  ): Promise<T> => {
+    if (dryRun !== true) return gate.call(change, { signal }, action)
+    await gate.admit(change, { signal })
+    return action()
+  }
+  const deploy = async (
+    alias: AliasName,
+    cid: CID,
+    deployment: Deployment,
+    { dryRun, ...abort }: AliasChangeOptions
+  ): Promise<Alias> => {
     const options = await aliases.prepare(alias, deployment, abort)
-    const change = { kind: 'pin', cid, options, alias: fullName(alias) } as const
-    await gate.call(change, abort, () => aliases.deploy(alias, cid, deployment, abort))
-    return { ...(await aliases.get(alias, abort)), requested: cid }
+    return call({ kind: 'pin', cid, options, alias: fullName(alias) }, { dryRun, ...abort }, async () => {
+      if (dryRun === true) return aliases.preview(alias, cid, deployment, abort)
+      const warning = await aliases.deploy(alias, cid, deployment, abort).catch((error: unknown) => {
+        throw aliases.withWayOut(alias, error)
+      })
+      return { ...(await aliases.get(alias, abort)), requested: cid, warning }
+    })
   }
   const aliasOf = (text: string, need: Need): AliasName => accessedAlias(aliasTable, gate, text, need)
   const share = (
@@ -48,7 +72,7 @@ export function aliasesView(
       const [, name = text, version] = /^(.+)@([^@:]+)$/.exec(text) ?? []
       const alias = fullName(aliasOf(name, 'read'))
       const current = await aliasTable.resolve(alias)
-      return version === undefined ? current : aliasTable.history(alias).find(version)?.cid
+      return version === undefined ? current : aliasTable.history(alias).named(version).find(isLive)?.cid
     },
     list() {
       const user = userOf(gate)
@@ -59,90 +83,58 @@ export function aliasesView(
     get: async (name, options) => aliases.get(aliasOf(name, 'read'), options),
     share: async (name, user, { write = false, ...abort } = {}) => share(name, user, { write }, abort),
     unshare: async (name, user, abort = {}) => share(name, user, undefined, abort),
-    async set(text, version, abort = {}) {
-      const { target, keep, ifCid, follow: interval, name = '', metadata = {} } = version
+    async startRun(name, abort = {}) {
+      gate.authorize(ACTIONS['set-alias'], 'start-run')
+      return { run: formatRun(await aliases.start(aliasOf(name, 'write'), abort)) }
+    },
+    async change(name, settings, options = {}) {
+      const alias = aliasOf(name, 'own')
+      return call({ kind: 'change-alias', alias: fullName(alias) }, options, () =>
+        aliases.change(alias, settings, options)
+      )
+    },
+    async set(text, version, { dryRun, ...abort } = {}) {
+      const { target, ifCid, follow: interval, name = '', metadata = {} } = version
       const { replicationFactorMin = 0, replicationFactorMax = 0 } = version
       const options = { ...defaultPinOptions(), name, metadata, replicationFactorMin, replicationFactorMax }
       const alias = aliasOf(text, interval === undefined ? 'write' : 'own')
-      return gate.call({ kind: 'set-alias', alias: fullName(alias) }, abort, async () => {
+      return call({ kind: 'set-alias', alias: fullName(alias) }, { dryRun, ...abort }, async () => {
         const path = parseIpfsPath(target).text
         const deployment = {
           options,
-          keep,
-          keepsVersions: keepsVersions(gate, alias),
+          retention: retentionChanges((rule) => version[rule]),
+          ...callerOf(gate, alias),
+          start: await aliases.start(alias, abort),
           ifCid,
           follow: interval === undefined ? undefined : { path, interval }
         }
         await aliases.prepare(alias, deployment, abort)
-        return deploy(alias, await resolve(path, abort), deployment, abort)
+        return deploy(alias, await resolve(path, abort), deployment, { dryRun, ...abort })
       })
     },
     async rollback(name, { to, ...abort } = {}) {
       const alias = aliasOf(name, 'write')
       return gate.call({ kind: 'roll-back-alias', alias: fullName(alias) }, abort, async () => {
         const { cid, ...deployment } = await aliases.planRollback(alias, to, abort)
-        return deploy(alias, cid, deployment, abort)
+        return deploy(alias, cid, { ...deployment, ...callerOf(gate, alias) }, abort)
       })
     },
     async remove(name, options) {
       const alias = aliasOf(name, 'own')
       await gate.call({ kind: 'remove-alias', alias: fullName(alias) }, options, () => aliases.remove(alias, options))
+    },
+    async removeVersion(name, version, options) {
+      const alias = aliasOf(name, 'own')
+      const change = { kind: 'remove-version', alias: `${fullName(alias)}@${version}` } as const
+      await gate.call(change, options, () => aliases.removeVersion(alias, version, options))
     }
   }
 }
 
-/** Extends an upload with the parameter `alias`, which makes the root a version instead of a pin of its own. */
-export function withAliases(useCases: UseCases, gate: Gate, upload: Cluster['add']): Cluster['add'] {
-  const { aliases, aliasTable } = useCases
-  return (entries, params, abort = {}) =>
-    params.alias === undefined ? upload(entries, params, abort) : deploy(params.alias, entries, params, abort)
-
-  async function* deploy(
-    target: NonNullable<AddParams['alias']>,
-    entries: AsyncIterable<AddEntry>,
-    params: AddParams,
-    abort: AbortOptions
-  ): AsyncGenerator<AddedOutput> {
-    const { alias, deployment, placed } = await prepareUpload(useCases, gate, target, params, abort)
-    yield* uploadRequested(useCases, entries, placed, {
-      ...abort,
-      user: alias.owner === CLUSTER_OWNER ? undefined : alias.owner,
-      token: gate.caller.token,
-      async request(root, put, roots) {
-        if (roots > 1)
-          throw new ClusterError(
-            'ERR_BAD_REQUEST',
-            `an alias needs one root, but the upload has ${roots}. Wrap them in a directory`
-          )
-        // The owner may have withdrawn the access during the upload.
-        accessedAlias(aliasTable, gate, target.name, 'write')
-        const change = { kind: 'set-alias', alias: fullName(alias) } as const
-        await gate.call(change, abort, () => aliases.deploy(alias, root, deployment, put))
-      }
-    })
-  }
-}
-
-/** Checks an upload to an alias. @returns its parameters with the placement of the version as `placed` */
-export async function prepareUpload(
-  { aliases, aliasTable, requests }: UseCases,
-  gate: Gate,
-  { name, keep, ifCid }: NonNullable<AddParams['alias']>,
-  params: AddParams,
-  abort: AbortOptions
-): Promise<{ alias: AliasName; deployment: Deployment; placed: AddParams }> {
-  const alias = accessedAlias(aliasTable, gate, name, 'write')
-  await gate.admit({ kind: 'set-alias', alias: fullName(alias) }, abort)
-  checkAdd(params)
-  const deployment = { options: params, keep, ifCid, keepsVersions: keepsVersions(gate, alias) }
-  const options = await aliases.prepare(alias, deployment, abort)
-  const placed = withPolicyName({ ...params, ...options }, await requests.policyFor(alias.owner, options))
-  return { alias, deployment, placed }
-}
-
-/** Only those who can remove an alias can remove its versions. */
-function keepsVersions(gate: Gate, { owner }: AliasName): boolean {
-  return refusalOf(gate.caller, ACTIONS['remove-alias']) !== undefined || (userOf(gate) ?? owner) !== owner
+/** The settings of a deployment that follow from its caller. Only those who can remove versions can lower the retention. */
+export function callerOf(gate: Gate, { owner }: AliasName): Pick<Deployment, 'author' | 'keepsVersions'> {
+  const canRemove = refusalOf(gate.caller, ACTIONS['remove-version']) === undefined && (userOf(gate) ?? owner) === owner
+  return { author: gate.caller.user, keepsVersions: !canRemove }
 }
 
 /** The user to whose aliases a caller is confined. */
@@ -154,7 +146,7 @@ function userOf({ caller }: Gate): string | undefined {
 type Need = 'read' | 'write' | 'own'
 
 /** @throws ClusterError `ERR_FORBIDDEN` */
-function accessedAlias({ shares }: AliasTable, gate: Gate, text: string, need: Need): AliasName {
+export function accessedAlias({ shares }: AliasTable, gate: Gate, text: string, need: Need): AliasName {
   const user = userOf(gate)
   const alias = parseAliasName(text, user)
   if (user === undefined || alias.owner === user) return alias
@@ -166,17 +158,4 @@ function accessedAlias({ shares }: AliasTable, gate: Gate, text: string, need: N
       : `${need === 'own' ? 'only the owner of the alias can do that' : 'the alias is shared with you only for reading'}. Ask ${alias.owner}`
   gate.audit({ operation: 'access-alias', target: text, status: 403, error })
   throw new ClusterError('ERR_FORBIDDEN', error)
-}
-
-function checkAdd({ shard, redundancy, noPin, noCopy, expireAt }: AddParams): void {
-  if (shard || redundancy !== 'none')
-    throw new ClusterError(
-      'ERR_BAD_REQUEST',
-      'an upload to an alias cannot be sharded or erasure-coded. Select a policy with erasure coding, which converts it afterwards'
-    )
-  if (noPin || noCopy || !expireAt.isZero)
-    throw new ClusterError(
-      'ERR_BAD_REQUEST',
-      'an alias keeps its versions pinned until it prunes them. Omit no-pin, nocopy and the expiry'
-    )
 }

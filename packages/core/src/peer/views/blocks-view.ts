@@ -1,13 +1,17 @@
-import { ClusterError, MAX_QUERIED_BLOCKS } from '@ipfs-cluster/api'
-import type { AddParams } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, MAX_QUERIED_BLOCKS } from '@ipfs-cluster/api'
+import type { AddParams, MissingBlocks } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
 import { fullName } from '../../operations/aliases/index.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
-import { prepareUpload } from './aliases-view.ts'
+import { accessedAlias } from './aliases-view.ts'
+import { prepareUpload, reuseFor } from './uploads.ts'
 
 /**
- * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would.
+ * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would. For a
+ * caller who cannot read content, the blocks that it may not omit are missing.
  *
  * @param place - returns the parameters with which an upload of that caller is allocated
  */
@@ -17,10 +21,8 @@ export function missingBlocks(
   place?: (params: AddParams) => Promise<AddParams>
 ): Cluster['missingBlocks'] {
   const { holders, adder, aliasTable, consensus } = useCases
-  return async (cids, params, options = {}) => {
-    if (cids.length > MAX_QUERIED_BLOCKS)
-      throw new ClusterError('ERR_BAD_REQUEST', `too many CIDs. Send at most ${MAX_QUERIED_BLOCKS} in each request`)
-    await gate.admit({ kind: 'add', params: { ...params, format: 'blocks' } }, options)
+
+  async function query(cids: readonly CID[], params: AddParams, options: AbortOptions): Promise<MissingBlocks> {
     if (params.holders !== undefined) return holders.query(cids, params.holders, options)
     if (params.alias === undefined)
       return adder.selectHolders(cids, (await place?.(params)) ?? params, {
@@ -31,5 +33,24 @@ export function missingBlocks(
     const { intended } = aliasTable.history(fullName(alias))
     const previous = (intended && (await consensus.state.get(intended.cid, options)))?.allocations ?? undefined
     return adder.selectHolders(cids, placed, { ...options, previous, isRequested: true })
+  }
+
+  return async (cids, params, options = {}) => {
+    if (cids.length > MAX_QUERIED_BLOCKS)
+      throw new ClusterError('ERR_BAD_REQUEST', `too many CIDs. Send at most ${MAX_QUERIED_BLOCKS} in each request`)
+    await gate.admit({ kind: 'add', params: { ...params, format: 'blocks' } }, options)
+    if (params.alias === undefined) return query(cids, params, options)
+    gate.authorize(ACTIONS['set-alias'], 'add')
+    const reuse = await reuseFor(useCases, gate, accessedAlias(aliasTable, gate, params.alias.name, 'write'), options)
+    if (reuse === undefined) return query(cids, params, options)
+    const allowed = [...cids.entries()].filter(([, cid]) => reuse.allows(cid))
+    const result = await query(
+      allowed.map(([, cid]) => cid),
+      params,
+      options
+    )
+    const missing = new Set(result.missing)
+    const stored = new Set(allowed.filter((_, i) => !missing.has(i)).map(([position]) => position))
+    return { ...result, missing: [...cids.keys()].filter((position) => !stored.has(position)) }
   }
 }

@@ -15,6 +15,7 @@ import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
 import { changesFor } from '../../access/user-rates.ts'
 import { pinKey } from '../../state/codec/index.ts'
+import { isVersion, versionId } from '../../operations/aliases/version.ts'
 import type { ResolveOptions } from '../../operations/pin/interface.ts'
 import { labelsOf, labelsOfAdd } from '../../operations/requests/index.ts'
 import { bytesError, bytesLeft } from '../../operations/requests/quotas.ts'
@@ -22,9 +23,9 @@ import type { OwnedRequests, OwnedState, RequestLabels } from '../../operations/
 import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
-import { withAliases } from './aliases-view.ts'
 import { callUnpin } from './removal-views.ts'
 import { uploadRequested } from './requested-upload.ts'
+import { uploads } from './uploads.ts'
 import { missingBlocks } from './blocks-view.ts'
 
 /** Segments of a path that a user can resolve. */
@@ -142,22 +143,22 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
     shardSize: params.shardSize
   })
 
-  const upload: Cluster['add'] = async function* (entries, params, { signal, beforePin, memory } = {}) {
+  const upload: Cluster['add'] = async function* (entries, params, options = {}) {
     const labels = labelsOfAdd(params)
     const { token } = caller
     yield* uploadRequested(useCases, entries, await place(params), {
-      signal,
-      beforePin,
-      memory,
+      ...options,
       user: owner,
       token,
-      request: (root, options) =>
-        requests.put(
+      async request(root, put) {
+        const owned = await requests.put(
           owner,
           root,
           labelsFor(() => labels),
-          options
+          put
         )
+        return owned.pin.warning
+      }
     })
   }
 
@@ -219,7 +220,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
       stream(
         { kind: 'add', params },
         options,
-        () => withAliases(useCases, gate, upload)(entries, params, options),
+        () => uploads(useCases, gate, upload)(entries, params, options),
         ({ cid }) => cid?.toString()
       ),
     missingBlocks: missingBlocks(useCases, gate, place),
@@ -281,9 +282,9 @@ async function chargePath(
 
 /** Only its alias can remove a version, so that cleaning up pins cannot take a site offline. */
 function changeable(request: PinRequest): PinRequest {
-  if (request.alias === undefined) return request
+  if (!isVersion(request)) return request
   throw new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `the pin is a version of the alias ${quote(request.alias.name)}. To release it, deploy with a lower --keep, or remove the alias`
+    `the pin is a version of the alias ${quote(request.alias.name)}. Remove it with "ipfs-cluster-ctl alias rm ${request.alias.name}@${versionId(request)}"`
   )
 }

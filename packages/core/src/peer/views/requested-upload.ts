@@ -5,15 +5,18 @@ import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../content/import/interface.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PutRequestOptions } from '../../operations/requests/index.ts'
+import type { Credit } from '../../operations/requests/quotas.ts'
 import type { UseCases } from '../use-cases.ts'
 
-interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory'> {
+interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory' | 'inspectBlock'> {
   /** The user whose quotas apply. Undefined for an alias of the cluster. */
   user: string | undefined
   /** Must still be valid at the end of the upload. */
   token: TokenInfo | undefined
-  /** Stores the pin request for a root. `roots` is the number of roots in the upload. */
-  request: (root: CID, options: PutRequestOptions, roots: number) => Promise<unknown>
+  /** Usage that `request` frees if the upload does not fit otherwise. @default none */
+  credit?: Credit
+  /** Stores the pin request for a root, and resolves to a warning. `roots` is the number of roots in the upload. */
+  request: (root: CID, options: PutRequestOptions, roots: number) => Promise<string | undefined>
 }
 
 /** Adds content that pin requests keep, instead of a pin of an operator. */
@@ -21,11 +24,12 @@ export async function* uploadRequested(
   { adder, reservations, rates, tokens, recentUploads }: UseCases,
   entries: AsyncIterable<AddEntry>,
   params: AddParams,
-  { user, token, request, signal, beforePin, memory }: RequestedUpload
+  { user, token, credit, request, signal, beforePin, memory, inspectBlock }: RequestedUpload
 ): AsyncGenerator<AddedOutput> {
-  await using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes)
+  await using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes, credit)
   const counted = new Map<string, number>()
   const pinned: CID[] = []
+  const warnings = new Set<string | undefined>()
   let [rootCount, expected, hasUnrelated] = [0, 0, false]
   const outputs = adder.add(entries, params, {
     signal,
@@ -36,6 +40,7 @@ export async function* uploadRequested(
       await beforePin?.(roots)
     },
     memory,
+    inspectBlock,
     onRoot: () => reservation?.countRoots(++rootCount),
     onBlock: (bytes) => reservation?.grow(bytes),
     onSize(root, bytes, isUnrelated) {
@@ -48,7 +53,7 @@ export async function* uploadRequested(
       reservation?.release()
       if (token !== undefined) await tokens.recheck(token.id)
       for (const root of roots)
-        await request(root, { allocations, bytes: counted.get(pinKey(root)), signal }, roots.length)
+        warnings.add(await request(root, { allocations, bytes: counted.get(pinKey(root)), signal }, roots.length))
       // A root without a count has missing or unrelated blocks.
       pinned.push(...roots.filter((root) => counted.has(pinKey(root))))
       if (pinned.length === expected && !hasUnrelated) await reservation?.keep(pinned)
@@ -57,6 +62,14 @@ export async function* uploadRequested(
   for await (const output of outputs) {
     if (user !== undefined && output.cid !== null && token?.scope === 'deploy')
       recentUploads.add(token.user, output.cid)
-    yield output
+    yield withWarnings(output, warnings)
   }
+}
+
+/** Moves the warnings that have come up since the previous output to this one. */
+export function withWarnings(output: AddedOutput, warnings: Set<string | undefined>): AddedOutput {
+  if (warnings.size === 0) return output
+  const warning = [...warnings].filter(Boolean).join('; ') || undefined
+  warnings.clear()
+  return { ...output, warning }
 }

@@ -10,7 +10,7 @@ import { withReplicationFactors } from '../../../src/operations/pin/pin-checks.t
 import { Pinning } from '../../../src/operations/pin/pinning.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { FakeState, NO_OPTIONS, testCid, testPin } from '../../tracker/fakes.ts'
-import { NO_POLICIES } from '../policies/no-policies.ts'
+import { NO_PLACEMENTS, NO_POLICIES } from '../policies/no-policies.ts'
 
 /** A case that was recorded on a Go peer v1.1.6. */
 interface Case {
@@ -103,6 +103,7 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const pinning = new Pinning(
     {
       policies: NO_POLICIES,
+      placements: NO_PLACEMENTS,
       denials: { check: async () => {}, checkPath: async () => {} },
       goPeers: () => [],
       ...components,

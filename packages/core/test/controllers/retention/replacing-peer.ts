@@ -12,7 +12,7 @@ import { Pinning } from '../../../src/operations/pin/pinning.ts'
 import { Replacements } from '../../../src/operations/pin/replacements.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { PinRequests } from '../../../src/operations/requests/index.ts'
-import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
+import { NO_PLACEMENTS, NO_POLICIES } from '../../allocation/policies/no-policies.ts'
 import { openGate, testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { scratchDatastore } from '../../helpers/datastore.ts'
 import { FakeIpfsNode } from '../../peer/fakes.ts'
@@ -51,6 +51,7 @@ export function replacingPeer(
     }),
     ipfs: new FakeIpfsNode(),
     policies: NO_POLICIES,
+    placements: NO_PLACEMENTS,
     records: new Records({ datastore: scratchDatastore(), logger: nullLogger }),
     denials: { check: async () => {}, checkPath: async () => {} }
   }

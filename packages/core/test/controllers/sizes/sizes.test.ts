@@ -15,7 +15,7 @@ import type { ClusterEvents } from '../../../src/members/events.ts'
 import { labelsOf, PinRequests } from '../../../src/operations/requests/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { asRequested } from '../../../src/state/index.ts'
-import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
+import { NO_PLACEMENTS, NO_POLICIES } from '../../allocation/policies/no-policies.ts'
 import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { FakeConsensus, FakeIpfsNode } from '../../peer/fakes.ts'
 import { PEER as GO_PEER } from '../../tracker/fakes.ts'
@@ -35,6 +35,7 @@ beforeEach(async () => {
   const pinning = { pinRequested: async (cid: Pin['cid']) => emptyPin(cid) }
   requests = new PinRequests({
     policies: NO_POLICIES,
+    placements: NO_PLACEMENTS,
     denials: { check: async () => {} },
     records,
     users: new Users(records),

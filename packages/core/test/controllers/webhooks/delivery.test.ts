@@ -1,6 +1,6 @@
 /** Real webhooks, records and datastores on fake timers. The network and the IPFS nodes are simulated. */
-import { emptyPin, Time } from '@ipfs-cluster/api'
-import type { Alias, HealthCheck, PeerId, Pin } from '@ipfs-cluster/api'
+import { Alias, emptyPin, Time } from '@ipfs-cluster/api'
+import type { HealthCheck, PeerId, Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
@@ -275,10 +275,7 @@ it('reports the changes of an alias that a crash has hidden', async () => {
   const [peer] = await cluster(1)
   for (const version of ['1-a', '2-b', '2-b', '1-a', undefined]) {
     await peer.kill()
-    aliases =
-      version === undefined
-        ? []
-        : [{ name: 'www', version, keep: 5, followError: '', readers: [], writers: [], versions: [] }]
+    aliases = version === undefined ? [] : [{ ...Alias.zero(), name: 'www', version }]
     await peer.start()
     await pass(3000)
   }

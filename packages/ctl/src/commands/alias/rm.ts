@@ -1,19 +1,69 @@
-import { aliasArg, readAliasName } from '../../alias/arguments.ts'
+import { cidToText } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
+import { arg, bool, ExitError, Prompt } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { readAliasName } from '../../alias/arguments.ts'
 import { CtlCommand } from '../../command.ts'
+import { countOf } from '../../output/text/humanize.ts'
 
 export class AliasRmCommand extends CtlCommand {
-  static override summary = 'Remove an alias with all of its versions'
+  static override summary = 'Remove a version, or an alias with all of its versions'
   static override description = `
-Removes an alias. Its content is unpinned after a grace period, unless another
-alias, a user or an operator has pinned it too.
+With NAME@VERSION, moves one version to the trash. That cannot be the current
+version. With NAME, moves the whole alias there, after a confirmation.
+
+The content is unpinned after a grace period, unless it has another owner.
+Until the trash has purged it, "trash restore" brings the version back, or the
+alias with its history. Shares do not return.
 `
-  static override args = { alias: aliasArg }
+  static override args = {
+    alias: arg({ required: true, description: 'NAME or USER:NAME, with @VERSION for one version' })
+  }
+  static override flags = { force: bool({ char: 'f', summary: 'remove a whole alias without a confirmation' }) }
 
   async run(): Promise<number> {
-    const name = readAliasName(this.input(AliasRmCommand).args.alias)
-    return this.ask(async (client) => {
-      await client.aliases.remove(name)
-      this.context.stderr.write(`Removed the alias "${name}".\n`)
-    })
+    const { args, flags } = this.input(AliasRmCommand)
+    // The name of a user can contain @.
+    const [, text = args.alias, version] = /^(.+)@([^@:]*)$/.exec(args.alias ?? '') ?? []
+    const name = readAliasName(text)
+    if (version !== undefined && !/^\d+(-[0-9a-f]+)?$/.test(version))
+      throw new ExitError(
+        `error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show".`
+      )
+    return this.ask((client) =>
+      version === undefined ? this.#removeAlias(client, name, flags.force) : this.#removeVersion(client, name, version)
+    )
+  }
+
+  async #removeAlias(client: ClusterClient, name: string, force: boolean): Promise<void> {
+    const { versions } = await client.aliases.get(name)
+    const subject = `the alias "${name}" with ${countOf(versions.length, 'version')}`
+    if (!force) await this.#confirm(subject)
+    await client.aliases.remove(name)
+    this.#report(subject, versions)
+  }
+
+  async #removeVersion(client: ClusterClient, name: string, text: string): Promise<void> {
+    const { versions } = await client.aliases.get(name)
+    await client.aliases.removeVersion(name, text)
+    const removed = versions.filter(({ version }) => version === text || version.startsWith(`${text}-`))
+    this.#report(`version ${text} of the alias "${name}"`, removed)
+  }
+
+  /** @throws ExitError unless the user confirms */
+  async #confirm(subject: string): Promise<void> {
+    const { stdin, stderr } = this.context
+    if (stdin.isTTY !== true)
+      throw new ExitError(`error : this removes ${subject}. To confirm, add --force`, 1, {
+        hints: ['To remove only one version, run "ipfs-cluster-ctl alias rm NAME@VERSION".']
+      })
+    using prompt = new Prompt({ stdin, stdout: stderr })
+    if (!(await prompt.confirm(`Remove ${subject}? [y/n]:`))) throw new ExitError('error : the alias is unchanged')
+  }
+
+  #report(subject: string, versions: Alias['versions']): void {
+    const cid = versions.find(({ state }) => state !== 'failed')?.cid
+    const undo = cid === undefined ? '' : ` To undo that, run "ipfs-cluster-ctl trash restore ${cidToText(cid)}".`
+    this.context.stderr.write(`Removed ${subject}.${undo}\n`)
   }
 }

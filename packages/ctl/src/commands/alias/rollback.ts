@@ -1,4 +1,5 @@
-import { arg, LiveLine } from '@ipfs-cluster/cli-kit'
+import { escapeControls } from '@ipfs-cluster/api'
+import { arg } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName, switchFlags } from '../../alias/arguments.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
 import { waitForAlias } from '../../alias/wait.ts'
@@ -9,7 +10,7 @@ export class AliasRollbackCommand extends CtlCommand {
   static override description = `
 Adds a version with the content of the previous one. A second rollback
 therefore undoes the first. To go back further, pass a version from "alias show".
-To cancel a pending deployment, pass the current version.
+To keep a pending version from becoming current, pass the current version.
 
 The alias switches at once if the content still has its minimum number of
 replicas. It stops following a name.
@@ -22,7 +23,8 @@ replicas. It stops following a name.
     const name = readAliasName(args.alias)
     return this.ask(async (client, output) => {
       const alias = await client.aliases.rollback(name, { to: args.version })
-      const wait = { timeout: flags['wait-timeout'], line: new LiveLine(this.context.stderr) }
+      if (alias.warning !== undefined) this.context.stderr.write(`warning: ${escapeControls(alias.warning)}\n`)
+      const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr }
       output.print(aliasPrinter, flags.wait ? await waitForAlias(client, name, alias.requested, wait) : alias)
     })
   }

@@ -3,10 +3,13 @@ import { aliasLogPrinter } from '../../alias/printers.ts'
 import { CtlCommand } from '../../command.ts'
 
 export class AliasShowCommand extends CtlCommand {
-  static override summary = 'Show the versions of an alias'
+  static override summary = 'List the snapshots or deployments that an alias keeps'
   static override description = `
-Lists the versions, newest first. If a version is pending or has failed, the
-command prints the reason.
+Lists the versions, newest first, with the size of each, the bytes that it adds
+to the one before it, and the retention rules that keep it. If a version is
+pending or has failed, the command prints the reason.
+
+To restore version 7, run "get @NAME@7".
 `
   static override args = { alias: aliasArg }
 

@@ -71,6 +71,7 @@ per line from standard input.
         flags,
         given,
         target: 'pinned',
+        asked: flags.replication || flags['replication-min'],
         stderr: this.context.stderr
       })
     })

@@ -12,6 +12,7 @@ import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
 import type { Line } from '../../pin/lines.ts'
 import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
+import { printWarning } from '../../pin/overwritten.ts'
 import { waitFor } from '../../wait.ts'
 
 const NEVER = 'never'
@@ -41,7 +42,8 @@ With --policy, the pin moves to the peers of that policy. The former peers keep
 their replicas until the new peers have the content. To move shards, also run
 "rebalance".
 
-To change the number of replicas of every pin:
+A pin keeps the replicas that a user or an alias has explicitly asked for. To
+change the number of replicas of every pin:
 
   ipfs-cluster-ctl pin set --all --rmin 2 --rmax 3
 
@@ -75,6 +77,7 @@ remaining pins, and exits with status 2.
         const pin = await client.pinSet(readCid(cid, 'parsing cid'), changes)
         output.print(pinPrinter(await namesFor(client, output)), pin)
         output.end()
+        printWarning(this.context.stderr, pin)
         if (flags.wait) await this.#wait(client, pin, flags['wait-timeout'])
         return 0
       }
@@ -84,6 +87,7 @@ remaining pins, and exits with status 2.
       return changeMany(client, output, this.context, {
         lines,
         changeOf: (each) => ({ ...changes, op: 'set', cid: each }),
+        onResult: ({ pin }) => printWarning(this.context.stderr, pin),
         badLineStatus: 2
       })
     })

@@ -1,5 +1,5 @@
 import { cidToText, escapeControls } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import type { PinResult } from '@ipfs-cluster/api'
 import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
@@ -12,6 +12,7 @@ import { EXIT } from '../../exit-status.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { countOf } from '../../output/text/humanize.ts'
 import { namesFor } from '../../peer-names.ts'
+import { printWarning } from '../../pin/overwritten.ts'
 import { trashPrinter } from './ls.ts'
 
 const CONCURRENCY = 16
@@ -21,6 +22,9 @@ export class TrashRestoreCommand extends CtlCommand {
   static override description = `
 Pins content from the trash again, with its options, shards and owners. A pin
 whose expiry has passed is restored without an expiry.
+
+A version returns to its alias, which keeps its current version. Any CID of a
+removed alias brings back the alias with its whole history.
 
 To undo the removals of the last hour, use "--all --since 1h". If a pin cannot
 be restored, the command prints the reason, continues with the remaining pins,
@@ -57,7 +61,7 @@ and exits with status 2.
         return missing.size === 0 ? 0 : EXIT.refused
       }
       const printer = pinPrinter(await namesFor(client, output))
-      const restore = ({ cid }: { cid: CID }): Promise<Pin | void> =>
+      const restore = ({ cid }: { cid: CID }): Promise<PinResult | void> =>
         client.trash.restore(cid).catch((error: unknown) => {
           if (!(error instanceof ApiError)) throw error
           stderr.write(`error : ${cidToText(cid)}: ${escapeControls(error.message)}\n`)
@@ -69,6 +73,7 @@ and exits with status 2.
         if (pin === undefined) continue
         restored++
         output.print(printer, pin)
+        printWarning(stderr, pin)
       }
       output.end()
       stderr.write(`Restored ${restored} of ${countOf(total)}.\n`)

@@ -20,7 +20,7 @@ export function withExpiryWarning(cluster: Cluster): Pick<Cluster, 'add'> {
         const warnings = await Promise.all(
           existing.splice(0).map(async (pin) => expiryWarning(pin, await find(pin.cid)))
         )
-        yield { ...output, warning: warnings.filter(Boolean).join(' ') || undefined }
+        yield { ...output, warning: [...warnings, output.warning].filter(Boolean).join(' ') || undefined }
       }
     }
   }

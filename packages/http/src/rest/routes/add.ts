@@ -82,14 +82,14 @@ export const addRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary:
       'Finds the blocks that an upload with `format=blocks` has to include. Without `holders`, it selects the peers ' +
-      'for the upload first. Also requires the permission `content:read`',
+      'for the upload first. Without `alias`, it also requires the permission `content:read`',
     query: { params: addParams },
     body: { contentType: 'application/json', doc: 'The blocks of the upload', type: BlockQuery },
     responses: [{ status: 200, doc: 'The missing blocks', type: MissingBlocks }],
     errors: {
       400: BAD_ARGUMENT,
       404: 'The user does not exist',
-      409: 'The alias does not match `if-cid`',
+      409: 'The alias does not match `if-cid` or `if-seen`, or has too many pending versions',
       410: DENIED,
       500: FAILED
     },

@@ -1,8 +1,10 @@
-import { ACTIONS, Alias, AliasAccess, AliasRollback, NewAliasVersion } from '@ipfs-cluster/api'
+import { ACTIONS, Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
+import { flag } from '../../routing/route.ts'
 import type { PathParameter, Route } from '../../routing/route.ts'
+import { checkQuery, DRY_RUN } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
@@ -13,6 +15,13 @@ const shareParams = {
   ...params,
   user: { type: 'string', doc: 'Name of the other user', read: (text) => text } satisfies PathParameter<string>
 }
+
+const versionParams = {
+  ...params,
+  version: { type: 'string', doc: 'Number or ID of the version', read: (text) => text } satisfies PathParameter<string>
+}
+
+const query = { dryRun: flag('dry-run', 'Change nothing, and return the alias as it would be') }
 
 const responses = [{ status: 200, doc: 'The alias and its versions', type: Alias }]
 const errors = { 400: BAD_ARGUMENT, 404: 'The alias does not exist', 500: FAILED }
@@ -37,7 +46,7 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     path: '/aliases/{name}',
     access: 'aliases:read',
     isExtension: true,
-    summary: 'Returns an alias with its versions, and the reason why the newest version is pending',
+    summary: 'Returns an alias with its versions, their sizes, and why they are kept or pending',
     params,
     responses,
     errors,
@@ -52,15 +61,55 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     summary:
       'Pins content as a new version of an alias. The alias switches when the content has its minimum number of replicas',
     params,
+    query,
     body: {
       contentType: 'application/json',
       doc: 'The content and the settings of the version',
       type: NewAliasVersion
     },
     responses,
-    errors: { ...errors, 404: 'The user does not exist', 409: 'The alias does not match `if_cid`', 410: DENIED },
-    handle: async ({ aliases }, { name }, { raw, signal }) =>
-      document(Alias.toText(await aliases.set(name, await readStrict({ raw, signal }, NewAliasVersion), { signal })))
+    errors: {
+      ...errors,
+      404: 'The user does not exist',
+      409: 'The alias does not match `if_cid`, has too many pending versions, or the CID cannot get the replicas',
+      410: DENIED
+    },
+    async handle({ aliases }, { name, dryRun }, request) {
+      checkQuery(request, ...DRY_RUN)
+      const version = await readStrict(request, NewAliasVersion)
+      return document(Alias.toText(await aliases.set(name, version, { dryRun, signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasChange',
+    method: 'PATCH',
+    path: '/aliases/{name}',
+    access: ACTIONS['change-alias'],
+    isExtension: true,
+    summary: 'Changes the rules of an alias at once. They remove the versions whose `kept_by` is empty in the response',
+    params,
+    query,
+    body: { contentType: 'application/json', doc: 'The rules to change', type: AliasSettings },
+    responses,
+    errors,
+    async handle({ aliases }, { name, dryRun }, request) {
+      checkQuery(request, ...DRY_RUN)
+      const settings = await readStrict(request, AliasSettings)
+      return document(Alias.toText(await aliases.change(name, settings, { dryRun, signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasRun',
+    method: 'POST',
+    path: '/aliases/{name}/runs',
+    access: ACTIONS['set-alias'],
+    isExtension: true,
+    summary: 'Starts a run, before the client reads the content for an upload. The peer stores nothing',
+    params,
+    responses: [{ status: 200, doc: 'The start of the run', type: AliasRun }],
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ aliases }, { name }, { signal }) =>
+      document(AliasRun.toText(await aliases.startRun(name, { signal })))
   }),
   clusterRoute({
     name: 'aliasRollback',
@@ -114,10 +163,34 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     access: ACTIONS['remove-alias'],
     isExtension: true,
     summary:
-      'Removes an alias with all versions. Content that is not used elsewhere is unpinned after the grace period',
+      'Moves an alias with all versions to the trash. Content that is not used elsewhere is unpinned after the grace period',
     params,
     responses: [{ status: 204, doc: 'The alias was removed' }],
     errors,
-    handle: ({ aliases }, { name }, { signal }) => aliases.remove(name, { signal }).then(() => empty())
+    async handle({ aliases }, { name }, request) {
+      checkQuery(request)
+      await aliases.remove(name, { signal: request.signal })
+      return empty()
+    }
+  }),
+  clusterRoute({
+    name: 'aliasRemoveVersion',
+    method: 'DELETE',
+    path: '/aliases/{name}/versions/{version}',
+    access: ACTIONS['remove-version'],
+    isExtension: true,
+    summary: 'Moves one version of an alias to the trash',
+    params: versionParams,
+    responses: [{ status: 204, doc: 'The version was removed' }],
+    errors: {
+      ...errors,
+      404: 'The alias or the version does not exist',
+      409: 'The version is current, or its number is ambiguous'
+    },
+    async handle({ aliases }, { name, version }, request) {
+      checkQuery(request)
+      await aliases.removeVersion(name, version, { signal: request.signal })
+      return empty()
+    }
   })
 ]

@@ -6,7 +6,7 @@ import {
   getBoolean,
   GlobalPinInfo,
   parseIpfsPath,
-  Pin,
+  PinResult,
   PinCountsInfo,
   PinTypeBits,
   RemovedPin,
@@ -208,7 +208,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Pins a CID',
     params: { cid: cidParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The pin', type: Pin }],
+    responses: [{ status: 200, doc: 'The pin', type: PinResult }],
     errors: PIN_ERRORS,
     handle: async (cluster, { cid, request, fsync }, { signal }) =>
       pinLine(await addPin(cluster, cid, request, { signal, sync: fsync }))
@@ -228,7 +228,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
         'metadata entry',
       type: schemas.pinChanges
     },
-    responses: [{ status: 200, doc: 'The changed pin', type: Pin }],
+    responses: [{ status: 200, doc: 'The changed pin', type: PinResult }],
     errors: { 400: BAD_ARGUMENT, 404: NOT_PINNED, 500: FAILED },
     handle: async (cluster, { cid }, { raw, signal }) => {
       const changes = readChanges(readObject(await readText({ raw, signal })))
@@ -243,7 +243,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     summary: 'Resolves an IPFS path and pins the CID',
     params: { namespace: namespaceParameter, path: pathParameter },
     query: { request: pinRequest, fsync: fsyncFlag },
-    responses: [{ status: 200, doc: 'The pin', type: Pin }],
+    responses: [{ status: 200, doc: 'The pin', type: PinResult }],
     errors: PIN_ERRORS,
     handle: async (cluster, { namespace, path, request, fsync }, { signal }) => {
       const text = readPath(namespace, path)
@@ -309,13 +309,13 @@ export const pinRoutes: readonly Route<Cluster>[] = [
   })
 ]
 
-async function addPin(cluster: Cluster, cid: CID, request: PinRequest, options: ChangeOptions): Promise<Pin> {
+async function addPin(cluster: Cluster, cid: CID, request: PinRequest, options: ChangeOptions): Promise<PinResult> {
   if (!request.keep) return cluster.pin(cid, request.options, { ...options, supersedes: request.supersedes })
   return cluster.changePin(cid, request.changes, { ...options, create: true })
 }
 
-function pinLine(pin: Pin): Reply {
-  return line(Pin.toLine(pin))
+function pinLine(pin: PinResult): Reply {
+  return line(PinResult.toLine(pin))
 }
 
 async function statusOf(cluster: Cluster, cid: CID, local: boolean, signal: AbortSignal): Promise<GlobalPinInfo> {

@@ -20,6 +20,7 @@ import type { HttpRequest } from '../../routing/request.ts'
 import { flag } from '../../routing/route.ts'
 import type { PathParameter, Route } from '../../routing/route.ts'
 import { planInfo } from '../repair.ts'
+import { checkQuery, DRY_RUN } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
@@ -72,7 +73,7 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The policy and its state', type: PolicyInfo, headers: ETAG }],
     errors: { 400: 'The policy is invalid, or the request has an unknown parameter', 412: CHANGED, 500: FAILED },
     handle: async ({ policies }, { name, dryRun }, request) => {
-      checkQuery(request, 'dry-run=true', 'dry-run=false')
+      checkQuery(request, ...DRY_RUN)
       const text = await readText(request)
       const policy = parseArgument('error decoding the request body', () => parsePolicy(parseJSON(text)))
       if (policy.name !== name) throw badPolicy(`name: use ${quote(name)}, as in the path`)
@@ -127,14 +128,6 @@ function notFound(error: unknown): Reply {
   if (error instanceof ClusterError && error.code === 'ERR_UNKNOWN_POLICY')
     return failure(restErrorBody, 404, error.message)
   throw error
-}
-
-/** Other routes ignore unknown parameters. Here, that would turn a misspelled dry run into a change. */
-function checkQuery({ url }: HttpRequest, ...allowed: string[]): void {
-  const query = url.split('?').slice(1).join('?')
-  if (query === '' || allowed.includes(query)) return
-  const advice = allowed.length === 0 ? 'Omit it' : `Use ${allowed.join(' or ')}`
-  throw new ClusterError('ERR_BAD_REQUEST', `unknown query ${quote(query)}. ${advice}`)
 }
 
 function conditionOf({ raw, signal }: HttpRequest): ChangePolicyOptions {

@@ -1,4 +1,4 @@
-import { ACTIONS, ClusterError, EmptiedTrash, Pin, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, EmptiedTrash, PinResult, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -34,9 +34,9 @@ export const trashRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary: 'Restores a removed pin with its options, shards and owners, but without an expiry that has passed',
     params: { cid: cidParameter },
-    responses: [{ status: 200, doc: 'The pin', type: Pin }],
+    responses: [{ status: 200, doc: 'The pin', type: PinResult }],
     errors: { 400: BAD_ARGUMENT, 404: 'The CID is not in the trash', 410: DENIED, 500: FAILED },
-    handle: async ({ trash }, { cid }, { signal }) => document(Pin.toText(await trash.restore(cid, { signal })))
+    handle: async ({ trash }, { cid }, { signal }) => document(PinResult.toText(await trash.restore(cid, { signal })))
   }),
   clusterRoute({
     name: 'trashEmpty',

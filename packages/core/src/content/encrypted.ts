@@ -1,0 +1,96 @@
+/**
+ * Tells encrypted content from plaintext, without a key. That guards against mistakes: a client can put anything behind the
+ * first line of an age file. Uploads are checked before their blocks are stored, because an IPFS node serves every block
+ * that it has.
+ */
+import { AGE_VERSION_LINE, MANIFEST_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import type { AddEntry, Block } from '@ipfs-cluster/dag'
+import { KuboError, listDirectory, parseNode, readFile, resolve, unixfsNode } from '@ipfs-cluster/dag/read'
+import type { BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+
+const SIGNATURE = Buffer.from(AGE_VERSION_LINE)
+
+/** Entries of a directory whose names are checked. */
+const MAX_LISTED = 1000
+
+/** True for an age file, and for an encrypted directory. @throws if a block cannot be read */
+export async function isEncryptedDag(blocks: BlockReader, root: CID, options: AbortOptions): Promise<boolean> {
+  try {
+    const node = await unixfsNode(blocks, root, options)
+    if (node.type !== 'directory') return await isAgeFile(blocks, node, options)
+    const manifest = await resolve(blocks, { namespace: 'ipfs', root, segments: [MANIFEST_NAME] }, options)
+    let count = 0
+    for await (const { name } of listDirectory(blocks, node, options)) {
+      if (name !== MANIFEST_NAME && !OBJECT_NAME.test(name)) return false
+      if (++count === MAX_LISTED) break
+    }
+    return await isAgeFile(blocks, await unixfsNode(blocks, manifest.cid, options), options)
+  } catch (err) {
+    // It is not UnixFS, or has no manifest.
+    if (err instanceof KuboError) return false
+    throw err
+  }
+}
+
+/** Passes on the entries of an upload. Throws `refusal` at the first one that is neither a directory nor an age file. */
+export async function* onlyAgeFiles(entries: AsyncIterable<AddEntry>, refusal: Error): AsyncGenerator<AddEntry> {
+  for await (const entry of entries) {
+    if (entry.kind === 'directory') yield entry
+    else if (entry.kind === 'file' && entry.content) yield { ...entry, content: withSignature(entry.content, refusal) }
+    else throw refusal
+  }
+}
+
+/**
+ * Returns a check for the blocks of a CAR file. Only its first block with file data is known to begin a file.
+ *
+ * @param refusal - is thrown for plaintext
+ */
+export function firstFileCheck(refusal: Error): (block: Block) => void {
+  let isChecked = false
+  return ({ cid, data: bytes }) => {
+    if (isChecked) return
+    const node = tryParseNode(cid, bytes)
+    if (node === undefined || node.type === 'symlink') throw refusal
+    if (node.type === 'directory' || node.data.length === 0) return
+    const start = node.data.subarray(0, SIGNATURE.length)
+    if (!SIGNATURE.subarray(0, start.length).equals(start)) throw refusal
+    isChecked = true
+  }
+}
+
+async function isAgeFile(blocks: BlockReader, node: UnixfsNode, options: AbortOptions): Promise<boolean> {
+  if (node.type !== 'file' || node.size < SIGNATURE.length) return false
+  const parts = await Array.fromAsync(readFile(blocks, node, { ...options, length: SIGNATURE.length }))
+  return SIGNATURE.equals(Buffer.concat(parts))
+}
+
+/** Holds back the first bytes until they are known to be the signature. */
+async function* withSignature(
+  content: NonNullable<AddEntry['content']>,
+  refusal: Error
+): NonNullable<AddEntry['content']> {
+  let start: Buffer | undefined = Buffer.alloc(0)
+  for await (const piece of content) {
+    if (start === undefined) {
+      yield piece
+      continue
+    }
+    start = Buffer.concat([start, piece].flat())
+    if (start.length < SIGNATURE.length) continue
+    if (!SIGNATURE.equals(start.subarray(0, SIGNATURE.length))) throw refusal
+    yield start
+    start = undefined
+  }
+  if (start !== undefined) throw refusal
+}
+
+function tryParseNode(cid: CID, bytes: Uint8Array): UnixfsNode | undefined {
+  try {
+    return parseNode(cid, bytes)
+  } catch {
+    return undefined
+  }
+}

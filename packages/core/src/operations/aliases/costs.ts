@@ -1,0 +1,150 @@
+import { compareText } from '@ipfs-cluster/api'
+import type { PeerId, VersionBase } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { SIZES } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { sharedBytes } from '../../consensus/records/shared-bytes.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import { timeDigits } from '../../state/creation-time.ts'
+import type { PinState } from '../../state/index.ts'
+import type { BlockHolders } from '../add/holders.ts'
+import type { PinRequests } from '../requests/index.ts'
+import type { History } from './history.ts'
+import { isLive, isVersion, withTag } from './version.ts'
+import type { Version } from './version.ts'
+
+export interface VersionCostsComponents {
+  livePeers: () => readonly PeerId[]
+  holders: Pick<BlockHolders, 'measure'>
+  records: Records
+  requests: Pick<PinRequests, 'update'>
+  state: Pick<PinState, 'get'>
+}
+
+/** Sizes in bytes, by pin key. */
+export type Sizes = ReadonlyMap<string, number>
+
+/** The bytes of a version. Both are undefined if its size is unknown. */
+export interface VersionSize {
+  readonly size: number | undefined
+  readonly addedBytes: number | undefined
+}
+
+/**
+ * What versions add to the quota of their owner. The *base* of a version is the live one that was created before it. A version
+ * costs the bytes that its base lacks, or its full size if they were not measured (`consensus/records/shared-bytes.ts`).
+ */
+export class VersionCosts {
+  readonly #components: VersionCostsComponents
+
+  constructor(components: VersionCostsComponents) {
+    this.#components = components
+  }
+
+  /**
+   * Measures the content of a new version against its base.
+   *
+   * @param options - `allocations` are the peers that have an upload
+   */
+  async compare(
+    history: History,
+    root: CID,
+    options: AbortOptions & { allocations?: readonly PeerId[] | undefined }
+  ): Promise<{ base?: VersionBase; bytes?: number }> {
+    const previous = chainOf(history).findLast(({ id }) => id < timeDigits(Date.now() + 1))
+    const base = previous && (await this.#measure(root, previous, options))
+    return base === undefined ? {} : { base, bytes: base.sharedBytes + base.addedBytes }
+  }
+
+  /** Measures the versions again whose base differs between two histories. Call it before a removal, and after a restore. */
+  async rebase(before: History, after: History, options: AbortOptions): Promise<void> {
+    const [former, chain] = [chainOf(before), chainOf(after)]
+    const formerBases = new Map(former.map(({ id }, i) => [id, former[i - 1]?.id]))
+    for (const [i, version] of chain.entries()) {
+      const previous = chain[i - 1]
+      if (previous === undefined || [formerBases.get(version.id), version.alias.base?.id].includes(previous.id))
+        continue
+      const base = (await this.#measure(version.cid, previous, options)) ?? estimateBase(version, before, after)
+      if (base === undefined) continue
+      await this.#components.requests.update(version, (stored) =>
+        isVersion(stored) ? withTag(stored, { base }) : stored
+      )
+    }
+  }
+
+  /** @param known - sizes that are not recorded yet */
+  async sizesOf({ versions }: History, known: Sizes = new Map()): Promise<Sizes> {
+    const keys = [...new Set(versions.map(({ cid }) => pinKey(cid)))]
+    const recorded = await this.#components.records.getMany(SIZES, keys)
+    const sizes = new Map(known)
+    for (const [i, key] of keys.entries()) if (recorded[i] !== undefined) sizes.set(key, recorded[i].bytes)
+    return sizes
+  }
+
+  /** The bytes that a smaller history would free, at least. */
+  async freedBy(before: History, after: History): Promise<number> {
+    const rebased = after.versions.map((each) => withTag(each, { base: estimateBase(each, before, after) }))
+    const sizes = await this.sizesOf(before)
+    return Math.max(0, costOf(before, sizes) - costOf(after.with(rebased), sizes))
+  }
+
+  /** @returns undefined if no peer has both */
+  async #measure(
+    root: CID,
+    base: Version,
+    { allocations, signal }: AbortOptions & { allocations?: readonly PeerId[] | undefined }
+  ): Promise<VersionBase | undefined> {
+    const { state, holders, livePeers } = this.#components
+    const [pin, basePin] = await Promise.all([state.get(root), state.get(base.cid)])
+    if (allocations === undefined && pin === undefined) return undefined
+    const isAmong = (peer: PeerId, peers: readonly PeerId[] | null | undefined): boolean =>
+      !peers?.length || peers.includes(peer)
+    // This peer comes first, and cannot be unreachable.
+    const peers = livePeers().filter(
+      (peer) => isAmong(peer, allocations ?? pin?.allocations) && isAmong(peer, basePin?.allocations)
+    )
+    const sizes = await holders.measure({ root, base: base.cid }, peers, { signal }).catch(() => undefined)
+    return sizes && { id: base.id, sharedBytes: sizes.sharedBytes, addedBytes: sizes.bytes - sizes.sharedBytes }
+  }
+}
+
+/** The bytes that a history adds to the usage of an owner who has no other request for its content. */
+export function costOf(history: History, sizes: Sizes): number {
+  const costs = chainOf(history).map(({ id, cid, alias }) => ({ id, key: pinKey(cid), base: alias.base }))
+  const keys = [...new Set(costs.map(({ key }) => key))]
+  return keys.reduce((sum, key) => sum + (sizes.get(key) ?? 0), 0) - sharedBytes(costs)
+}
+
+/** The size of each live version, and its share of {@link costOf}. */
+export function versionSizes(history: History, sizes: Sizes): Map<Version, VersionSize> {
+  const result = new Map<Version, VersionSize>()
+  const [ids, keys] = [new Set<string>(), new Set<string>()]
+  for (const version of chainOf(history)) {
+    const [key, { base }] = [pinKey(version.cid), version.alias]
+    const size = sizes.get(key)
+    const added = base !== undefined && ids.has(base.id) ? base.addedBytes : size
+    result.set(version, { size, addedBytes: keys.has(key) ? 0 : added })
+    ids.add(version.id)
+    keys.add(key)
+  }
+  return result
+}
+
+/** The live versions, in the order of their creation. */
+function chainOf({ versions }: History): Version[] {
+  return versions.filter(isLive).sort((a, b) => compareText(a.id, b.id))
+}
+
+/** Follows the bases of a version to one that stays, as if each removed version had added only blocks that it has too. */
+function estimateBase({ alias }: Version, before: History, after: History): VersionBase | undefined {
+  let { base } = alias
+  for (const removed of chainOf(before.without(after.versions)).reverse()) {
+    if (base?.id !== removed.id) continue
+    const next = removed.alias.base
+    if (next === undefined) return undefined
+    const shared = Math.max(0, base.sharedBytes - next.addedBytes)
+    base = { id: next.id, sharedBytes: shared, addedBytes: base.addedBytes + base.sharedBytes - shared }
+  }
+  return base
+}

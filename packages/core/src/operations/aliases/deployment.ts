@@ -1,0 +1,229 @@
+/** The settings of a new version, and their checks against a history. Pure. */
+import {
+  cidToText,
+  ClusterError,
+  defaultPinOptions,
+  MAX_KEEP,
+  quote,
+  RETENTION_OPTIONS,
+  RETENTION_RULES,
+  retentionChanges
+} from '@ipfs-cluster/api'
+import type { FollowedName, PinOptions, RetentionChanges, RunOrder } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
+import { policyNameOf, withPolicyName } from '../../state/index.ts'
+import type { History } from './history.ts'
+import { fullName } from './names.ts'
+import type { AliasName } from './names.ts'
+import { isLive, versionId } from './version.ts'
+import type { Version } from './version.ts'
+
+/** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
+const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
+
+/** Seconds. Timers cannot wait for more than 24 days. */
+const MAX_INTERVAL = 7 * 86_400
+
+/** Bytes of the name, metadata and origins of a version. */
+const MAX_LABELS_SIZE = 1024
+
+/** Versions of one alias that can wait for their replicas. */
+export const MAX_PENDING = 10
+
+/** More than all rules together keep. An alias reaches it only while it cannot be pruned. */
+const MAX_VERSIONS = 2500
+
+/** The settings of a new version. */
+export interface Deployment {
+  readonly options: PinOptions
+  /** @default the rules stay as they are */
+  readonly retention?: RetentionChanges
+  /** True to refuse a lower retention, which would remove versions. @default false */
+  readonly keepsVersions?: boolean
+  /** Name of the calling user. @default none */
+  readonly author?: string | undefined
+  /** The start of the run. It can only make the version older. @default the time of the call */
+  readonly start?: RunOrder | undefined
+  /** @default none */
+  readonly follow?: FollowedName | undefined
+  /** See `NewAliasVersion.ifCid`. @default no condition */
+  readonly ifCid?: CID | undefined
+  /** See `AliasTarget.ifSeen`. @default no condition */
+  readonly ifSeen?: string | undefined
+  /** The version that must still be the newest. @default no condition */
+  readonly ifNewest?: Version | undefined
+  /** A rollback is also the way to cancel pending versions, so their number does not prevent it. @default false */
+  readonly isRollback?: boolean
+}
+
+/** The options with which a version was deployed. */
+export function optionsOf({
+  name,
+  metadata,
+  alias: { replicationFactorMin, replicationFactorMax }
+}: Version): PinOptions {
+  return { ...defaultPinOptions(), name, metadata, replicationFactorMin, replicationFactorMax }
+}
+
+export function inheritPlacement(options: PinOptions, previous: Version | undefined): PinOptions {
+  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
+  if (previous === undefined || hasFactors || policyNameOf(options) !== undefined) return options
+  const { replicationFactorMin, replicationFactorMax } = previous.alias
+  return withPolicyName({ ...options, replicationFactorMin, replicationFactorMax }, policyNameOf(previous))
+}
+
+/** The changes that would remove versions. Undefined if there are none. */
+export function loweredBy({ rules, newest }: History, changes: RetentionChanges = {}): RetentionChanges | undefined {
+  if (newest === undefined) return undefined
+  return nonEmpty(retentionChanges((rule) => ((changes[rule] ?? Infinity) < rules[rule] ? changes[rule] : undefined)))
+}
+
+/** The changes of `a` whose rules `b` does not set. Undefined if there are none. */
+export function withoutRules(a: RetentionChanges = {}, b: RetentionChanges = {}): RetentionChanges | undefined {
+  return nonEmpty(retentionChanges((rule) => (b[rule] === undefined ? a[rule] : undefined)))
+}
+
+/** The changes without the rules that they omit, for spreading. */
+export function givenRules(changes: RetentionChanges = {}): Partial<Record<keyof RetentionChanges, number>> {
+  return Object.fromEntries(
+    RETENTION_RULES.flatMap((rule) => (changes[rule] === undefined ? [] : [[rule, changes[rule]]]))
+  )
+}
+
+/** The text form of the start of a run. See `AliasRun`. */
+export function formatRun({ epoch, started }: RunOrder): string {
+  return `${epoch}-${started}`
+}
+
+/** @throws ClusterError `ERR_BAD_REQUEST` */
+export function parseRun(text: string): RunOrder {
+  const [, epoch, started] = /^(\d{1,15})-([1-9]\d{0,14})$/.exec(text) ?? []
+  if (epoch !== undefined) return { epoch: Number(epoch), started: Number(started) }
+  throw invalid('the parameter run is invalid. Use the value from POST /aliases/{name}/runs, or omit it')
+}
+
+/** @throws ClusterError `ERR_BAD_REQUEST` */
+export function checkRetention(changes: RetentionChanges = {}): void {
+  for (const rule of RETENTION_RULES) {
+    const count = changes[rule]
+    if (count === undefined || (Number.isInteger(count) && count >= (rule === 'keep' ? 1 : 0) && count <= MAX_KEEP))
+      continue
+    throw invalid(
+      rule === 'keep'
+        ? `cannot keep ${count} versions. Use a number from 1 to ${MAX_KEEP}, which includes the current version`
+        : `cannot set ${RETENTION_OPTIONS[rule]} to ${count}. Use a number up to ${MAX_KEEP}, or 0 to turn the rule off`
+    )
+  }
+}
+
+/** Checks what does not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */
+export function checkSettings(alias: AliasName, { options, retention, follow }: Deployment): void {
+  const { interval: minInterval } = limitsOf(alias)
+  checkRetention(retention)
+  if (follow?.path.startsWith('/ipns/') === false)
+    throw invalid('cannot follow a CID, because it never changes. Use a target of the form /ipns/NAME')
+  if (
+    follow &&
+    !(Number.isInteger(follow.interval) && follow.interval >= minInterval && follow.interval <= MAX_INTERVAL)
+  )
+    throw invalid(`cannot follow a name every ${follow.interval}s. Use an interval from ${minInterval}s to 7 days`)
+  if (
+    Buffer.byteLength(JSON.stringify([options.name, options.metadata, options.origins, follow?.path])) > MAX_LABELS_SIZE
+  )
+    throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
+}
+
+/** @throws ClusterError `ERR_ALIAS_CONFLICT` */
+export function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest }: Deployment): void {
+  if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict('was changed by another request')
+  if (ifCid === undefined || ifCid.equals(intended?.cid)) return
+  if (intended === undefined) throw conflict(`has no content, but the request expects ${cidToText(ifCid)}`)
+  const verb = intended === current ? 'points' : 'is switching'
+  throw conflict(`${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
+}
+
+/** For an alias with several writers. @throws ClusterError `ERR_ALIAS_CONFLICT` if the caller lacks the version of another one */
+export function checkSeen(alias: AliasName, history: History, { ifSeen, author = '' }: Deployment): void {
+  if (ifSeen === undefined) return
+  const other = unseenVersions(history, ifSeen).find((version) => version.alias.author !== author)
+  if (other === undefined) return
+  throw new ClusterError(
+    'ERR_ALIAS_CONFLICT',
+    `${other.alias.author || 'an operator'} has added version ${versionId(other)} since this machine last read or wrote the alias. ` +
+      `Download it with "ipfs-cluster-ctl get @${fullName(alias)}" and merge your changes, or replace it with --force`
+  )
+}
+
+/** @throws ClusterError `ERR_FORBIDDEN` */
+export function checkKept(history: History, { retention, keepsVersions = false }: Deployment): void {
+  const lowered = keepsVersions ? loweredBy(history, retention) : undefined
+  const rule = RETENTION_RULES.find((each) => lowered?.[each] !== undefined)
+  if (rule === undefined) return
+  throw new ClusterError(
+    'ERR_FORBIDDEN',
+    `this token cannot lower ${RETENTION_OPTIONS[rule]} from ${history.rules[rule]} to ${lowered?.[rule]}. Omit it, or use a token of the owner with the scope "full"`
+  )
+}
+
+/** @throws ClusterError `ERR_ALIAS_CONFLICT` if a history cannot take another version */
+export function checkCapacity(
+  alias: AliasName,
+  { pending, versions }: History,
+  { isRollback = false }: Deployment
+): void {
+  const oldest = pending.at(-1)
+  if (oldest !== undefined && pending.length >= MAX_PENDING && !isRollback)
+    throw new ClusterError(
+      'ERR_ALIAS_CONFLICT',
+      `${pending.length} versions of the alias still wait for their replicas. Find the cause with "ipfs-cluster-ctl alias show ${fullName(alias)}", ` +
+        `or remove one with "ipfs-cluster-ctl alias rm ${fullName(alias)}@${versionId(oldest)}"`
+    )
+  if (versions.length >= MAX_VERSIONS)
+    throw new ClusterError(
+      'ERR_ALIAS_CONFLICT',
+      `the alias has the maximum of ${MAX_VERSIONS} versions, because old ones cannot be removed now. Run "ipfs-cluster-ctl health checks"`
+    )
+}
+
+/** @param existing - number of aliases of the owner @throws ClusterError `ERR_QUOTA` */
+export function checkAliasCount(alias: AliasName, existing: number): void {
+  const { aliases } = limitsOf(alias)
+  if (existing >= aliases)
+    throw new ClusterError('ERR_QUOTA', `the maximum of ${aliases} aliases is in use. Remove an alias`)
+}
+
+export function conflict(problem: string): ClusterError {
+  return new ClusterError(
+    'ERR_ALIAS_CONFLICT',
+    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias show"`
+  )
+}
+
+export function unknownAlias(alias: AliasName): ClusterError {
+  return new ClusterError(
+    'ERR_UNKNOWN_ALIAS',
+    `the alias ${quote(fullName(alias))} does not exist. List the aliases with "ipfs-cluster-ctl alias ls"`
+  )
+}
+
+function unseenVersions({ versions, highestNumber }: History, seen: string): Version[] {
+  const position = versions.findIndex((version) => versionId(version) === seen)
+  if (position >= 0) return versions.slice(0, position).filter(isLive)
+  const number = Number.parseInt(seen, 10)
+  // A machine that knows nothing of this history, such as a container, only must not replace the work of another user.
+  if (!(number <= highestNumber)) return versions.filter(isLive).slice(0, 1)
+  return versions.filter((version) => isLive(version) && version.alias.number >= number)
+}
+
+function limitsOf({ owner }: AliasName): (typeof LIMITS)['user'] {
+  return owner === CLUSTER_OWNER ? LIMITS.cluster : LIMITS.user
+}
+
+function nonEmpty(changes: RetentionChanges): RetentionChanges | undefined {
+  return Object.keys(changes).length > 0 ? changes : undefined
+}
+
+function invalid(message: string): ClusterError {
+  return new ClusterError('ERR_BAD_REQUEST', message)
+}

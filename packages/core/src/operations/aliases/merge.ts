@@ -1,0 +1,95 @@
+/** Merges versions from the trash or from a backup into the history of an alias. Pure. */
+import { RETENTION_RULES, Time } from '@ipfs-cluster/api'
+import type { AliasRules, RunOrder } from '@ipfs-cluster/api'
+import { TAKEDOWN } from '../requests/request-view.ts'
+import { History } from './history.ts'
+import { compareRuns, isLive, versionId, withTag } from './version.ts'
+import type { Version } from './version.ts'
+
+/** Milliseconds for which retention spares the versions that it would remove right after a restore. */
+export const SPARED_PERIOD = 86_400_000
+
+/** Failure of a version whose content could not be restored. If it was current, it keeps an older one from going live. */
+export const NOT_RESTORED = 'its content could not be restored'
+
+/** Versions that a notice names. */
+const MAX_NAMED = 20
+
+/** Versions of one alias from the trash or from a backup. */
+export interface SavedHistory {
+  /** Those without content have a failure. */
+  readonly versions: readonly Version[]
+  /** Absent if the alias itself was not removed. */
+  readonly rules: AliasRules | undefined
+}
+
+export interface Merge {
+  /** The result, which has the saved versions, and the higher of each rule. */
+  readonly history: History
+  /** The versions of the result that were missing, newest first. */
+  readonly restored: readonly Version[]
+  /** The versions of the result, restored or not, that only the restore protects from retention. */
+  readonly spared: readonly Version[]
+}
+
+/** True if a history lacks a saved version, or has only its failure. */
+export function lacks({ versions }: History, { id }: Pick<Version, 'id'>): boolean {
+  const stored = versions.find((each) => each.id === id)
+  return stored === undefined || stored.failure === TAKEDOWN || stored.failure === NOT_RESTORED
+}
+
+/** Never changes the current version of an alias that has one. @param now - Unix milliseconds */
+export function merge(live: History, saved: SavedHistory, now: number): Merge {
+  const isNew = ({ id }: Version): boolean => live.versions.every((each) => each.id !== id)
+  const missing = saved.versions.filter((version) => (isLive(version) ? lacks(live, version) : isNew(version)))
+  const renewed = {
+    renewedAt: Time.fromDate(new Date(now)),
+    lowered: undefined,
+    isRepeated: false,
+    sparedUntil: Time.ZERO
+  }
+  const placed = missing.map((version) => withTag(version, { ...renewed, order: orderIn(live, version) }))
+  const merged = live.with(placed, raisedRules(live, saved))
+  const obsolete = new Set(merged.obsolete(now))
+  const wasObsolete = new Set(live.obsolete(now))
+  const sparedUntil = Time.fromDate(new Date(now + SPARED_PERIOD))
+  const spared = [...obsolete]
+    .filter((version) => isLive(version) && !wasObsolete.has(version))
+    .map((version) => withTag(version, { sparedUntil }))
+  const history = merged.without(placed.filter((version) => !isLive(version) && obsolete.has(version))).with(spared)
+  const ids = new Set(placed.map(({ id }) => id))
+  return { history, restored: history.versions.filter(({ id }) => ids.has(id)), spared }
+}
+
+/** Lists the spared versions for people. Empty if there are none. */
+export function sparedNotice(name: string, spared: readonly Version[]): string {
+  if (spared.length === 0) return ''
+  const more = spared.length > MAX_NAMED ? ` and ${spared.length - MAX_NAMED} more` : ''
+  const ids = spared.slice(0, MAX_NAMED).map(versionId).join(', ') + more
+  return `the retention of ${name} removes ${ids} in a day. To keep more, run "ipfs-cluster-ctl alias set ${name} --keep N"`
+}
+
+function raisedRules(live: History, { rules, versions }: SavedHistory): AliasRules {
+  const exists = live.newest !== undefined
+  if (rules === undefined) {
+    const alone = new History(versions)
+    return exists ? live.rules : { ...alone.rules, encrypt: alone.newest?.alias.isEncrypted === true }
+  }
+  if (!exists) return rules
+  const raised = { ...live.rules, encrypt: live.rules.encrypt || rules.encrypt }
+  for (const rule of RETENTION_RULES) raised[rule] = Math.max(live.rules[rule], rules[rule])
+  return raised
+}
+
+/** A version keeps its place, unless that is ahead of the version that the alias serves, or of the first that it will. */
+function orderIn(live: History, { id, alias: { order } }: Version): RunOrder {
+  const front = live.published ?? live.versions.at(-1)
+  if (front === undefined) return order
+  if (front.id === id) return front.alias.order
+  if (compareRuns(order, front.alias.order) < 0) return order
+  // Epochs of separate histories cannot be compared, so the time decides.
+  const behind = live.versions.slice(live.versions.indexOf(front))
+  const successor = behind.findLast(({ alias }) => alias.order.started > order.started)
+  if (successor !== undefined) return { ...order, epoch: successor.alias.order.epoch }
+  return { ...front.alias.order, started: Math.max(0, front.alias.order.started - 1) }
+}

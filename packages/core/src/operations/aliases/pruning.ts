@@ -1,0 +1,118 @@
+import { Time } from '@ipfs-cluster/api'
+import type { AliasRules, RetentionChanges } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { REMOVED_VERSIONS, removedVersionKey, VERSION_NUMBERS } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
+import type { PinRequests } from '../requests/index.ts'
+import type { AliasTable } from './alias-table.ts'
+import type { VersionCosts } from './costs.ts'
+import { withoutRules } from './deployment.ts'
+import { isLive, isVersion, withTag } from './version.ts'
+import type { Version } from './version.ts'
+
+export interface PruningComponents {
+  records: Records
+  table: AliasTable
+  costs: Pick<VersionCosts, 'rebase'>
+  requests: Pick<PinRequests, 'update' | 'remove'>
+  removalGate: Pick<RemovalGate, 'allows' | 'now'>
+}
+
+/** The only code that removes versions. Aliases have their full names. */
+export class Pruning {
+  readonly #components: PruningComponents
+
+  constructor(components: PruningComponents) {
+    this.#components = components
+  }
+
+  /** True if {@link prune} has work, by the clock of this peer. */
+  isDue(name: string): boolean {
+    const history = this.#components.table.history(name)
+    return history.lowering.length > 0 || history.obsolete(Date.now()).length > 0
+  }
+
+  /**
+   * Lowers the rules of the versions that have their replicas, and removes the versions that no rule keeps. Several peers can
+   * do so at the same time.
+   *
+   * @param lowered - further rules to lower first
+   * @returns false if the removal gate is closed
+   */
+  async prune(name: string, options: AbortOptions, lowered?: RetentionChanges): Promise<boolean> {
+    const { records, table, requests, costs, removalGate } = this.#components
+    if (lowered === undefined && !this.isDue(name)) return true
+    if (!(await removalGate.allows(options))) return false
+    for (const { alias } of table.history(name).lowering) await this.#lower(name, alias.lowered ?? {})
+    if (lowered !== undefined) await this.#lower(name, lowered)
+    const now = removalGate.now()
+    const history = table.history(name)
+    const obsolete = history.obsolete(now)
+    await costs.rebase(history, history.without(obsolete), options)
+    await records.change(await this.#keepNumbers(name, obsolete))
+    for (const version of obsolete) {
+      const isObsolete = (): boolean =>
+        table
+          .history(name)
+          .obsolete(now)
+          .some(({ id }) => id === version.id)
+      await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
+    }
+    return true
+  }
+
+  /** Makes the versions forget that they lower some rules, because a later request has set those. */
+  async cancelLowering(name: string, rules: RetentionChanges | undefined): Promise<void> {
+    const { table, requests } = this.#components
+    for (const version of table.history(name).versions.filter(({ alias }) => alias.lowered !== undefined))
+      await requests.update(version, (stored) =>
+        isVersion(stored) ? withTag(stored, { lowered: withoutRules(stored.alias.lowered, rules) }) : stored
+      )
+  }
+
+  /** Moves a version that is not the published one to the trash. */
+  async removeVersion(name: string, version: Version, options: AbortOptions): Promise<void> {
+    const { records, table, requests, costs } = this.#components
+    const history = table.history(name)
+    await costs.rebase(history, history.without([version]), options)
+    await records.change([
+      ...trashed([version].filter(isLive), undefined),
+      ...(await this.#keepNumbers(name, [version]))
+    ])
+    await requests.remove([version])
+  }
+
+  /** Moves all versions to the trash, with the rules. */
+  async removeAll(name: string): Promise<void> {
+    const { records, table, requests } = this.#components
+    const { versions, published, rules } = table.history(name)
+    const saved = versions.filter((version) => isLive(version) || version === published)
+    await records.change([...trashed(saved, rules), ...(await this.#keepNumbers(name, versions))])
+    // The published version goes last, so that an interruption cannot publish an older one.
+    await requests.remove(versions.filter((version) => version !== published))
+    await requests.remove(versions)
+    await records.change(table.rules.clear(name))
+  }
+
+  async #lower(name: string, rules: RetentionChanges): Promise<void> {
+    await this.#components.records.change(this.#components.table.rules.set(name, rules))
+    await this.cancelLowering(name, rules)
+  }
+
+  async #keepNumbers(name: string, removed: readonly Version[]): Promise<Change[]> {
+    const { records, table } = this.#components
+    const { highestNumber: value } = table.history(name)
+    if (!removed.some(({ alias }) => alias.number === value)) return []
+    return ((await records.get(VERSION_NUMBERS, name))?.value ?? 0) < value
+      ? [VERSION_NUMBERS.put(name, { value })]
+      : []
+  }
+}
+
+/** A release record has only the last owners of a CID, so the trash would miss a version whose content has others. */
+function trashed(versions: readonly Version[], rules: AliasRules | undefined): Change[] {
+  const at = Time.now()
+  return versions.map((version) => REMOVED_VERSIONS.put(removedVersionKey(version), { at, version, rules }))
+}

@@ -1,0 +1,57 @@
+/**
+ * Decides which versions an alias keeps (docs/reference/aliases.md#retention). Pure.
+ *
+ * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions take up
+ * a period. Any other version is kept for as long as it would be if it were the only one to become ready. Seeing fewer versions
+ * therefore never makes a peer remove more.
+ */
+import { RETENTION_RULES, RULE_REASONS } from '@ipfs-cluster/api'
+import type { KeepReason, RetentionRule, RetentionRules } from '@ipfs-cluster/api'
+import { isReady, wasReady } from './version.ts'
+import type { Version } from './version.ts'
+
+const DAY = 86_400_000
+
+/** The Unix epoch was a Thursday, and an ISO week begins on Monday. */
+const WEEK_OFFSET = 3 * DAY
+
+/** Numbers the periods of each rule in UTC, later ones higher. For `keep`, each version is a period. */
+const PERIODS: Record<RetentionRule, (created: Date, position: number) => number> = {
+  keep: (_, position) => -position,
+  keepDaily: (created) => Math.floor(created.getTime() / DAY),
+  keepWeekly: (created) => Math.floor((created.getTime() + WEEK_OFFSET) / (7 * DAY)),
+  keepMonthly: (created) => 12 * created.getUTCFullYear() + created.getUTCMonth(),
+  keepYearly: (created) => created.getUTCFullYear()
+}
+
+/**
+ * @param versions - newest first
+ * @param now - Unix milliseconds. It only ends the protection of restored versions
+ * @returns the reasons for which each version is kept. A version without any can be removed
+ */
+export function retain(versions: readonly Version[], rules: RetentionRules, now: number): Map<Version, KeepReason[]> {
+  const reasons = new Map(versions.map((version) => [version, [] as KeepReason[]]))
+  const published = versions.find(wasReady)
+  if (published !== undefined) reasons.get(published)?.push('current')
+  for (const rule of RETENTION_RULES)
+    for (const version of keptBy(rule, rules[rule], versions)) reasons.get(version)?.push(RULE_REASONS[rule])
+  for (const [{ alias }, list] of reasons)
+    if (list.length === 0 && !alias.sparedUntil.isZero && now < alias.sparedUntil.toMilliseconds())
+      list.push('restored')
+  return reasons
+}
+
+function keptBy(rule: RetentionRule, count: number, versions: readonly Version[]): Version[] {
+  if (count === 0) return []
+  const taken = new Set<number>()
+  const candidates: { version: Version; period: number }[] = []
+  for (const [position, version] of versions.entries()) {
+    const period = PERIODS[rule](new Date(version.created.toMilliseconds()), position)
+    if (taken.has(period)) continue
+    candidates.push({ version, period })
+    if (isReady(version)) taken.add(period)
+  }
+  // The periods are sorted by themselves, so that a wrong time displaces no more than one of them.
+  const earliest = [...taken].sort((a, b) => b - a)[count - 1] ?? -Infinity
+  return candidates.filter(({ period }) => period >= earliest).map(({ version }) => version)
+}

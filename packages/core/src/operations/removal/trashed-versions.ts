@@ -1,0 +1,171 @@
+import type { RemovedVersion } from '@ipfs-cluster/api'
+import { KeyedQueue } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
+import type { Denials } from '../../access/denylist/index.ts'
+import { RELEASES, REMOVED_VERSIONS, removedVersionKey } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import type { PinState } from '../../state/index.ts'
+import { fullName } from '../aliases/index.ts'
+import type { Aliases, AliasName, AliasTable } from '../aliases/index.ts'
+import { lacks, NOT_RESTORED, sparedNotice } from '../aliases/merge.ts'
+import { isLive, isVersion } from '../aliases/version.ts'
+import type { Version } from '../aliases/version.ts'
+import type { Pinning } from '../pin/pinning.ts'
+import type { PinRequests } from '../requests/index.ts'
+import type { Owners } from './owners.ts'
+import type { Trashed, TrashedContent } from './trashed-content.ts'
+
+/** Versions whose content is looked up or pinned at once. */
+const CONCURRENCY = 8
+
+export interface TrashedVersionsComponents {
+  state: Pick<PinState, 'has'>
+  records: Records
+  table: Pick<AliasTable, 'history'>
+  aliases: Pick<Aliases, 'restore'>
+  content: TrashedContent
+  denials: Pick<Denials, 'denies'>
+  pinning: Pick<Pinning, 'pinRequested'>
+  requests: Pick<PinRequests, 'exclusively'>
+  owners: Pick<Owners, 'exist'>
+}
+
+/** A version with its content: still pinned, in the trash, or neither. */
+interface Found {
+  readonly version: Version
+  readonly content: 'pinned' | Trashed | undefined
+}
+
+/**
+ * The versions of aliases in the trash. They always return as versions. An alias that was removed as a whole returns as a whole,
+ * whichever of its CIDs is restored.
+ */
+export class TrashedVersions {
+  readonly #components: TrashedVersionsComponents
+  readonly #byAlias = new KeyedQueue<string>()
+
+  constructor(components: TrashedVersionsComponents) {
+    this.#components = components
+  }
+
+  /**
+   * The records of the versions that their owners have removed, sorted by pin key.
+   *
+   * @param cid - absent: all
+   */
+  async *removed(cid: CID | undefined, options: AbortOptions): AsyncGenerator<RemovedVersion, undefined> {
+    const { records } = this.#components
+    for await (const ids of records.index.removedVersions(cid && pinKey(cid), options))
+      yield* (await records.getMany(REMOVED_VERSIONS, ids)).filter((removed) => removed !== undefined)
+  }
+
+  /** False if a version has returned, or has never left. */
+  isMissing(version: Version): boolean {
+    return lacks(this.#components.table.history(fullName(aliasOf(version))), version)
+  }
+
+  /** Deletes the records, so that content which stays for other owners leaves the trash too. @param cid - absent: all */
+  async forget(cid: CID | undefined, options: AbortOptions): Promise<void> {
+    const { records } = this.#components
+    for await (const ids of records.index.removedVersions(cid && pinKey(cid), options))
+      await records.change(ids.map((id) => REMOVED_VERSIONS.delete(id)))
+  }
+
+  /**
+   * Merges a version into its alias, together with the versions that were removed with it.
+   *
+   * @returns notices for the caller
+   * @throws ClusterError `ERR_QUOTA`
+   */
+  restore(version: Version, options: AbortOptions & { checksQuota: boolean }): Promise<string[]> {
+    const alias = aliasOf(version)
+    return this.#byAlias.run(fullName(alias), async () => {
+      if (!this.isMissing(version)) return []
+      const removals = await this.#removalsOf(alias, options)
+      const own = removals.find((removal) => removal.some((each) => each.version.id === version.id))
+      // The alias gets the current version that it had last, whatever the order of the restores.
+      const last = this.#components.table.history(fullName(alias)).newest === undefined ? removals.at(-1) : undefined
+      const notices = last === undefined || last === own ? [] : await this.#merge(alias, last, options)
+      return [...notices, ...(await this.#merge(alias, own ?? [{ version }], options))]
+    })
+  }
+
+  /** The removals of a whole alias, oldest first, each with its versions. */
+  async #removalsOf({ owner, name }: AliasName, { signal }: AbortOptions): Promise<RemovedVersion[][]> {
+    const prefix = removedVersionKey({ owner, alias: { name }, id: '' })
+    const batches = await Array.fromAsync(this.#components.records.list(REMOVED_VERSIONS, { prefix, signal }))
+    const removed = batches.flat().flatMap(([, each]) => (each.rules === undefined ? [] : each))
+    const numberOf = (removal: RemovedVersion[]): number =>
+      Math.max(...removal.map(({ version }) => version.alias?.number ?? 0))
+    return [...Map.groupBy(removed, ({ at }) => at.toString()).values()].sort((a, b) => numberOf(a) - numberOf(b))
+  }
+
+  async #merge(
+    alias: AliasName,
+    removal: readonly Pick<RemovedVersion, 'version' | 'rules'>[],
+    { checksQuota, ...options }: AbortOptions & { checksQuota: boolean }
+  ): Promise<string[]> {
+    const { aliases, records } = this.#components
+    const versions = removal.map(({ version }) => version).filter(isVersion)
+    const find = async (version: Version): Promise<Found> => ({ version, content: await this.#find(version, options) })
+    const found = await pMap(versions, find, { concurrency: CONCURRENCY })
+    const available = found.filter(({ content }) => content !== undefined)
+    if (available.length === 0) return []
+    const saved = found.map(({ version, content }) => ({
+      ...version,
+      failure: content ? '' : version.failure || NOT_RESTORED
+    }))
+    const sizes = new Map(
+      available.flatMap(({ version, content }) =>
+        typeof content === 'object' && content.bytes ? [[pinKey(version.cid), content.bytes]] : []
+      )
+    )
+    // The versions come first, because a live request gets its pin from the trash even after a crash.
+    const { spared } = await aliases.restore(
+      alias,
+      { versions: saved, rules: removal[0]?.rules },
+      { ...options, sizes, checksQuota }
+    )
+    await pMap(available, (each) => this.#repin(each, options), { concurrency: CONCURRENCY })
+    await records.change(available.map(({ version }) => REMOVED_VERSIONS.delete(removedVersionKey(version))))
+    const lost = found.filter(({ version, content }) => isLive(version) && content === undefined).length
+    const name = fullName(alias)
+    return [
+      lost === 0
+        ? ''
+        : `the content of ${lost} of the ${versions.length} versions of ${name} is denied, purged, or on peers that are down`,
+      sparedNotice(name, spared)
+    ].filter(Boolean)
+  }
+
+  async #find(version: Version, options: AbortOptions): Promise<Found['content']> {
+    const { state, denials, content } = this.#components
+    if (!isLive(version) || (await denials.denies(version.cid))) return undefined
+    if (await state.has(version.cid, options)) return 'pinned'
+    return content.find(version.cid, options).catch(() => void options.signal?.throwIfAborted())
+  }
+
+  #repin({ version: { cid, id }, content: found }: Found, options: AbortOptions): Promise<void> {
+    const { records, requests, content, pinning, owners } = this.#components
+    const key = pinKey(cid)
+    return requests.exclusively(key, async () => {
+      // Another peer can have removed the version again.
+      if (!(await owners.exist(key))) return
+      if (typeof found === 'object') await content.putRequested(found)
+      await pinning.pinRequested(cid, options)
+      const release = await records.get(RELEASES, key)
+      const others = release?.requests?.filter((each) => each.id !== id) ?? []
+      if (release !== undefined)
+        await records.change([
+          others.length > 0 ? RELEASES.put(key, { ...release, requests: others }) : RELEASES.delete(key)
+        ])
+    })
+  }
+}
+
+function aliasOf({ owner, alias }: Version): AliasName {
+  return { owner, name: alias.name }
+}

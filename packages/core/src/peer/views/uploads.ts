@@ -1,0 +1,125 @@
+import { ClusterError, retentionChanges } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, AliasTarget } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { refusalOf } from '../../access/admission/gate.ts'
+import type { Gate } from '../../access/admission/gate.ts'
+import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
+import { firstFileCheck, onlyAgeFiles } from '../../content/encrypted.ts'
+import type { AddEntry, AddOptions } from '../../content/import/interface.ts'
+import { parseRun } from '../../operations/aliases/deployment.ts'
+import { fullName } from '../../operations/aliases/index.ts'
+import type { AliasName, Deployment } from '../../operations/aliases/index.ts'
+import type { Reuse } from '../../operations/requests/index.ts'
+import { withPolicyName } from '../../state/index.ts'
+import type { Cluster } from '../interface.ts'
+import type { UseCases } from '../use-cases.ts'
+import { accessedAlias, callerOf } from './aliases-view.ts'
+import { uploadRequested } from './requested-upload.ts'
+
+/**
+ * The uploads of one caller, on every API. They must be encrypted if the user or the alias demands it. With the parameter
+ * `alias`, the root becomes a version.
+ *
+ * @param upload - adds content without an alias
+ */
+export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']): Cluster['add'] {
+  const { aliases, aliasTable } = useCases
+
+  async function* deploy(
+    target: AliasTarget,
+    entries: AsyncIterable<AddEntry>,
+    params: AddParams,
+    options: AddOptions
+  ): AsyncGenerator<AddedOutput, void> {
+    const { alias, deployment, placed } = await prepareUpload(useCases, gate, target, params, options)
+    const reuse = params.format === 'blocks' ? await reuseFor(useCases, gate, alias, options) : undefined
+    const checked = await checkEncryption(alias, entries, params)
+    try {
+      yield* uploadRequested(useCases, checked.entries, placed, {
+        ...options,
+        inspectBlock(block) {
+          checked.inspectBlock?.(block)
+          reuse?.check(block)
+        },
+        user: alias.owner === CLUSTER_OWNER ? undefined : alias.owner,
+        token: gate.caller.token,
+        credit: await aliases.creditFor(alias, deployment),
+        async request(root, put, roots) {
+          if (roots > 1)
+            throw new ClusterError(
+              'ERR_BAD_REQUEST',
+              `an alias needs one root, but the upload has ${roots}. Wrap them in a directory`
+            )
+          // The owner may have withdrawn the access during the upload.
+          accessedAlias(aliasTable, gate, target.name, 'write')
+          const change = { kind: 'set-alias', alias: fullName(alias) } as const
+          return gate.call(change, options, () => aliases.deploy(alias, root, deployment, put))
+        }
+      })
+    } catch (error) {
+      throw aliases.withWayOut(alias, error)
+    }
+  }
+
+  async function checkEncryption(
+    alias: AliasName | undefined,
+    entries: AsyncIterable<AddEntry>,
+    { format }: AddParams
+  ): Promise<{ entries: AsyncIterable<AddEntry> } & Pick<AddOptions, 'inspectBlock'>> {
+    const refusal = await aliases.plaintextRefusal(alias, gate.caller.user)
+    if (refusal === undefined) return { entries }
+    return format === 'unixfs'
+      ? { entries: onlyAgeFiles(entries, refusal) }
+      : { entries, inspectBlock: firstFileCheck(refusal) }
+  }
+
+  return async function* (entries, params, options = {}) {
+    if (params.alias !== undefined) return yield* deploy(params.alias, entries, params, options)
+    const { entries: checked, inspectBlock } = await checkEncryption(undefined, entries, params)
+    yield* upload(checked, params, { ...options, inspectBlock })
+  }
+}
+
+/** Checks an upload to an alias. @returns its parameters with the placement of the version as `placed` */
+export async function prepareUpload(
+  { aliases, aliasTable, requests }: UseCases,
+  gate: Gate,
+  target: AliasTarget,
+  params: AddParams,
+  abort: AbortOptions
+): Promise<{ alias: AliasName; deployment: Deployment; placed: AddParams }> {
+  const { name, ifCid, ifSeen, run } = target
+  const alias = accessedAlias(aliasTable, gate, name, 'write')
+  await gate.admit({ kind: 'set-alias', alias: fullName(alias) }, abort)
+  checkAdd(params)
+  const start = run === undefined ? await aliases.start(alias, abort) : parseRun(run)
+  const retention = retentionChanges((rule) => target[rule])
+  const deployment = { options: params, retention, ifCid, ifSeen, start, ...callerOf(gate, alias) }
+  const options = await aliases.prepare(alias, deployment, abort)
+  const placed = withPolicyName({ ...params, ...options }, await requests.policyFor(alias.owner, options))
+  return { alias, deployment, placed }
+}
+
+/** The blocks that an upload to an alias may omit. Undefined if the caller can read content, and so may omit any. */
+export async function reuseFor(
+  { aliasTable, reusableBlocks }: UseCases,
+  { caller }: Gate,
+  alias: AliasName,
+  options: Pick<AddOptions, 'signal' | 'memory'>
+): Promise<Reuse | undefined> {
+  if (refusalOf(caller, 'content:read') === undefined) return undefined
+  return reusableBlocks.open(caller.user ?? '', aliasTable.history(fullName(alias)).intended?.cid, options)
+}
+
+function checkAdd({ shard, redundancy, noPin, noCopy, expireAt }: AddParams): void {
+  if (shard || redundancy !== 'none')
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'an upload to an alias cannot be sharded or erasure-coded. Select a policy with erasure coding, which converts it afterwards'
+    )
+  if (noPin || noCopy || !expireAt.isZero)
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      'an alias keeps its versions pinned until it prunes them. Omit no-pin, nocopy and the expiry'
+    )
+}
