@@ -8,12 +8,14 @@ import type { Host } from './testbed.ts'
 const PAUSE = { min: 4000, max: 12_000 }
 const DURATIONS = [3000, 8000, 15_000, 30_000]
 
+const DAY = 86_400_000
+
 interface Fault {
   /** Probability that it hits all hosts at once. */
   readonly everywhere: number
   /** The peers that it ends, by their consensus. They are started again afterward. */
   readonly stops?: 'any' | 'raft'
-  begin(host: Host): Promise<void> | void
+  begin(host: Host, random: Random): Promise<void> | void
   end?(host: Host): Promise<void> | void
 }
 
@@ -40,6 +42,15 @@ const FAULTS = {
     },
     end: ({ disk }) => disk.restorePower()
   },
+  'wrong-clock': {
+    everywhere: 0,
+    stops: 'any',
+    async begin(host, random) {
+      await setClock(host, random.pick([-2, 2]) * DAY)
+      await host.peer.start('rest')
+    },
+    end: (host) => setClock(host, 0)
+  },
   // A Raft peer exits if it cannot write its log.
   'full-disk': { everywhere: 0, stops: 'raft', begin: ({ disk }) => disk.fill(), end: ({ disk }) => disk.free() }
 } satisfies Record<string, Fault>
@@ -59,7 +70,11 @@ export interface FaultOptions {
  * @throws Error if a peer exits by itself, or does not start again
  */
 export async function injectFaults(history: History, options: FaultOptions): Promise<void> {
-  const { duration, faults = Object.keys(FAULTS) as FaultName[] } = options
+  // Expiry relies on the clocks of a majority.
+  const possible = (Object.keys(FAULTS) as FaultName[]).filter(
+    (name) => name !== 'wrong-clock' || history.testbed.hosts.length > 2
+  )
+  const { duration, faults = possible } = options
   const random = history.random('faults')
   const endsAt = performance.now() + duration
   const durations = DURATIONS.filter((each) => each <= duration / 4)
@@ -82,7 +97,9 @@ async function inject(history: History, name: FaultName, targets: readonly Host[
   const isOutage = fault.stops === 'any' && targets.length === hosts.length
   const entry = { fault: name, hosts: targets.map((host) => host.name) }
   history.record({ ...entry, phase: 'begin' })
-  await Promise.all(targets.map(async (host) => fault.begin(host)))
+  await Promise.all(
+    targets.map(async (host) => fault.begin(host, history.random(`${name} ${history.counts[name]?.acknowledged}`)))
+  )
   await history.pause(isOutage ? 0 : duration)
   await Promise.all(targets.map(async (host) => fault.end?.(host)))
   if (stopsPeers) await Promise.all(targets.map((host) => restart(history, host)))
@@ -96,6 +113,14 @@ async function restart({ testbed, directory }: History, host: Host): Promise<voi
   await host.peer.start('rest').catch((cause: unknown) => {
     throw new Error(`${host.name} does not start again: ${messageOf(cause)}`)
   })
+}
+
+/** Ends a peer, and shifts the clock of its next start. @param offset - milliseconds */
+async function setClock({ peer, clock }: Host, offset: number): Promise<void> {
+  await peer.killWithNode()
+  clock.offset = offset
+  const script = `const now = Date.now; Date.now = () => now() + ${offset}`
+  peer.env['NODE_OPTIONS'] = offset === 0 ? '' : `--import=data:text/javascript,${encodeURIComponent(script)}`
 }
 
 function checkRunning(hosts: readonly Host[]): void {

@@ -28,7 +28,7 @@ needs('loop-devices').describe('a short random history', () => {
   it(
     'keeps its promises',
     async () => {
-      const faults = ['power-loss', 'partition', 'kill'] as const
+      const faults = ['power-loss', 'partition', 'kill', 'wrong-clock'] as const
       process.stdout.write(`${await runHistory(testbed, { seed: 1, duration: DURATION, faults })}\n`)
     },
     DURATION + HISTORY_OVERHEAD

@@ -4,6 +4,7 @@ export const INVARIANTS = {
   durability:
     'No peer releases a replica that the minimum needs, and content survives as many lost disks as its redundancy allows.',
   owners: 'Shared content stays readable while it has an owner or is in the trash, and is freed afterward.',
+  history: 'An alias has every version that its rules keep, with its content. The other versions are freed.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
@@ -27,7 +28,8 @@ export const EXEMPTIONS = {
   'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
   'concurrent-claim': 'The end of a claim of the operator is concurrent with another claim or a pin request.',
   'concurrent-conversion': 'A conversion of the pin is concurrent.',
-  'concurrent-version': 'The previous version of an alias is concurrent with its current version.',
+  'concurrent-version': 'A version of an alias is concurrent with the removal of that alias, which deletes its rules.',
+  'spared-version': 'A restore protects the version of an alias from retention for a day.',
   'concurrent-repair':
     'Repair changed a pin or moved a shard during the final rebalancing, which is then repeated once.',
   'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',

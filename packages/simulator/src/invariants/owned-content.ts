@@ -81,7 +81,7 @@ export class OwnedContent {
   }
 
   /** Records a write before the client sends it. */
-  begin(fields: Pick<Write, 'owner' | 'kind' | 'name' | 'origin' | 'until' | 'isClusterVersion'>): Write {
+  begin(fields: Pick<Write, 'owner' | 'kind' | 'name' | 'origin' | 'until'>): Write {
     const { owner, kind, origin } = fields
     const overrides = this.writes.filter((each) => each.owner === owner && each.seenAt.has(origin))
     const write: Write = { ...fields, startedAt: this.#now, overrides, seenAt: new Map() }
@@ -108,7 +108,6 @@ export class OwnedContent {
     if (write.isAcknowledged || scenario.consensus === 'crdt') write.endedAt = this.#now
     if (write.kind === 'restore' && outcome !== 'rejected') {
       const names = this.writes.map((each) => (each.owner === OPERATOR ? OPERATOR : each.name))
-      if (this.writes.some(({ isClusterVersion }) => isClusterVersion)) names.push(OPERATOR)
       this.#onRestored('restored-trash', names, { origin, hasFailed: outcome === 'failed' })
     }
     const separates = (cut: Cut, { host }: Machine): boolean =>

@@ -14,8 +14,6 @@ export interface Write {
   readonly startedAt: number
   /** The expiry, or the time of a removal. */
   readonly until: number
-  /** Set for a version of an alias of the cluster, which returns from the trash as a claim of the operator. */
-  readonly isClusterVersion?: boolean
   /** The writes of the same owner that the origin certainly had. */
   readonly overrides: readonly Write[]
   /** The time at which each machine was first seen to have the write. */

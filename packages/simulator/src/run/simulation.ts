@@ -26,6 +26,7 @@ import type { Step } from '../scenario/steps.ts'
 import { BackupWorkload } from './backup-workload.ts'
 import { Client } from './client.ts'
 import { CompactionCounts } from './compaction-counts.ts'
+import { SnapshotWorkload } from './snapshot-workload.ts'
 import { UserWorkload } from './user-workload.ts'
 
 /** Milliseconds within which the peers start, and within which they must have formed a cluster. */
@@ -53,6 +54,7 @@ export class Simulation {
   readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
+  readonly #snapshots: SnapshotWorkload | undefined
   readonly #backups: BackupWorkload | undefined
   readonly #compaction: CompactionCounts | undefined
   /** Measurements that are taken at the end of a phase. */
@@ -76,6 +78,7 @@ export class Simulation {
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world, this.#durability)
+    if (world.scenario.snapshots > 0) this.#snapshots = new SnapshotWorkload(world)
     if (world.scenario.backups > 0) this.#backups = new BackupWorkload(world)
     if (world.scenario.history !== undefined) this.#compaction = new CompactionCounts(world)
   }
@@ -86,6 +89,7 @@ export class Simulation {
     await scheduler.sleep(scenario.warmup)
     await this.#placement?.start()
     await this.#users?.start()
+    await this.#snapshots?.start()
     this.#backups?.start()
     timeline.origin = scheduler.now
     fabric.bytes = 0
@@ -283,6 +287,7 @@ export class Simulation {
       ) ??
       of('acknowledged', this.#changes.check(pinset, world.finalChecks).next().value) ??
       of('owners', await this.#users?.check(pinset)) ??
+      of('history', await this.#snapshots?.check(pinset)) ??
       of(
         'replication',
         checkReplication(

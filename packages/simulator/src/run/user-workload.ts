@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, Time } from '@ipfs-cluster/api'
-import type { AddParams, Alias, NewAliasVersion, PinRequest } from '@ipfs-cluster/api'
+import type { AddParams, Alias, NewAliasVersion, Pin, PinRequest } from '@ipfs-cluster/api'
 import type { Cluster, OwnedRequests } from '@ipfs-cluster/core/peer'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
@@ -53,7 +53,7 @@ interface Choice {
   readonly expireAt: Time
 }
 
-type Effect = Pick<Write, 'owner' | 'kind' | 'until' | 'isClusterVersion'> & { content: OwnedContent }
+type Effect = Pick<Write, 'owner' | 'kind' | 'until'> & { content: OwnedContent }
 
 interface Action {
   readonly effects: readonly Effect[]
@@ -109,9 +109,13 @@ export class UserWorkload {
         const problem =
           content.checkRequests(requests) ?? (i === 0 && (await content.check(machine, pinset.get(cid), requests)))
         if (problem) return `${cid} ${problem} (listed by ${machine.name})`
+        const unmet = findUnmet(pinset.get(cid), requests)
+        if (unmet !== undefined) return `${cid} has a lower minimum than ${unmet.name} asks for`
       }
-      const aliases = await machine.call((cluster) => cluster.aliases.list())
-      const unpruned = aliases.find((alias) => !isPruned(alias, this.#world.finalChecks))
+      const aliases = (await machine.call((cluster) => cluster.aliases.list())).filter(({ name }) =>
+        ALIASES.includes(name)
+      )
+      const unpruned = aliases.find((alias) => !isPruned(alias, all, this.#world.finalChecks))
       if (unpruned !== undefined) return `${machine.name} still has a previous version of the alias ${unpruned.name}`
       const reverted = aliases.find((alias) => this.#isReverted(alias))
       if (reverted !== undefined) return `${machine.name} serves an outdated version of the alias ${reverted.name}`
@@ -282,10 +286,19 @@ export class UserWorkload {
       (each) =>
         !each.content.writes.some(({ owner, kind, endedAt }) => owner === each.owner && kind === 'prune' && endedAt)
     )
-    const settings = { target: cidToText(content.root), name, keep: 1 } as NewAliasVersion
+    const { rmin, rmax, peers } = this.#world.scenario
+    // Only an operator can choose the replicas. Shards cannot get more.
+    const more = Number(rmin > 0 && rmin < peers && content.blocks.length === 1 && this.#random.chance(0.3))
+    const factors = { replicationFactorMin: rmin + more, replicationFactorMax: Math.max(rmax, rmin + more) }
+    const settings: NewAliasVersion = {
+      target: cidToText(content.root),
+      name,
+      keep: 1,
+      ...(!alias.includes(':') && factors)
+    }
     return {
       effects: [
-        { content, owner: name, kind: 'create', until: Infinity, isClusterVersion: !alias.includes(':') },
+        { content, owner: name, kind: 'create', until: Infinity },
         ...pruned.map((each) => this.#removal(each, 'prune'))
       ],
       perform: ({ aliases }, abort) => aliases.set(alias, settings, abort)
@@ -317,19 +330,19 @@ export class UserWorkload {
   }
 }
 
-/**
- * Besides its current version, an alias keeps the concurrent ones, which have the same number and other content. It also
- * keeps one that was deployed later, but got a lower number.
- */
-function isPruned({ versions }: Alias, checks: Checks): boolean {
-  const current = versions.find(({ state }) => state === 'current')
-  const isConcurrent = ({ version, cid }: Alias['versions'][number]): boolean =>
-    Number.parseInt(version) === Number.parseInt(current?.version ?? '') && !cid.equals(current?.cid)
+/** Besides its current version, an alias keeps only those that a restore spares for a day. */
+function isPruned({ versions }: Alias, requests: readonly PinRequest[], checks: Checks): boolean {
+  const isSpared = (version: string): boolean =>
+    requests.some(({ id, alias }) => alias?.sparedUntil.isZero === false && version.endsWith(id.slice(-6)))
   const previous = versions.filter(({ state }) => state === 'previous')
-  const newest = previous.find((each) => !isConcurrent(each))
-  const isLater = newest !== undefined && newest.created.seconds >= (current?.created.seconds ?? 0)
-  return !previous.some((each) =>
-    checks.applies('owners', { 'concurrent-version': isConcurrent(each) || (each === newest && isLater) })
+  return !previous.some(({ version }) => checks.applies('owners', { 'spared-version': isSpared(version) }))
+}
+
+/** Returns a version that asks for more replicas than its pin has. Shards keep their redundancy. */
+function findUnmet(pin: Pin | undefined, requests: readonly PinRequest[]): PinRequest | undefined {
+  if (pin?.type !== 'pin' || pin.replicationFactorMin < 0) return undefined
+  return requests.find(
+    ({ alias, failure }) => failure === '' && (alias?.replicationFactorMin ?? 0) > pin.replicationFactorMin
   )
 }
 

@@ -174,7 +174,7 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
   const exits = kinds.filter((kind) => EXITS.has(kind))
   const skew = (): number => random.pick([-1, 1]) * milliseconds(1000, 48 * HOUR)
   // Deadlines hold only while most clocks are correct, so one peer gets all wrong clocks if pins can expire.
-  const skewed = scenario.userChanges > 0 ? random.below(peers) : undefined
+  const skewed = scenario.userChanges + scenario.snapshots > 0 ? random.below(peers) : undefined
   const faultAfter = (previous: Fault | undefined): Fault => {
     // Faults do the most damage while a request or a move is in progress.
     const interrupts = (previous?.do === 'rebalance' || previous?.do === 'random-moves') && exits.length > 0

@@ -29,6 +29,7 @@ export function estimateMemory(scenario: Scenario): MemoryEstimate {
     pins: pins * (erasure === undefined ? pin : (erasure.data + erasure.parity) * shard),
     changes: changes * (changeKinds.some((kind) => kind.startsWith('add')) ? shard : pin),
     userChanges: scenario.userChanges * pin,
+    snapshots: scenario.snapshots * pin,
     faults: faults * COST.step,
     churn: outages * (COST.step + permanent * peers * COST.peerPair[network])
   })

@@ -57,6 +57,9 @@ export const SCENARIO = z.strictObject({
     .default(0)
     .describe('Number of random changes to the owners of six shared CIDs: the operator, three users and two aliases.'),
   userChangeKinds: z.array(userChange).min(1).default(userChange.options).describe('Kinds of those changes.'),
+  snapshots: count
+    .default(0)
+    .describe('Number of random steps of two backup jobs: snapshots, pending ones, removals and their undoing.'),
   backups: count
     .default(0)
     .describe('Number of backups at random times. After each, a random earlier one is restored.'),
