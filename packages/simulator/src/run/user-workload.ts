@@ -69,7 +69,7 @@ export class UserWorkload {
   readonly #contents: OwnedContent[] = []
   /** The ID is known once the request is acknowledged. */
   readonly #requests: { owner: string; content: OwnedContent; user: string; id?: string }[] = []
-  readonly #versions: { owner: string; content: OwnedContent; alias: string }[] = []
+  readonly #versions: { owner: string; content: OwnedContent; alias: string; replicas: number }[] = []
   #pending = 0
 
   constructor(world: World, durability: Durability) {
@@ -128,7 +128,9 @@ export class UserWorkload {
     const last = this.#versions.findLast(({ alias }) => alias === name)
     const current = versions.find(({ state }) => state === 'current')
     if (last === undefined || current === undefined || current.cid.equals(last.content.root)) return false
-    return last.content.isStored && last.content.live(Infinity).some(({ owner }) => owner === last.owner)
+    const { finalChecks, members } = this.#world
+    const isLive = last.content.isStored && last.content.live(Infinity).some(({ owner }) => owner === last.owner)
+    return isLive && finalChecks.applies('owners', { 'missing-replicas': members.length < last.replicas })
   }
 
   async #track(root: CID): Promise<OwnedContent> {
@@ -274,7 +276,10 @@ export class UserWorkload {
   #deploy({ origin, content, name }: Choice): Action {
     const alias = this.#random.pick(ALIASES)
     const earlier = this.#versions.filter((each) => each.alias === alias)
-    const version = { owner: name, content, alias }
+    const { rmin, rmax, peers } = this.#world.scenario
+    // Only an operator can choose the replicas. Shards cannot get more.
+    const more = Number(rmin > 0 && rmin < peers && content.blocks.length === 1 && this.#random.chance(0.3))
+    const version = { owner: name, content, alias, replicas: alias.includes(':') ? rmin : rmin + more }
     this.#versions.push(version)
     // Either of two concurrent versions can prune the other.
     const hasRival = earlier.some((each) =>
@@ -286,9 +291,6 @@ export class UserWorkload {
       (each) =>
         !each.content.writes.some(({ owner, kind, endedAt }) => owner === each.owner && kind === 'prune' && endedAt)
     )
-    const { rmin, rmax, peers } = this.#world.scenario
-    // Only an operator can choose the replicas. Shards cannot get more.
-    const more = Number(rmin > 0 && rmin < peers && content.blocks.length === 1 && this.#random.chance(0.3))
     const factors = { replicationFactorMin: rmin + more, replicationFactorMax: Math.max(rmax, rmin + more) }
     const settings: NewAliasVersion = {
       target: cidToText(content.root),

@@ -5,8 +5,9 @@
  * is *released*: it gets an expiry, and a release record. A live pin request clears any expiry, and pins the CID again
  * if the pinset lacks it, whatever the cause. The pin follows the placement that its owners need.
  *
- * Invariant: replicas are added at once, but given up only behind the removal gate. A pin is released only after a peer has seen the removal of a pin request. Their absence is no evidence,
- * because records can be lost or late. Neither is a release that is older than the `state import` of its pin.
+ * Invariant: replicas are added at once, but given up only behind the removal gate. A pin is released only after a peer has
+ * seen the removal of a pin request. Their absence is no evidence, because records can be lost or late. Neither is a release
+ * that is older than the `state import` of its pin.
  *
  * Restart: the record index stores the due work with each change, and releases and missing pins are listed periodically.
  */
@@ -58,7 +59,7 @@ export interface PinRequestComponents {
   events: EventSource<ClusterEvents>
   requests: PinRequests
   pinning: Pick<Pinning, 'pinRequested' | 'follow'>
-  placements: Pick<Placements, 'share'>
+  placements: Pick<Placements, 'share' | 'replicasFor'>
   confirmations: Pick<Confirmations, 'confirm'>
   removals: Pick<Removals, 'release'>
   removalGate: Pick<RemovalGate, 'allows' | 'sync'>
@@ -219,7 +220,7 @@ async function repin(
 }
 
 async function removeIfEnded(
-  { state, records, requests, confirmations, removalGate }: PinRequestComponents,
+  { state, records, requests, placements, confirmations, removalGate }: PinRequestComponents,
   id: string,
   { signal, owns }: Attempt
 ): Promise<WorkResult> {
@@ -237,12 +238,15 @@ async function removeIfEnded(
   const successors = async (): Promise<PinRequest[]> =>
     (await requests.find(owner, pinKey(replacedBy))).filter((each) => each.replacedBy === undefined)
   // The successor has expired, or was removed concurrently, so the user gets the hidden request back.
-  if ((await successors()).length === 0)
+  const [successor] = await successors()
+  if (successor === undefined)
     return requests.update(request, (current) =>
       replacedBy.equals(current.replacedBy) ? { ...current, replacedBy: undefined } : current
     )
   const pin = await state.get(replacedBy, { signal })
-  if (pin === undefined || (await confirmations.confirm(pin, { signal })) !== undefined) return 'wait'
+  if (pin === undefined) return 'wait'
+  const replicas = placements.replicasFor(successor, pin)
+  if ((await confirmations.confirm(pin, { signal, replicas })) !== undefined) return 'wait'
   if (!(await removalGate.allows({ signal }))) return 'wait'
   if (!(await successors()).some((each) => each.failure === '')) return 'wait'
   await requests.update(request, (current) => (replacedBy.equals(current.replacedBy) ? undefined : current))

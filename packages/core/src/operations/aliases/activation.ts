@@ -29,7 +29,7 @@ export interface ActivationComponents {
   requests: Pick<PinRequests, 'update'>
   state: Pick<PinState, 'get'>
   denials: Pick<Denials, 'denies'>
-  placements: Pick<Placements, 'minimumOf'>
+  placements: Pick<Placements, 'replicasFor'>
   confirmations: Pick<Confirmations, 'confirm'>
 }
 
@@ -91,9 +91,7 @@ export class Activation {
     const pin = await state.get(cid, options)
     if (pin === undefined || (pin.type === 'pin' && pin.maxDepth === 0))
       return { reason: 'the pinset has no recursive pin for the CID' }
-    // The pin can have a higher minimum for another owner, or not yet have that of this one.
-    const asked = pin.type === 'pin' ? (placements.minimumOf(version) ?? 0) : 0
-    const unconfirmed = await confirmations.confirm(pin, { ...options, replicas: asked > 0 ? asked : undefined })
+    const unconfirmed = await confirmations.confirm(pin, { ...options, replicas: placements.replicasFor(version, pin) })
     if (unconfirmed !== undefined) return { ...unconfirmed, reason: `too few replicas: ${unconfirmed.reason}` }
     // Otherwise, a version above the quota could prune its predecessors before it fails.
     const hasQuota = ((await records.get(USERS, owner))?.maxBytes ?? 0) > 0

@@ -110,9 +110,14 @@ export class Placements {
     )
   }
 
-  /** The minimum that a request asks for, or -1 for every peer. Undefined if it has left that to the pin. */
-  minimumOf(request: PlacedRequest): number | undefined {
-    return this.#demandOf(request)?.replicationFactorMin
+  /**
+   * The replicas that a request waits for. The pin can have a higher minimum for another owner, or not yet have this one.
+   *
+   * @returns undefined for the minimum of the pin
+   */
+  replicasFor(request: PlacedRequest, pin: Pin): number | undefined {
+    const asked = this.#demandOf(request)?.replicationFactorMin ?? 0
+    return pin.type === 'pin' && asked > 0 ? asked : undefined
   }
 
   viewFor(request: PinRequest, pin: Pin): OwnerView {
