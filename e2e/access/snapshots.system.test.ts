@@ -63,7 +63,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
   })
 
   it('cannot get content past the quota or the scope by omitting its blocks', async () => {
-    const { client, usage } = await addUser('mallory', { maxBytes: 1000 })
+    const { client, usage } = await addUser('mallory', { maxBytes: 1000, encrypt: false })
     const leaf = rawBlock(randomBytes(2000))
     await uploadBlocks(clientOf(peer), [leaf])
     await expect(uploadBlocks(client, [cborBlock([leaf.cid])])).rejects.toThrow('quota exceeded')

@@ -133,7 +133,7 @@ export class Snapshots implements Workload {
       run.days.add(dayOf(Date.now() + host.clock.offset))
       run.isSkewed ||= host.clock.offset !== 0
     }
-    const down = history.testbed.hosts.filter(({ peer }) => !peer.running).map(({ peer }) => peer.id)
+    const down = history.testbed.hosts.filter(({ peer }) => !peer.running).map(({ id }) => id)
     const flags = [
       ...job.flags,
       ...[
@@ -142,7 +142,7 @@ export class Snapshots implements Workload {
         `--keep-daily=${job.keepDaily}`,
         `--replication=${this.#replicas}`
       ],
-      ...(waits ? ['--wait', '--wait-timeout=15s'] : [`--allocations=${[host.peer.id, ...down].join()}`])
+      ...(waits ? ['--wait', '--wait-timeout=15s'] : [`--allocations=${[host.id, ...down].join()}`])
     ]
     model.runs.push(run)
     readClock()

@@ -33,6 +33,8 @@ export interface Host {
   readonly peer: Peer
   readonly namespace: Namespace
   readonly disk: VirtualDisk
+  /** The peer ID. `peer.id` reads the disk, which can be without power. */
+  readonly id: string
   /** `offset` is the number of milliseconds by which the clock of the peer is wrong. */
   readonly clock: { offset: number }
   /** Has the token of an administrator. It reaches the peer also during a partition. */
@@ -84,7 +86,7 @@ export class Testbed implements AsyncDisposable {
       const machine = await machines.add()
       const peer = await cluster.make(OUR_BINS, { ...machine, directory: disk.path, ipfsPort: undefined, init })
       await peer.start()
-      hosts.push({ name: `peer${i}`, peer, namespace: machine.namespace, disk, clock: { offset: 0 } })
+      hosts.push({ name: `peer${i}`, id: peer.id, peer, namespace: machine.namespace, disk, clock: { offset: 0 } })
     }
     await runOnHost(cluster.at(0), 'user', 'add', 'operator', '--role', 'admin')
     const token = await runOnHost(cluster.at(0), 'token', 'add', '--user', 'operator')
