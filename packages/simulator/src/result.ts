@@ -28,7 +28,6 @@ export const EXEMPTIONS = {
   'concurrent-unpin': 'A removal of the pin is concurrent, or a peer had not seen the next pin request 45 seconds ago.',
   'concurrent-claim': 'The end of a claim of the operator is concurrent with another claim or a pin request.',
   'concurrent-conversion': 'A conversion of the pin is concurrent.',
-  'concurrent-version': 'A version of an alias is concurrent with the removal of that alias, which deletes its rules.',
   'spared-version': 'A restore protects the version of an alias from retention for a day.',
   'concurrent-repair':
     'Repair changed a pin or moved a shard during the final rebalancing, which is then repeated once.',

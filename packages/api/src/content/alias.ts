@@ -160,6 +160,8 @@ export const AliasTag = struct('AliasTag', {
   succeededAt: optional('succeeded_at', time),
   /** True while an unchanged run waits for that confirmation. */
   isRepeated: optional('repeated', boolean),
+  /** True while a restored version waits for that confirmation, because a backup has no content. */
+  isRestored: optional('restored', boolean),
   /** Time of the latest unchanged run or restore. Either wins over a removal that has not seen it. */
   renewedAt: optional('renewed_at', time),
   /** End of the day for which a restore protects the version from retention. */
@@ -195,6 +197,8 @@ export const AliasVersion = struct('AliasVersion', {
   size: optional('size', absentable(unsigned)),
   /** Bytes that the version adds to the one before it. Omitted like `size`. */
   addedBytes: optional('added_bytes', absentable(unsigned)),
+  /** True if no peer that is up has the content of a version that once had its replicas. Omitted in the list of all aliases. */
+  isUnavailable: optional('unavailable', absentable(boolean)),
   /** Why the version is kept. Empty if it has failed or is about to be removed. Omitted in the list of all aliases. */
   keptBy: optional('kept_by', absentable(list(choice('a reason', KEEP_REASONS)))),
   /** Description of the version, such as a commit hash. */

@@ -94,7 +94,7 @@ export function createOperations(
     peers,
     allocation: { policies, space, allocator },
     access: { users, denials },
-    content: { finder, content },
+    content: { finder, content, holdings },
     members: { statuses, removalGate, ownership },
     recordSize
   } = parts
@@ -157,6 +157,7 @@ export function createOperations(
     peerId,
     livePeers: peers.livePeers,
     holders,
+    holdings,
     content,
     users,
     records,

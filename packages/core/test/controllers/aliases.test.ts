@@ -14,6 +14,7 @@ import { Records } from '../../src/consensus/records/index.ts'
 import { aliasController, aliasLookupController } from '../../src/controllers/aliases.ts'
 import { aliasProblem } from '../../src/health/alias-check.ts'
 import type { ClusterEvents } from '../../src/members/events.ts'
+import type { Holders } from '../../src/content/replicas/index.ts'
 import { Aliases, AliasTable, parseAliasName } from '../../src/operations/aliases/index.ts'
 import type { Deployment } from '../../src/operations/aliases/index.ts'
 import { Placements } from '../../src/operations/pin/placements.ts'
@@ -71,11 +72,13 @@ async function setUp(creator = SELF) {
   const requests = new PinRequests(base)
   const confirm = async ({ cid }: { cid: CID }) =>
     world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
+  const holders = { replicasOf: () => ({ held: [creator], presumed: [], unknown: [] }) } as unknown as Holders
   const aliases = new Aliases({
     ...base,
     peerId: creator,
     livePeers: () => world.writers,
-    holders: { measure: () => Promise.reject(new Error('no blocks')) },
+    holdings: { latest: () => holders, refresh: async () => holders },
+    holders: { compare: async () => undefined, measure: () => Promise.reject(new Error('no blocks')) },
     content: { open: () => ({ getBlock: (cid) => world.getBlock(cid) }) },
     requests,
     confirmations: { confirm },

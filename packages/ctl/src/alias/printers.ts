@@ -17,6 +17,8 @@ const VERSION_COLUMNS: Columns = {
   NOTES: 'note'
 }
 
+const UNAVAILABLE = 'cannot be restored now: no peer that is up has its content'
+
 /** Prints an alias and its current version as a row. */
 export const aliasPrinter: Printer<Alias> = {
   json: Alias.toJSON,
@@ -46,7 +48,7 @@ export const aliasLogPrinter: Printer<Alias> = {
     const rows = alias.versions.map((each, i) => {
       const { version, state, cid, created, size, addedBytes, name, reason } = each
       const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
-      const notes = joined(reason, i === 0 ? followNote(alias) : '')
+      const notes = joined(each.isUnavailable ? UNAVAILABLE : '', reason, i === 0 ? followNote(alias) : '')
       return [shortTime(created), version, state, ...sizes, keptByCell(each), name, cidToText(cid), notes]
     })
     const summary = [

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import { parseCid } from '@ipfs-cluster/api'
 import type { UserSettings } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
-import { describe, expect, it } from '@jest/globals'
+import { afterEach, describe, expect, it } from '@jest/globals'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 import type { Result } from './served-peer.ts'
@@ -13,6 +13,17 @@ const served = new ServedPeer({}, { trashRetention: 3_600_000 })
 
 const STATES = ['removed', 'failed', 'previous', 'current', 'pending'] as const
 type State = (typeof STATES)[number]
+
+/** CIDs without content. */
+const unavailable: string[] = []
+
+function newUnavailable(): string {
+  unavailable.push(rawBlock(randomBytes(9)).cid.toString())
+  return unavailable.at(-1)!
+}
+
+// Dozens of them would take up all workers of the pin tracker.
+afterEach(() => Promise.all(unavailable.splice(0).map((cid) => served.root.rest(`DELETE /pins/${cid}?force=true`))))
 
 /** The alias `home` of a new user, whose versions 1 to 5 have the {@link STATES}. */
 async function fixture(settings: UserSettings = {}) {
@@ -29,7 +40,7 @@ async function fixture(settings: UserSettings = {}) {
     failed: await add(),
     previous: await add(),
     current: await add(),
-    pending: rawBlock(randomBytes(9)).cid.toString()
+    pending: newUnavailable()
   }
   await user.rest(`PUT ${path}`, { target: cids.pending })
   await user.rest(`DELETE ${path}/versions/1`)
@@ -89,7 +100,7 @@ describe('add', () => {
 
   it('is refused while ten versions are pending, until one is removed', async () => {
     const { user, path, cids, read } = await fixture()
-    const deploy = (): Promise<Result> => user.rest(`PUT ${path}`, { target: rawBlock(randomBytes(9)).cid.toString() })
+    const deploy = (): Promise<Result> => user.rest(`PUT ${path}`, { target: newUnavailable() })
     for (let i = 0; i < 9; i++) expect((await deploy()).status).toBe(200)
     expect(await user.add('more', 'alias=home')).toMatchObject({
       status: 409,
@@ -115,6 +126,11 @@ describe('prune', () => {
     await until(async () => (await states()) === '- - - current pending')
     await add()
     await until(async () => (await states()) === '- - - - -')
+  })
+
+  it('warns of a run that lowers a rule', async () => {
+    const { user } = await fixture()
+    expect((await user.add('lower', 'alias=home&keep=2')).text).toContain('lowers keep from 9 to 2')
   })
 
   it('applies a lower rule only with the replicas of its version, and not after a later request has set it', async () => {
@@ -268,6 +284,23 @@ describe('the restore of a backup', () => {
     expect(await restore(backup, user.name)).toMatchObject({ outcome: 'restored' })
     expect(await states()).toBe(after)
     expect(await read()).toMatchObject({ keep: 9, keep_weekly: hasRun ? 8 : 4, encrypt: true })
+  })
+
+  it('lets no version without content push out another one', async () => {
+    const { user, path, cids, add, read, states } = await fixture()
+    await user.rest(`DELETE ${path}/versions/5`)
+    const lost = newUnavailable()
+    const lines = (await backUp()).map((line) => line.replaceAll(cids.current, lost))
+    await add()
+    await user.rest(`DELETE ${path}/versions/4`)
+    await restore(lines, user.name)
+    await user.rest(`PATCH ${path}`, { keep: 2 })
+    expect(await states()).toBe('- - previous previous -')
+    await served.cluster.holdings.refresh()
+    expect((await read()).versions.slice(1)).toMatchObject([
+      { reason: expect.stringContaining('too few replicas'), unavailable: true },
+      { kept_by: ['last'] }
+    ])
   })
 
   it('lists the versions that retention will still remove', async () => {

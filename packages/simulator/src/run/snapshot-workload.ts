@@ -96,7 +96,7 @@ export class SnapshotWorkload {
 
   #checkRun(model: Model, run: Snapshot, alias: Alias | undefined, pinset: Pinset): string | undefined {
     const { finalChecks } = this.#world
-    const version = alias?.versions.find(({ cid }) => cid.equals(run.cid))
+    const version = alias?.versions.find(({ cid, state }) => cid.equals(run.cid) && state !== 'failed')
     const [pin, [holder]] = [pinset.get(cidToText(run.cid)), this.#holdersOf(run)]
     if (model.isPromised(run) && finalChecks.applies('history') && version === undefined)
       return `${run.name} is not in its alias, although the rules keep it`
@@ -107,7 +107,6 @@ export class SnapshotWorkload {
       if (!isRemoved && !this.#isDisplaced(model, run, pinset)) return undefined
       const isDue = finalChecks.applies('history', {
         'spared-version': !isRemoved && model.restored.size > 0 && version.keptBy?.includes('restored') === true,
-        'concurrent-version': !isRemoved && alias?.keep !== RULES.keep && model.removals.some(({ isWhole }) => isWhole),
         'lost-change': alias?.keep !== RULES.keep && model.runs.some(({ isLost }) => isLost)
       })
       return isDue

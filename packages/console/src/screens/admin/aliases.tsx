@@ -177,9 +177,9 @@ function VersionActions({ name, version: { version, state } }: { name: string; v
       )}
       {state !== 'current' && can('pins:write') && (
         <DialogButton
-          label="Delete"
+          label="Remove"
           subject={version}
-          title={`Delete version ${version} of ${name}?`}
+          title={`Remove version ${version} of ${name}?`}
           isDangerous
           done="Version moved to the trash."
           onSubmit={() => client.value.aliases.removeVersion(name, version)}
@@ -243,7 +243,7 @@ function ChangeRetention({ alias }: { alias: Alias }): JSX.Element {
 }
 
 function VersionState({
-  version: { state, reason },
+  version: { state, reason, isUnavailable = false },
   note = ''
 }: {
   version: AliasVersion
@@ -251,8 +251,8 @@ function VersionState({
 }): JSX.Element {
   return (
     <>
-      <State tone={TONES[state] ?? 'unknown'}>{state}</State>
-      <Notes lines={[reason, note]} />
+      <State tone={isUnavailable ? 'bad' : (TONES[state] ?? 'unknown')}>{state}</State>
+      <Notes lines={[isUnavailable ? 'No peer that is up has its content.' : '', reason, note]} />
     </>
   )
 }

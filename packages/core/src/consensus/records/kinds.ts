@@ -140,8 +140,12 @@ export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 /** By the full name of an alias. The highest number of its removed versions, so that no number is used twice. */
 export const VERSION_NUMBERS = new RecordKind('version-number', NumberRecord)
 
-/** By `ALIAS:RULE`, with the full name. Each rule has its own record, so that concurrent changes of two rules both apply. */
-export const ALIAS_RULES = new RecordKind('alias-rule', NumberRecord, ({ value }) => value > 0)
+/** By `ALIAS:RULE:VALUE`, with the full name, so that no concurrent change overwrites another. */
+export const ALIAS_RULES = new RecordKind(
+  'alias-rule',
+  NumberRecord,
+  ({ value }, id) => value > 0 && id.endsWith(`:${value}`)
+)
 
 /** By {@link removedVersionKey}. */
 export const REMOVED_VERSIONS = new RecordKind(

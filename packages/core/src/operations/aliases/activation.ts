@@ -56,7 +56,9 @@ export class Activation {
       if (problem !== undefined) return { ...stored, failure: problem }
       const now = Time.now()
       const readyAt = wasReady(stored) ? stored.alias.readyAt : now
-      return withTag(stored, { readyAt, succeededAt: now, isRepeated: false, isEncrypted })
+      // A restore is no run.
+      const succeededAt = wasReady(stored) && !stored.alias.isRepeated ? stored.alias.succeededAt : now
+      return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted })
     })
   }
 

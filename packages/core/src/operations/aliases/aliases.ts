@@ -23,8 +23,11 @@ import {
   SIZES,
   VERSION_NUMBERS
 } from '../../consensus/records/index.ts'
+import { replicationStateOf } from '../../content/replicas/holders.ts'
+import type { ClusterHoldings, Holders } from '../../content/replicas/index.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import { withoutControl } from '../../state/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import { labelsOf } from '../requests/index.ts'
 import type { PinRequests, PutRequestOptions } from '../requests/index.ts'
@@ -46,6 +49,7 @@ import {
   givenRules,
   inheritPlacement,
   loweredBy,
+  loweringNotice,
   optionsOf,
   unknownAlias,
   withoutRules
@@ -57,7 +61,7 @@ import type { Merge, SavedHistory } from './merge.ts'
 import { fullName } from './names.ts'
 import type { AliasName } from './names.ts'
 import { Pruning } from './pruning.ts'
-import { compareRuns, isLive, isVersion, versionId, withTag } from './version.ts'
+import { compareRuns, isLive, isReady, isVersion, versionId, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
 /** Other users who can access one alias. */
@@ -68,6 +72,7 @@ const MAX_EXPLAINED = 12
 
 export interface AliasesComponents extends VersionCostsComponents, ActivationComponents {
   peerId: PeerId
+  holdings: Pick<ClusterHoldings, 'latest' | 'refresh'>
   users: Pick<Users, 'get' | 'find'>
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
   pinning: Pick<Pinning, 'checkWritable' | 'withFactors'>
@@ -91,6 +96,7 @@ export interface RestoreHistoryOptions extends AbortOptions {
 interface Content extends Pick<AliasTag, 'base' | 'isEncrypted'> {
   readonly cid: CID
   readonly bytes: number | undefined
+  readonly margin?: number | undefined
 }
 
 /** Changes aliases. Does not check permissions. */
@@ -117,7 +123,9 @@ export class Aliases {
       [versionId(version), await this.#activation.explain(name, version, options)] as const
     const obstacles = new Map(await Promise.all(table.history(name).unconfirmed.slice(0, MAX_EXPLAINED).map(explain)))
     const described = await this.#describe(alias, table.history(name))
+    const unavailable = await this.#findUnavailable(table.history(name), options)
     for (const version of described.versions) {
+      if (unavailable.has(version.version)) version.isUnavailable = true
       const obstacle = obstacles.get(version.version)
       // The version may have been confirmed meanwhile.
       if (obstacle === undefined || version.state === 'failed' || (version.state !== 'pending' && !version.reason))
@@ -242,7 +250,7 @@ export class Aliases {
       failure: '',
       alias: tag
     }
-    const version = withTag(repeated ?? added, { readyAt: created, isRepeated: false })
+    const version = withTag(repeated ?? added, { readyAt: created, isRepeated: false, isRestored: false })
     return this.#describe(alias, history.with([version], givenRules(deployment.retention)))
   }
 
@@ -307,6 +315,8 @@ export class Aliases {
     const target = history.rollbackTarget(to)
     if (target === undefined)
       throw conflict(to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
+    const rivals = history.named(to ?? '').filter((each) => isReady(each) && !each.cid.equals(target.cid))
+    if (rivals.length > 0) throw ambiguous([target, ...rivals])
     return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
   }
 
@@ -341,8 +351,7 @@ export class Aliases {
           'ERR_UNKNOWN_ALIAS',
           `the alias has no version ${quote(text)}. List its versions with "ipfs-cluster-ctl alias show ${name}"`
         )
-      if (others.length > 0)
-        throw conflict(`has several versions ${text}, so use an ID: ${[version, ...others].map(versionId).join(', ')}`)
+      if (others.length > 0) throw ambiguous([version, ...others])
       if (version === history.published)
         throw new ClusterError(
           'ERR_ALIAS_CONFLICT',
@@ -405,6 +414,21 @@ export class Aliases {
     if (errors.length > 0) throw errors[0]
   }
 
+  /** The IDs of the ready versions that no peer has. The peers are polled only if their last reports show one. */
+  async #findUnavailable({ versions }: History, options: AbortOptions): Promise<Set<string>> {
+    const { state, holdings } = this.#components
+    const ready = await Promise.all(
+      versions.filter(isReady).map(async (each) => [each, await state.get(each.cid)] as const)
+    )
+    const find = (holders: Holders): string[] =>
+      ready.flatMap(([version, pin]) =>
+        pin?.type === 'pin' && replicationStateOf(holders.replicasOf(pin, pinKey(pin.cid)), true) === 'unavailable'
+          ? versionId(version)
+          : []
+      )
+    return new Set(find(holdings.latest()).length === 0 ? [] : find(await holdings.refresh(options)))
+  }
+
   async #reconcileBriefly(alias: AliasName, abort: AbortOptions): Promise<void> {
     const reconcile = (signal: AbortSignal): Promise<void> => this.reconcile(fullName(alias), { signal })
     await withDeadline(CONFIRM_TIMEOUT, abort.signal, reconcile).catch(() => {})
@@ -427,8 +451,8 @@ export class Aliases {
     if (repeatedBy(history, cid) !== undefined) return { cid, isEncrypted, bytes: put.bytes }
     // Without a quota, the result is only shown, so it must not delay a switch to stored content.
     const signal = isUpload || alias.owner !== CLUSTER_OWNER ? put.signal : withTimeout(CONFIRM_TIMEOUT, put.signal)
-    const { base, bytes = put.bytes } = await this.#costs.compare(history, cid, { ...put, signal })
-    return { cid, isEncrypted, base, bytes }
+    const { base, bytes = put.bytes, margin } = await this.#costs.compare(history, cid, { ...put, signal })
+    return { cid, isEncrypted, base, bytes, margin }
   }
 
   /** Writes the version of a checked deployment. @returns how the result differs from the request */
@@ -473,20 +497,21 @@ export class Aliases {
         {
           ...put,
           bytes: content.bytes,
+          margin: content.margin,
           isReplacement: history.newest !== undefined,
           version
         }
       )
       if (repeats?.alias.follow !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
       const notice = winner && !repeats ? lateNotice(winner, lowered !== undefined) : undefined
-      return [notice, pin.warning].filter(Boolean).join('; ') || undefined
+      return [notice, loweringNotice(history, due), pin.warning].filter(Boolean).join('; ') || undefined
     } catch (error) {
       if (table.history(name).newest === undefined) await records.change(table.rules.clear(name))
       throw error
     }
   }
 
-  /** A new alias writes all of its rules, because a removal of an earlier one can still be deleting equal ones. */
+  /** A new alias writes all of its rules, which replace those of a removed one. */
   #ruleChanges(name: string, rules: AliasRules): Change[] {
     const { table } = this.#components
     return table.history(name).newest === undefined ? table.rules.replace(name, rules) : table.rules.set(name, rules)
@@ -581,6 +606,12 @@ function labelsOfVersion({
   origins
 }: PinOptions): Pick<Version, 'name' | 'metadata' | 'origins' | 'expireAt'> {
   return { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
+}
+
+function ambiguous(versions: readonly Version[]): ClusterError {
+  return conflict(
+    `has several versions ${versions[0]?.alias.number}, so use an ID: ${versions.map(versionId).join(', ')}`
+  )
 }
 
 function lateNotice(winner: Version, isLowered: boolean): string {

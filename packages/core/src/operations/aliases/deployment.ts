@@ -79,6 +79,14 @@ export function loweredBy({ rules, newest }: History, changes: RetentionChanges 
   return nonEmpty(retentionChanges((rule) => ((changes[rule] ?? Infinity) < rules[rule] ? changes[rule] : undefined)))
 }
 
+/** Warns of lowered rules, because a job with fixed flags undoes a rule that was raised by hand. */
+export function loweringNotice({ rules }: History, lowered: RetentionChanges | undefined): string | undefined {
+  const changes = RETENTION_RULES.flatMap((rule) =>
+    lowered?.[rule] === undefined ? [] : `${RETENTION_OPTIONS[rule]} from ${rules[rule]} to ${lowered[rule]}`
+  )
+  return changes.length === 0 ? undefined : `this run lowers ${changes.join(', ')}, which can remove versions`
+}
+
 /** The changes of `a` whose rules `b` does not set. Undefined if there are none. */
 export function withoutRules(a: RetentionChanges = {}, b: RetentionChanges = {}): RetentionChanges | undefined {
   return nonEmpty(retentionChanges((rule) => (b[rule] === undefined ? a[rule] : undefined)))
@@ -169,7 +177,7 @@ export function checkKept(history: History, { retention, keepsVersions = false }
 /** @throws ClusterError `ERR_ALIAS_CONFLICT` if a history cannot take another version */
 export function checkCapacity(
   alias: AliasName,
-  { pending, versions }: History,
+  { pendingAhead: pending, versions }: History,
   { isRollback = false }: Deployment
 ): void {
   const oldest = pending.at(-1)

@@ -103,6 +103,12 @@ export class History {
     return this.named(to).find(isReady)
   }
 
+  /** The pending versions that are newer than the published one. Retention removes the others in time. */
+  get pendingAhead(): Version[] {
+    const { versions, published } = this
+    return versions.slice(0, published && versions.indexOf(published)).filter(isPending)
+  }
+
   /** The versions with an ID or a number, newest first. Concurrent runs and restores can repeat a number. */
   named(text: string): Version[] {
     return this.versions.filter((version) => text === versionId(version) || text === String(version.alias.number))
@@ -123,7 +129,7 @@ export class History {
 
   #describe(version: Version): AliasVersion {
     const { cid, created, name, metadata, failure, alias } = version
-    const reason = failure || (alias.isRepeated && wasReady(version) ? 'the replicas are being confirmed' : '')
+    const reason = failure || (isUnconfirmed(version) && wasReady(version) ? 'the replicas are being confirmed' : '')
     const state = this.#stateOf(version)
     return { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
   }

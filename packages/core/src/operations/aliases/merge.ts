@@ -1,9 +1,9 @@
 /** Merges versions from the trash or from a backup into the history of an alias. Pure. */
-import { RETENTION_RULES, Time } from '@ipfs-cluster/api'
-import type { AliasRules, RunOrder } from '@ipfs-cluster/api'
+import { RETENTION_OPTIONS, RETENTION_RULES, Time } from '@ipfs-cluster/api'
+import type { AliasRules, RetentionRule, RunOrder } from '@ipfs-cluster/api'
 import { TAKEDOWN } from '../requests/request-view.ts'
 import { History } from './history.ts'
-import { compareRuns, isLive, versionId, withTag } from './version.ts'
+import { compareRuns, isLive, isReady, versionId, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
 /** Milliseconds for which retention spares the versions that it would remove right after a restore. */
@@ -30,6 +30,8 @@ export interface Merge {
   readonly restored: readonly Version[]
   /** The versions of the result, restored or not, that only the restore protects from retention. */
   readonly spared: readonly Version[]
+  /** The rules of a live alias that are higher now. */
+  readonly raised: readonly RetentionRule[]
 }
 
 /** True if a history lacks a saved version, or has only its failure. */
@@ -46,27 +48,48 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
     renewedAt: Time.fromDate(new Date(now)),
     lowered: undefined,
     isRepeated: false,
+    isRestored: false,
     sparedUntil: Time.ZERO
   }
   const placed = missing.map((version) => withTag(version, { ...renewed, order: orderIn(live, version) }))
   const merged = live.with(placed, raisedRules(live, saved))
-  const obsolete = new Set(merged.obsolete(now))
+  const confirmed = merged.versions.map((each) => (each.alias.isRestored ? withTag(each, { isRestored: false }) : each))
+  const obsolete = new Set(
+    merged
+      .with(confirmed)
+      .obsolete(now)
+      .map(({ id }) => id)
+  )
   const wasObsolete = new Set(live.obsolete(now))
   const sparedUntil = Time.fromDate(new Date(now + SPARED_PERIOD))
-  const spared = [...obsolete]
-    .filter((version) => isLive(version) && !wasObsolete.has(version))
+  const spared = merged.versions
+    .filter((version) => isLive(version) && obsolete.has(version.id) && !wasObsolete.has(version))
     .map((version) => withTag(version, { sparedUntil }))
-  const history = merged.without(placed.filter((version) => !isLive(version) && obsolete.has(version))).with(spared)
+  const unconfirmed = placed.map((version, i) => {
+    // Without its place, it can lose against older versions that are still on their way.
+    const isSpared = isLive(version) && (obsolete.has(version.id) || version.alias.order !== missing[i]?.alias.order)
+    return withTag(version, { isRestored: isReady(version), ...(isSpared && { sparedUntil }) })
+  })
+  const dropped = placed.filter((version) => !isLive(version) && obsolete.has(version.id))
+  const history = merged.with(spared).with(unconfirmed).without(dropped)
   const ids = new Set(placed.map(({ id }) => id))
-  return { history, restored: history.versions.filter(({ id }) => ids.has(id)), spared }
+  const raised = RETENTION_RULES.filter((rule) => live.newest !== undefined && history.rules[rule] > live.rules[rule])
+  return { history, restored: history.versions.filter(({ id }) => ids.has(id)), spared, raised }
 }
 
-/** Lists the spared versions for people. Empty if there are none. */
-export function sparedNotice(name: string, spared: readonly Version[]): string {
-  if (spared.length === 0) return ''
+/** Describes the effects of a merge on the retention for people. */
+export function mergeNotices(name: string, { history, spared, raised }: Merge): string[] {
+  const rules = raised.map((rule) => `${RETENTION_OPTIONS[rule]} is ${history.rules[rule]}`).join(', ')
+  return [
+    ...(raised.length === 0 ? [] : [`${rules} again for ${name}. Check that its job passes no lower value`]),
+    ...(spared.length === 0 ? [] : [sparedNotice(name, spared)])
+  ]
+}
+
+function sparedNotice(name: string, spared: readonly Version[]): string {
   const more = spared.length > MAX_NAMED ? ` and ${spared.length - MAX_NAMED} more` : ''
   const ids = spared.slice(0, MAX_NAMED).map(versionId).join(', ') + more
-  return `the retention of ${name} removes ${ids} in a day. To keep more, run "ipfs-cluster-ctl alias set ${name} --keep N"`
+  return `the retention of ${name} removes ${ids} in a day. To keep more, run "ipfs-cluster-ctl alias set ${name} --keep N", and pass the same in its job`
 }
 
 function raisedRules(live: History, { rules, versions }: SavedHistory): AliasRules {

@@ -84,7 +84,7 @@ export class Pruning {
     await requests.remove([version])
   }
 
-  /** Moves all versions to the trash, with the rules. */
+  /** Moves all versions to the trash, with the rules. Those stay in force for a version that was added concurrently. */
   async removeAll(name: string): Promise<void> {
     const { records, table, requests } = this.#components
     const { versions, published, rules } = table.history(name)
@@ -93,7 +93,6 @@ export class Pruning {
     // The published version goes last, so that an interruption cannot publish an older one.
     await requests.remove(versions.filter((version) => version !== published))
     await requests.remove(versions)
-    await records.change(table.rules.clear(name))
   }
 
   async #lower(name: string, rules: RetentionChanges): Promise<void> {

@@ -2,7 +2,7 @@
  * Decides which versions an alias keeps (docs/reference/aliases.md#retention). Pure.
  *
  * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions take up
- * a period. Any other version is kept for as long as it would be if it were the only one to become ready. Seeing fewer versions
+ * a period, and a restored one has to be confirmed again. Any other version is kept for as long as it would be if it were the only one to become ready. Seeing fewer versions
  * therefore never makes a peer remove more.
  */
 import { RETENTION_RULES, RULE_REASONS } from '@ipfs-cluster/api'
@@ -49,7 +49,7 @@ function keptBy(rule: RetentionRule, count: number, versions: readonly Version[]
     const period = PERIODS[rule](new Date(version.created.toMilliseconds()), position)
     if (taken.has(period)) continue
     candidates.push({ version, period })
-    if (isReady(version)) taken.add(period)
+    if (isReady(version) && !version.alias.isRestored) taken.add(period)
   }
   // The periods are sorted by themselves, so that a wrong time displaces no more than one of them.
   const earliest = [...taken].sort((a, b) => b - a)[count - 1] ?? -Infinity

@@ -9,14 +9,14 @@ const RULES = [...RETENTION_RULES, 'encrypt'] as const
 type Rule = (typeof RULES)[number]
 
 /**
- * The rules of the aliases, kept in memory. A rule that is off has no record, so turning it on wins over turning it off
- * concurrently. Aliases have their full names.
+ * The rules of the aliases, kept in memory. Each value has a record of its own, and a rule that is off has none, so the
+ * highest of concurrent values wins. Aliases have their full names.
  */
 export class StoredRules {
   readonly #records: Records
   readonly #onChange: (alias: string) => void
-  /** By the ID of the record. */
-  readonly #values = new Map<string, number>()
+  /** By `ALIAS:RULE`. */
+  readonly #values = new Map<string, Set<number>>()
   /** Records that have changed before the end of loading, and are newer than those that it has read. */
   #early: Set<string> | undefined = new Set()
 
@@ -27,13 +27,13 @@ export class StoredRules {
       const id = ALIAS_RULES.idOf(key)
       if (id === undefined) return
       this.#early?.add(id)
-      this.#store(id, ALIAS_RULES.decode(key, after)?.value)
+      this.#store(id, ALIAS_RULES.decode(key, after) !== undefined)
     })
   }
 
   async start(): Promise<void> {
     for await (const batch of this.#records.list(ALIAS_RULES))
-      for (const [id, { value }] of batch) if (this.#early?.has(id) !== true) this.#store(id, value)
+      for (const [id] of batch) if (this.#early?.has(id) !== true) this.#store(id, true)
     this.#early = undefined
   }
 
@@ -47,31 +47,40 @@ export class StoredRules {
   set(alias: string, rules: { readonly [R in Rule]?: AliasRules[R] | undefined }): Change[] {
     return RULES.flatMap((rule) => {
       const value = Number(rules[rule] ?? this.#value(alias, rule))
-      return value === this.#value(alias, rule) ? [] : changeOf(alias, rule, value)
+      return value === this.#value(alias, rule) ? [] : this.#changes(alias, rule, value)
     })
   }
 
   /** Writes every rule that is on. */
   replace(alias: string, rules: AliasRules): Change[] {
     const changed = RULES.filter((rule) => Number(rules[rule]) > 0 || this.#value(alias, rule) > 0)
-    return changed.map((rule) => changeOf(alias, rule, Number(rules[rule])))
+    return changed.flatMap((rule) => this.#changes(alias, rule, Number(rules[rule])))
   }
 
   clear(alias: string): Change[] {
-    return RULES.filter((rule) => this.#value(alias, rule) > 0).map((rule) => changeOf(alias, rule, 0))
+    return RULES.filter((rule) => this.#value(alias, rule) > 0).flatMap((rule) => this.#changes(alias, rule, 0))
   }
 
   #value(alias: string, rule: Rule): number {
-    return this.#values.get(`${alias}:${rule}`) ?? 0
+    return Math.max(0, ...(this.#values.get(`${alias}:${rule}`) ?? []))
   }
 
-  #store(id: string, value: number | undefined): void {
-    if (value === undefined) this.#values.delete(id)
-    else this.#values.set(id, value)
-    this.#onChange(id.slice(0, id.lastIndexOf(':')))
+  #changes(alias: string, rule: Rule, value: number): Change[] {
+    const others = [...(this.#values.get(`${alias}:${rule}`) ?? [])].filter((each) => each !== value)
+    // In this order, a peer that has merged only a part keeps more.
+    return [
+      ...(value === 0 ? [] : [ALIAS_RULES.put(`${alias}:${rule}:${value}`, { value })]),
+      ...others.map((each) => ALIAS_RULES.delete(`${alias}:${rule}:${each}`))
+    ]
   }
-}
 
-function changeOf(alias: string, rule: Rule, value: number): Change {
-  return value === 0 ? ALIAS_RULES.delete(`${alias}:${rule}`) : ALIAS_RULES.put(`${alias}:${rule}`, { value })
+  #store(id: string, exists: boolean): void {
+    const key = id.slice(0, id.lastIndexOf(':'))
+    const [values, value] = [this.#values.get(key) ?? new Set<number>(), Number(id.slice(key.length + 1))]
+    if (exists) values.add(value)
+    else values.delete(value)
+    if (values.size === 0) this.#values.delete(key)
+    else this.#values.set(key, values)
+    this.#onChange(key.slice(0, key.lastIndexOf(':')))
+  }
 }

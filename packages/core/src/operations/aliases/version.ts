@@ -33,9 +33,9 @@ export function isPending(version: Version): boolean {
   return isLive(version) && !wasReady(version)
 }
 
-/** True if the latest run of a version waits for its replicas. */
+/** True if the latest run of a version, or its restore, waits for its replicas. */
 export function isUnconfirmed(version: Version): boolean {
-  return isPending(version) || (isLive(version) && version.alias.isRepeated)
+  return isPending(version) || (isLive(version) && (version.alias.isRepeated || version.alias.isRestored))
 }
 
 export function withTag(version: Version, changes: Partial<AliasTag>): Version {

@@ -26,7 +26,7 @@ import type { PinState } from '../../state/index.ts'
 import { retentionOf, sharedPin, withRetention } from '../../state/retention.ts'
 import { fullName } from '../aliases/index.ts'
 import type { Aliases, AliasName, AliasTable } from '../aliases/index.ts'
-import { lacks, NOT_RESTORED, sparedNotice } from '../aliases/merge.ts'
+import { lacks, mergeNotices, NOT_RESTORED } from '../aliases/merge.ts'
 import { isLive, isVersion, versionId } from '../aliases/version.ts'
 import type { Version } from '../aliases/version.ts'
 import type { Pinning } from '../pin/pinning.ts'
@@ -123,7 +123,7 @@ export class ContentRestore {
       outcomes.push({ ...outcome, reason: outcome.reason && `version ${versionId(version)}: ${outcome.reason}` })
       saved.push(isMissing && outcome.outcome !== 'restored' ? { ...version, failure: NOT_RESTORED } : version)
     }
-    const { isChanged, spared } = await aliases.restore(
+    const merged = await aliases.restore(
       alias,
       { versions: saved, rules },
       { ...this.#options, dryRun: this.#init.dryRun }
@@ -131,9 +131,9 @@ export class ContentRestore {
     const find = (wanted: Outcome['outcome']): Outcome | undefined => outcomes.find(({ outcome }) => outcome === wanted)
     const failed = find('failed')
     const problem = failed?.reason ?? outcomes.find(({ reason }) => reason)?.reason
-    const reason = [problem, sparedNotice(fullName(alias), spared)].filter(Boolean).join('; ')
+    const reason = [problem, ...mergeNotices(fullName(alias), merged)].filter(Boolean).join('; ')
     const { outcome = 'present' } =
-      failed ?? (isChanged ? { outcome: 'restored' } : (find('restored') ?? find('skipped'))) ?? {}
+      failed ?? (merged.isChanged ? { outcome: 'restored' } : (find('restored') ?? find('skipped'))) ?? {}
     return { outcome, reason }
   }
 

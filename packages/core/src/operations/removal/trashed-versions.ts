@@ -10,7 +10,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
 import { fullName } from '../aliases/index.ts'
 import type { Aliases, AliasName, AliasTable } from '../aliases/index.ts'
-import { lacks, NOT_RESTORED, sparedNotice } from '../aliases/merge.ts'
+import { lacks, mergeNotices, NOT_RESTORED } from '../aliases/merge.ts'
 import { isLive, isVersion } from '../aliases/version.ts'
 import type { Version } from '../aliases/version.ts'
 import type { Pinning } from '../pin/pinning.ts'
@@ -124,7 +124,7 @@ export class TrashedVersions {
       )
     )
     // The versions come first, because a live request gets its pin from the trash even after a crash.
-    const { spared } = await aliases.restore(
+    const merged = await aliases.restore(
       alias,
       { versions: saved, rules: removal[0]?.rules },
       { ...options, sizes, checksQuota }
@@ -137,7 +137,7 @@ export class TrashedVersions {
       lost === 0
         ? ''
         : `the content of ${lost} of the ${versions.length} versions of ${name} is denied, purged, or on peers that are down`,
-      sparedNotice(name, spared)
+      ...mergeNotices(name, merged)
     ].filter(Boolean)
   }
 

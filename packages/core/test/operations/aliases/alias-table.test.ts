@@ -16,7 +16,7 @@ it('has the rules and the versions that were stored before its start, and follow
 
   await records.change([
     REQUESTS.put(requestKey(version), version),
-    ALIAS_RULES.put('alice:www:keepDaily', { value: 7 })
+    ALIAS_RULES.put('alice:www:keepDaily:7', { value: 7 })
   ])
   const table = new AliasTable(records, new EventBus<ClusterEvents>())
   await table.start()
@@ -24,6 +24,11 @@ it('has the rules and the versions that were stored before its start, and follow
   expect(await table.describe()).toMatchObject([{ name: 'alice:www', keep: 2, keepDaily: 7, encrypt: true }])
   // A job that repeats its flags must not compete with a concurrent change.
   expect(table.rules.set('alice:www', { keep: 2, keepDaily: 7, keepYearly: 0 })).toEqual([])
+  // Two peers have raised the rule concurrently.
+  await records.change([100, 6].map((value) => ALIAS_RULES.put(`alice:www:keep:${value}`, { value })))
+  expect(table.history('alice:www').rules.keep).toBe(100)
+  await records.change(table.rules.set('alice:www', { keep: 6 }))
+  expect(table.history('alice:www').rules.keep).toBe(6)
   await records.change([REQUESTS.delete(requestKey(version))])
   expect(table.names()).toEqual([])
   await records.stop()

@@ -95,7 +95,10 @@ describe('a merge', () => {
     const { history, spared } = merged('2a 4b', '1a 3c', 2)
     expect(idsOf(spared)).toBe('2a 1a')
     expect(history.obsolete(NOW + SPARED_PERIOD - 1)).toEqual([])
-    expect(idsOf(history.obsolete(NOW + SPARED_PERIOD))).toBe('2a 1a')
+    // Only its replicas let a restored version displace another.
+    expect(idsOf(history.obsolete(NOW + SPARED_PERIOD))).toBe('1a')
+    const confirmed = history.with(history.versions.map((each) => withTag(each, { isRestored: false })))
+    expect(idsOf(confirmed.obsolete(NOW + SPARED_PERIOD))).toBe('2a 1a')
   })
 
   it('puts an older history behind one that was started after a total loss', () => {

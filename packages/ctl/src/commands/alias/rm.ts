@@ -6,6 +6,8 @@ import { readAliasName } from '../../alias/arguments.ts'
 import { CtlCommand } from '../../command.ts'
 import { countOf } from '../../output/text/humanize.ts'
 
+const WITHOUT_TRASH = 'If the trash is off, the removal is permanent after the grace period.'
+
 export class AliasRmCommand extends CtlCommand {
   static override summary = 'Remove a version, or an alias with all of its versions'
   static override description = `
@@ -55,15 +57,19 @@ alias with its history. Shares do not return.
     const { stdin, stderr } = this.context
     if (stdin.isTTY !== true)
       throw new ExitError(`error : this removes ${subject}. To confirm, add --force`, 1, {
-        hints: ['To remove only one version, run "ipfs-cluster-ctl alias rm NAME@VERSION".']
+        hints: [WITHOUT_TRASH, 'To remove only one version, run "ipfs-cluster-ctl alias rm NAME@VERSION".']
       })
     using prompt = new Prompt({ stdin, stdout: stderr })
-    if (!(await prompt.confirm(`Remove ${subject}? [y/n]:`))) throw new ExitError('error : the alias is unchanged')
+    if (!(await prompt.confirm(`${WITHOUT_TRASH}\nRemove ${subject}? [y/n]:`)))
+      throw new ExitError('error : the alias is unchanged')
   }
 
   #report(subject: string, versions: Alias['versions']): void {
     const cid = versions.find(({ state }) => state !== 'failed')?.cid
-    const undo = cid === undefined ? '' : ` To undo that, run "ipfs-cluster-ctl trash restore ${cidToText(cid)}".`
+    const undo =
+      cid === undefined
+        ? ''
+        : ` Until its content is purged, "ipfs-cluster-ctl trash restore ${cidToText(cid)}" undoes that. ${WITHOUT_TRASH}`
     this.context.stderr.write(`Removed ${subject}.${undo}\n`)
   }
 }
