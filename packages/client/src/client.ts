@@ -4,6 +4,7 @@ import {
   BandwidthByProtocol,
   BatchResult,
   BlockQuery,
+  carSelectionToQuery,
   cidToText,
   CodedPinInfo,
   CodedStatusInfo,
@@ -57,6 +58,7 @@ import {
   WorkerStatus
 } from '@ipfs-cluster/api'
 import type {
+  CarSelection,
   AddParams,
   Bandwidth,
   JsonValue,
@@ -82,6 +84,7 @@ import type { Decoder } from './decoders.ts'
 import type { BatchChange } from './batch.ts'
 import { DenylistClient } from './denylist.ts'
 import type { ClusterEvent, EventsOptions } from './events.ts'
+import { TransportError } from './errors.ts'
 import { pageQuery } from './listing.ts'
 import type { Page, PageOptions } from './listing.ts'
 import { AliasClient } from './aliases.ts'
@@ -321,9 +324,13 @@ export class ClusterClient {
    *
    * @param params - those of the add. Without `holders`, the peer selects them, and `cids` are a sample of the content
    */
-  async missingBlocks(cids: CID[], params: Partial<AddParams>, options: AbortOptions = {}): Promise<MissingBlocks> {
+  async missingBlocks(
+    cids: CID[],
+    params: Partial<AddParams>,
+    { recursive, ...options }: AbortOptions & Pick<BlockQuery, 'recursive'> = {}
+  ): Promise<MissingBlocks> {
     const { addPath } = await import('./add/index.ts')
-    const content = BlockQuery.toJSON({ cids })
+    const content = BlockQuery.toJSON({ cids, recursive })
     return this.#requester.document('POST', addPath(params, '/add/missing'), MissingBlocks, { ...options, content })
   }
 
@@ -347,9 +354,31 @@ export class ClusterClient {
     return this.#requester.bytes(`/content/${escapePath(path)}`, {
       ...(signal && { signal }),
       ...(!isEntireFile && { headers: { range } }),
-      // Only files have ranges.
-      ...(onOpen && { onAnswer: (header) => onOpen({ isDirectory: header('accept-ranges') === undefined }) })
+      onAnswer(header) {
+        // HTTP allows a proxy to ignore the range. Only files have ranges.
+        const isDirectory = header('accept-ranges') === undefined
+        if (!isEntireFile && !isDirectory && header('content-range')?.startsWith(`bytes ${offset}-`) !== true)
+          throw new TransportError('ERR_BAD_RESPONSE', 'the response ignores the requested range', {
+            answered: true,
+            advice: 'Make any proxy in front of the peer pass on the Range header.'
+          })
+        onOpen?.({ isDirectory })
+      }
     })
+  }
+
+  /**
+   * Reads blocks as a CAR, which the caller has to verify (docs/dev/spec/rest.md#verified-downloads). Not available on Go peers.
+   *
+   * @param path - see {@link content}
+   */
+  contentBlocks(
+    path: string,
+    selection: Partial<CarSelection> = {},
+    options: AbortOptions = {}
+  ): AsyncIterable<Uint8Array> {
+    const query = encodeQuery([['format', 'car'], ...carSelectionToQuery(selection)])
+    return this.#requester.bytes(`/content/${escapePath(path)}?${query}`, options)
   }
 
   /** Reads a file or directory as a tar archive. Entry names start with the last segment of the path. */

@@ -4,6 +4,7 @@ import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
 import type { Output } from './output/output.ts'
+import { addressOf } from './connection/logins.ts'
 import { openClient, readSettings } from './connection/session.ts'
 
 /** A command that sends requests to a peer. */
@@ -17,15 +18,17 @@ export abstract class CtlCommand extends GoCommand<Globals> {
    * Runs the command with a client of the peer and the requested output. Prints the error of a failed request after the
    * output so far, and returns its exit status.
    *
-   * @param work - resolves with the exit status; undefined means 0
+   * @param work - resolves with the exit status; undefined means 0. `hosts` are the addresses that the user has selected
    */
-  protected async ask(work: (client: ClusterClient, output: Output) => Promise<number | void>): Promise<number> {
+  protected async ask(
+    work: (client: ClusterClient, output: Output, hosts: readonly string[]) => Promise<number | void>
+  ): Promise<number> {
     const settings = await readSettings(this.context)
     const { stdout, stderr } = this.context
     const encoding = settings.encoding === 'text' && !this.hasGoOutput ? 'table' : settings.encoding
     const output = await openOutput(this.context, encoding)
     try {
-      const status = await work(await openClient(settings, this.context), output)
+      const status = await work(await openClient(settings, this.context), output, settings.hosts.map(addressOf))
       output.end()
       stderr.write(String(output.reasons))
       return status ?? 0

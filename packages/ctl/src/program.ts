@@ -148,6 +148,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         { name: 'set', load: async () => (await import('./commands/alias/set.ts')).AliasSetCommand },
         { name: 'ls', load: async () => (await import('./commands/alias/ls.ts')).AliasLsCommand },
         { name: 'show', load: async () => (await import('./commands/alias/show.ts')).AliasShowCommand },
+        { name: 'diff', load: async () => (await import('./commands/alias/diff.ts')).AliasDiffCommand },
         { name: 'rm', load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand },
         { name: 'rollback', load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand },
         { name: 'share', load: async () => (await import('./commands/alias/share.ts')).AliasShareCommand }

@@ -1,3 +1,5 @@
+import { escapeBytes } from '@ipfs-cluster/api'
+
 /** Messages of the Go release for errors of file operations. */
 const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
@@ -17,5 +19,5 @@ const REASONS: Readonly<Record<string, string>> = {
 export function explainSystemError(error: unknown, call: string, path: string): Error {
   const { code, message } = error as NodeJS.ErrnoException
   const reason = code === undefined ? undefined : REASONS[code]
-  return new Error(`${call} ${path}: ${reason ?? message}`, { cause: error })
+  return new Error(`${call} ${escapeBytes(path)}: ${reason ?? message}`, { cause: error })
 }

@@ -1,3 +1,4 @@
+import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import { sizeOf } from './output/text/humanize.ts'
 
@@ -28,7 +29,7 @@ export class TransferLine {
       const seconds = (performance.now() - this.#start) / 1000
       const rate = `${sizeOf(seconds === 0 ? 0 : bytes / seconds)}/s`
       const parts = skipped === undefined ? '' : ` (${sizeOf(bytes)} sent, ${sizeOf(skipped)} skipped)`
-      return `${this.#barOf(bytes + (skipped ?? 0))}${parts} ${rate} ${name}`
+      return `${this.#barOf(bytes + (skipped ?? 0))}${parts} ${rate} ${escapeControls(escapeBytes(name))}`
     })
   }
 

@@ -43,11 +43,6 @@ export async function cannedPeer(respond: (request: string) => CannedResponse): 
   }
 }
 
-/** Answers the requests with which `get` finds out that a path is small, and no encrypted directory. */
-export function withStat(respond: (request: string) => CannedResponse): (request: string) => CannedResponse {
-  return (request) => (request.endsWith('?format=stat') ? { document: { type: 'file' } } : respond(request))
-}
-
 function send(content: CannedResponse, request: IncomingMessage, response: ServerResponse): void {
   if (typeof content === 'function') {
     content(request, response)

@@ -76,7 +76,9 @@ export const NumberRecord = struct('NumberRecord', {
 export interface SizeRecord extends Infer<typeof SizeRecord> {}
 export const SizeRecord = struct('SizeRecord', {
   /** Total size of the distinct blocks, in bytes. */
-  bytes: field('bytes', unsigned)
+  bytes: field('bytes', unsigned),
+  /** Bytes by which the size can be wrong, because it was derived from that of an earlier version. Omitted if it is exact. */
+  margin: optional('margin', absentable(unsigned))
 })
 
 /** Approximate bytes that the name, metadata and origins of a pin request take, on disk and in memory. */

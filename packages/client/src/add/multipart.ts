@@ -1,3 +1,4 @@
+import { encodeName, nameToBytes } from '@ipfs-cluster/api'
 import { encodeMultipart } from '@ipfs-cluster/multipart'
 import type { PartToEncode } from '@ipfs-cluster/multipart'
 import { coalesce } from './coalesce.ts'
@@ -8,7 +9,7 @@ import type { AddContent } from './content.ts'
 export type AddEntry = AddedFile | AddedDirectory | AddedSymlink
 
 interface NamedEntry {
-  /** Relative path with slashes: `photos/2026/a.jpg`. Empty for content without a name. */
+  /** Relative path with slashes: `photos/2026/a.jpg`. Empty for content without a name. For other bytes than UTF-8, see `nameFromBytes`. */
   readonly name: string
   /** POSIX permissions, such as `0o644`. Stored only with `preserveMode`. */
   readonly mode?: number
@@ -67,11 +68,12 @@ async function* toParts<T>(
 ): AsyncGenerator<PartToEncode<T>, void, void> {
   for await (const entry of entries) {
     const headers = {
-      'Content-Disposition': `form-data; name="${fieldName(entry)}"; filename="${encodeURIComponent(entry.name)}"`,
+      'Content-Disposition': `form-data; name="${fieldName(entry)}"; filename="${encodeName(entry.name)}"`,
       'Content-Type': CONTENT_TYPES[entry.type],
       ...(entry.type === 'file' && entry.source !== undefined && { Abspath: encodeURI(entry.source) })
     }
-    const body = entry.type === 'directory' ? [] : read(entry.type === 'symlink' ? entry.target : entry.content)
+    const body =
+      entry.type === 'directory' ? [] : read(entry.type === 'symlink' ? nameToBytes(entry.target) : entry.content)
     yield { headers, body }
   }
 }

@@ -8,7 +8,8 @@ import type { AdmissionCheck, Change } from './admission/index.ts'
 const RATES = {
   account: { name: 'new tokens, sessions and keys', burst: 200, perSecond: 1, maxDelay: 0 },
   requests: { name: 'changes to pins', burst: 10_000, perSecond: 50, maxDelay: 30_000 },
-  paths: { name: 'path segments to resolve', burst: 200, perSecond: 1, maxDelay: 0 }
+  paths: { name: 'path segments to resolve', burst: 200, perSecond: 1, maxDelay: 0 },
+  blocks: { name: 'queries for blocks', burst: 100_000, perSecond: 2000, maxDelay: 30_000 }
 } as const
 
 type Activity = keyof typeof RATES
@@ -27,7 +28,7 @@ const REQUEST_CHANGES = new Set<Change['kind']>([
 /** Bytes of labels that count as one more change, because the history of the records keeps each version. */
 const BYTES_PER_CHANGE = 1024
 
-/** Limits the work of each user that no quota covers: the history of the records, and the blocks along paths. */
+/** Limits the work of each user that no quota covers: the history of the records, the blocks along paths, and queries for blocks. */
 export class UserRates {
   readonly #limiters: Partial<Record<Activity, RateLimiter<string>>> = {}
 

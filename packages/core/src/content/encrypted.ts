@@ -3,7 +3,7 @@
  * first line of an age file. Uploads are checked before their blocks are stored, because an IPFS node serves every block
  * that it has.
  */
-import { AGE_VERSION_LINE, MANIFEST_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { AddEntry, Block } from '@ipfs-cluster/dag'
 import { KuboError, listDirectory, parseNode, readFile, resolve, unixfsNode } from '@ipfs-cluster/dag/read'
 import type { BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
@@ -20,15 +20,15 @@ export async function isEncryptedDag(blocks: BlockReader, root: CID, options: Ab
   try {
     const node = await unixfsNode(blocks, root, options)
     if (node.type !== 'directory') return await isAgeFile(blocks, node, options)
-    const manifest = await resolve(blocks, { namespace: 'ipfs', root, segments: [MANIFEST_NAME] }, options)
+    const index = await resolve(blocks, { namespace: 'ipfs', root, segments: [INDEX_NAME] }, options)
     let count = 0
     for await (const { name } of listDirectory(blocks, node, options)) {
-      if (name !== MANIFEST_NAME && !OBJECT_NAME.test(name)) return false
+      if (name !== INDEX_NAME && !OBJECT_NAME.test(name)) return false
       if (++count === MAX_LISTED) break
     }
-    return await isAgeFile(blocks, await unixfsNode(blocks, manifest.cid, options), options)
+    return await isAgeFile(blocks, await unixfsNode(blocks, index.cid, options), options)
   } catch (err) {
-    // It is not UnixFS, or has no manifest.
+    // It is not UnixFS, or has no index.
     if (err instanceof KuboError) return false
     throw err
   }

@@ -1,6 +1,7 @@
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { Block } from '@ipfs-cluster/dag'
+import type { DagDifference } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 
 /** State of a CID in the pinset of an IPFS node. */
@@ -112,10 +113,23 @@ export interface DagSizes {
   sharedBytes: number
 }
 
+/** How a DAG differs from an earlier version. */
+export interface Comparison extends DagDifference {
+  /** True if the node has a pin of that version without known damage, and so has all blocks of the DAG. */
+  isComplete: boolean
+}
+
 /** The blocks that an IPFS node stores, for uploads that omit them. No method fetches a block. */
 export interface StoredBlocks {
   /** True for each block that the node has. Garbage collection can remove it at any time. */
   has(cids: readonly CID[], options: AbortOptions): Promise<boolean[]>
+  /** True for each root whose blocks the node has all. */
+  hasDags(roots: readonly CID[], options: AbortOptions): Promise<boolean[]>
+  /**
+   * Compares a DAG with an earlier version, at a cost that depends on their difference. The next pin of the DAG then skips what
+   * both share. Fails if the node lacks an added block, and with Kubo, which cannot tell whether a pin has lost blocks.
+   */
+  compare(dag: Versions, options: AbortOptions): Promise<Comparison>
   /** Measures a DAG. Fails if the node lacks a block of it. */
   measure(dag: Versions, options: AbortOptions): Promise<DagSizes>
   /** The distinct CIDs below a root. Fails if the node lacks a block. */

@@ -43,7 +43,7 @@ import type {
   IpfsPinStatus,
   StoredBlocks
 } from './interface.ts'
-import { hasBlocks, measure, refs } from './stored-blocks.ts'
+import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
 
 /** Kubo's error for a `pin/update` whose source is not pinned. */
 const UPDATE_SOURCE_NOT_PINNED = "'from' cid was not recursively pinned already"
@@ -77,6 +77,12 @@ export class IpfsHttp implements IpfsConnector {
       // The proxy of another cluster reads the blocks of one peer, but stores them on others.
       if (await this.isCluster(options)) throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node is a cluster')
       return hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.#isEmbedded(options) })
+    },
+    hasDags: (roots, options) => hasDags(this.#rpc, roots, options),
+    compare: async (dag, options) => {
+      if (!(await this.#isEmbedded(options)))
+        throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node cannot compare DAGs')
+      return compare(this.#rpc, dag, options)
     },
     measure: (dag, options) => measure(this.#rpc, dag, options),
     refs: (root, options) => refs(this.#rpc, root, options)

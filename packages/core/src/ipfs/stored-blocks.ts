@@ -4,10 +4,10 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
 import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
-import { invalidResponse, parseResponseCid } from './kubo-error.ts'
+import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
 import type { KuboRpc } from './kubo-rpc.ts'
-import { dagSize, dagStat } from './dag-size.ts'
-import type { DagSizes, Versions } from './interface.ts'
+import { dagSize, dagStat, isDagSize } from './dag-size.ts'
+import type { Comparison, DagSizes, Versions } from './interface.ts'
 
 interface RefObject {
   Ref?: string
@@ -43,6 +43,40 @@ async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions
   const missing = errors.flatMap((error) => tryParseCid(/could not find (\w+)$/.exec(error)?.[1] ?? '') ?? [])
   const keys = new Set(missing.map(blockKey))
   return cids.map((cid) => missing.length === errors.length && !keys.has(blockKey(cid)))
+}
+
+/** See `StoredBlocks.hasDags`. An error does not name its root, so a batch that fails is halved. */
+export async function hasDags(rpc: KuboRpc, roots: readonly CID[], options: AbortOptions): Promise<boolean[]> {
+  if (roots.length === 0) return []
+  if (roots.length <= CIDS_PER_CALL && (await areComplete(rpc, roots, options))) return roots.map(() => true)
+  if (roots.length === 1) return [false]
+  const half = Math.floor(roots.length / 2)
+  return [...(await hasDags(rpc, roots.slice(0, half), options)), ...(await hasDags(rpc, roots.slice(half), options))]
+}
+
+async function areComplete(rpc: KuboRpc, roots: readonly CID[], options: AbortOptions): Promise<boolean> {
+  const path = `refs?offline=true&recursive=true&unique=true&${argumentsOf(roots)}`
+  try {
+    for await (const { Err } of rpc.objects<RefObject>(path, { ...options, timeout: { kind: 'idle' } }))
+      if (Err) return false
+    return true
+  } catch (err) {
+    if (err instanceof KuboError) return false
+    throw err
+  }
+}
+
+/** See `StoredBlocks.compare`. Only the embedded node has the command. */
+export async function compare(
+  rpc: KuboRpc,
+  { root, base = root }: Versions,
+  options: AbortOptions
+): Promise<Comparison> {
+  const path = `cluster/compare?${argumentsOf([root, base])}`
+  let last: { Added?: unknown; Removed?: unknown; Complete?: unknown } = {}
+  for await (last of rpc.objects<typeof last>(path, { ...options, timeout: { kind: 'idle' } }));
+  if (!isDagSize(last.Added) || !isDagSize(last.Removed)) throw invalidResponse(path, 'no valid size')
+  return { addedBytes: last.Added, removedBytes: last.Removed, isComplete: last.Complete === true }
 }
 
 /** See `StoredBlocks.measure`. */

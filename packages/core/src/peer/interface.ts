@@ -1,6 +1,7 @@
 import type {
   AddedOutput,
   AddParams,
+  BlockQuery,
   ClusterFacts,
   EmptiedTrash,
   GlobalPinInfo,
@@ -199,9 +200,13 @@ export interface Cluster {
    * Finds the blocks that an add with the format `blocks` has to include. Without `params.holders`, it selects the holders
    * first, and `cids` are a sample of the content.
    *
-   * @throws ClusterError `ERR_DENIED`, and the errors with which that add would be refused
+   * @throws ClusterError `ERR_DENIED`, `ERR_RATE_LIMIT`, and the errors with which that add would be refused
    */
-  missingBlocks(cids: readonly CID[], params: AddParams, options?: AbortOptions): Promise<MissingBlocks>
+  missingBlocks(
+    cids: readonly CID[],
+    params: AddParams,
+    options?: AbortOptions & Pick<BlockQuery, 'recursive'>
+  ): Promise<MissingBlocks>
   /**
    * Converts a pin to an erasure code, or to replicas with `none`. Its CID stays the same, and the former shards
    * or replicas are kept until the new ones are complete.

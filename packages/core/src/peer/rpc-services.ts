@@ -91,6 +91,8 @@ export function extensionServices({
         }
       },
       Has: (cids, { signal }) => stored().has(cids, { signal }),
+      HasDags: (roots, { signal }) => stored().hasDags(roots, { signal }),
+      Compare: (dag, { signal }) => stored().compare(dag, { signal }),
       Measure: (dag, { signal }) => stored().measure(dag, { signal }),
       async *Refs(roots, { signal }) {
         const root = await first(roots)

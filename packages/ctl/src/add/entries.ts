@@ -1,14 +1,27 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { AddEntry } from '@ipfs-cluster/client'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { readContent } from '@ipfs-cluster/client'
+import { notEmpty } from '../alias/empty-version.ts'
 import { isDirectoryPath, localEntries } from './local.ts'
 import type { WalkOptions } from './local.ts'
 import { isWebUrl, webEntries } from './web.ts'
-import type { UploadSource } from './interface.ts'
-import type { Survey } from './survey.ts'
+import type { LocalEntry } from './interface.ts'
+
+/** The argument for standard input. */
+export const STDIN = '-'
 
 export interface EntryOptions extends WalkOptions {
   /** True if the content stays at its URL, so that only URLs are allowed. */
   readonly noCopy: boolean
+  /** Required for the argument {@link STDIN}. */
+  readonly io?: Pick<Io, 'stdin'>
+  /** Fails the upload of a URL or of standard input that has no bytes. @default false */
+  readonly needsContent?: boolean
+}
+
+/** True for an argument that can be read only once. */
+export function isStream(path: string): boolean {
+  return path === STDIN || isWebUrl(path)
 }
 
 /**
@@ -19,31 +32,37 @@ export interface EntryOptions extends WalkOptions {
 export async function collectEntries(
   paths: readonly string[],
   options: EntryOptions
-): Promise<AsyncIterable<AddEntry>> {
-  const sources: AsyncIterable<AddEntry>[] = []
+): Promise<AsyncIterable<LocalEntry>> {
+  const sources: AsyncIterable<LocalEntry>[] = []
   for (const path of paths) {
-    if (isWebUrl(path)) sources.push(webEntries(path))
-    else if (options.noCopy) throw new ExitError('error : nocopy option is only valid for URLs')
-    else sources.push(await localEntries(path, options))
-    if (options.snapshot !== undefined && paths.length === 1 && !isWebUrl(path)) await isDirectoryPath(path)
+    if (options.noCopy && !isWebUrl(path)) throw new ExitError('error : nocopy option is only valid for URLs')
+    sources.push(isStream(path) ? streamEntries(path, options) : await localEntries(path, options))
+    if (options.snapshot !== undefined && paths.length === 1 && !isStream(path)) await isDirectoryPath(path)
   }
   return concatenate(sources, options)
 }
 
-async function* concatenate(
-  sources: readonly AsyncIterable<AddEntry>[],
-  { snapshot }: WalkOptions
-): AsyncGenerator<AddEntry, void, void> {
-  for (const source of sources) yield* source
-  snapshot?.check()
+async function* streamEntries(
+  path: string,
+  { io, needsContent = false }: EntryOptions
+): AsyncGenerator<LocalEntry, void, void> {
+  const stdin = (): AsyncIterable<Uint8Array> | Uint8Array[] =>
+    (io?.stdin as AsyncIterable<Uint8Array> | undefined) ?? []
+  for await (const entry of path === STDIN
+    ? [{ type: 'file', name: 'stdin', content: stdin() } as const]
+    : webEntries(path)) {
+    const content = readContent(entry.content)
+    yield {
+      ...entry,
+      content: needsContent ? notEmpty(path === STDIN ? 'standard input' : 'the URL', content) : content
+    }
+  }
 }
 
-/** The content of the arguments. It is uploaded incrementally unless it is small, or has a URL. */
-export function plainSource(paths: readonly string[], options: EntryOptions, survey: Survey): UploadSource {
-  const entries = (): Promise<AsyncIterable<AddEntry>> => collectEntries(paths, options)
-  async function* sample(): AsyncGenerator<AddEntry, void, void> {
-    for (const path of survey.sample) yield* await localEntries(path, { ...options, snapshot: undefined })
-  }
-  const isIncremental = survey.isLarge && !options.noCopy && !paths.some(isWebUrl)
-  return { entries, incremental: isIncremental ? { entries, sample, sampleSize: survey.sample.length } : undefined }
+async function* concatenate(
+  sources: readonly AsyncIterable<LocalEntry>[],
+  { snapshot }: WalkOptions
+): AsyncGenerator<LocalEntry, void, void> {
+  for (const source of sources) yield* source
+  snapshot?.check()
 }

@@ -1,27 +1,44 @@
 /**
  * Incremental uploads (docs/dev/spec/rest.md#incremental-uploads). The client builds the DAG with the importer of the
- * peers, and sends only the blocks that the holders lack. It keeps no state, so the same command resumes an interrupted
- * upload.
+ * peers, and sends only the blocks that the holders lack, so the same command resumes an interrupted upload.
  *
  * Import this module dynamically, so that small uploads do not load the importer.
  */
-import { addParamsFromQuery, addParamsToQuery, ERRORS, MAX_QUERIED_BLOCKS, parseQuery } from '@ipfs-cluster/api'
+import {
+  addParamsFromQuery,
+  addParamsToQuery,
+  cidToText,
+  ERRORS,
+  MAX_QUERIED_BLOCKS,
+  parseQuery
+} from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, MissingBlocks, PeerId } from '@ipfs-cluster/api'
-import { ApiError, fieldName, readContent, TransportError } from '@ipfs-cluster/client'
-import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
-import { FingerprintSet, importProfile, metadataOfField, UnixfsSession } from '@ipfs-cluster/dag'
-import type { AddEntry as ImportEntry, BlockTarget, ImportProfile } from '@ipfs-cluster/dag'
-import type { CID } from 'multiformats/cid'
-import type { TransferProgress } from '../transfer-line.ts'
+import { ApiError, TransportError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { FingerprintSet, importProfile } from '@ipfs-cluster/dag'
+import type { ImportProfile } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
 import { BlockBatches } from './block-batches.ts'
-import type { BlockQuery, IncrementalSource, StoredEntry } from './interface.ts'
-import { SAMPLE_SIZE } from './survey.ts'
+import type { BlockQuery, ChangedFile, IncrementalSource } from './interface.ts'
+import type { UploadListeners } from './upload.ts'
 
 /**
- * The holders whose blocks each attempt omits. An attempt fails if no single holder ends up with all blocks: they had
- * different parts, or have collected garbage meanwhile. The last attempt sends everything.
+ * An attempt omits the blocks of this many holders. It fails if no single holder ends up with all blocks: they had different
+ * parts, have lost some, or have collected garbage meanwhile.
  */
-const ATTEMPTS = [Infinity, 1, 0]
+const ATTEMPTS = [
+  { holders: Infinity },
+  { holders: 1, warning: 'the cluster lacks blocks that were uploaded before, so the affected files are sent again' },
+  { holders: 0, warning: 'uploading all files again: no holder has all blocks' }
+]
+
+/** Why content needs a regular upload. */
+export interface Refusal {
+  /** Absent if no upload of that kind is ever incremental. */
+  readonly reason?: string | undefined
+  /** Is likely to refuse the regular upload too. */
+  readonly error?: Error | undefined
+}
 
 export class IncrementalUpload {
   readonly #client: ClusterClient
@@ -38,154 +55,153 @@ export class IncrementalUpload {
     this.#plan = plan
   }
 
-  /**
-   * Lets the peer select the holders.
-   *
-   * @returns undefined if the content needs a regular upload, as with a Go peer. That upload reports any other error.
-   */
+  /** Lets the peer select the holders. A regular upload reports any error besides a lost connection. */
   static async plan(
     client: ClusterClient,
     source: IncrementalSource,
     params: AddParams
-  ): Promise<IncrementalUpload | undefined> {
+  ): Promise<IncrementalUpload | Refusal> {
+    const isVersion = params.alias !== undefined
     try {
-      const sample = await sampleOf(source, profileOf(params))
+      const sample = await source.sample(profileOf(params))
       const plan = await client.missingBlocks(sample, params)
-      if (plan.holders.length === 0) return undefined
+      // A policy can ask for erasure coding, except in an upload to an alias.
+      if (plan.holders.length === 0)
+        return { reason: isVersion ? 'none of the allocated peers can list its blocks' : undefined }
       const sizeHint = Math.ceil(
         (params.sizeHint ?? 0) * (sample.length === 0 ? 1 : plan.missing.length / sample.length)
       )
       return new IncrementalUpload(client, source, { ...params, sizeHint, holders: plan.holders }, plan)
     } catch (error) {
       if (error instanceof TransportError) throw error
-      return undefined
+      // The peer runs the Go release, or the token cannot read content.
+      const isUnsupported = !isVersion && error instanceof ApiError && [403, 404].includes(error.status)
+      return isUnsupported ? {} : { reason: messageOf(error), error: error as Error }
     }
   }
 
   /** Yields the outputs of a regular upload. */
-  async *run(onProgress: (progress: TransferProgress) => void): AsyncGenerator<AddedOutput, void, void> {
+  async *run(listeners: UploadListeners): AsyncGenerator<AddedOutput, void, void> {
     const reported = new FingerprintSet()
-    for (const count of ATTEMPTS) {
-      const outputs = this.#attempt(this.#plan.holders.slice(0, count), onProgress)
+    for (const { holders, warning } of ATTEMPTS) {
+      if (warning !== undefined) {
+        listeners.warn(warning)
+        this.#source.cache?.distrust()
+      }
       try {
-        for await (const output of outputs)
-          if (reported.add(Buffer.from(`${String(output.cid)} ${output.name}`))) yield output
+        for await (const output of this.#attempt(this.#plan.holders.slice(0, holders), listeners))
+          if (reported.add(Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)]))) yield output
         return
       } catch (error) {
-        if (count === 0 || !(error instanceof ApiError) || error.status !== ERRORS.ERR_BLOCKS_MISSING.status)
+        if (holders === 0 || !(error instanceof ApiError) || error.status !== ERRORS.ERR_BLOCKS_MISSING.status)
           throw error
       }
     }
   }
 
+  /** The files that {@link run} would send. */
+  async *changes(): AsyncGenerator<ChangedFile, void, void> {
+    const isStored = this.#query(this.#plan.holders, {
+      onFailure(error) {
+        throw error
+      }
+    })
+    await this.#source.cache?.confirm((roots) => isStored(roots, { recursive: true }))
+    yield* this.#source.changes(this.#profile, isStored)
+  }
+
   async *#attempt(
     holders: readonly PeerId[],
-    onProgress: (progress: TransferProgress) => void
+    { onProgress, warn }: UploadListeners
   ): AsyncGenerator<AddedOutput, void, void> {
+    const source = this.#source
     const ended = new AbortController()
     const { signal } = ended
-    const isStored = blockQuery(this.#client, holders, { alias: this.#params.alias, signal })
+    let hasFailed = false
+    const onFailure = (error: unknown): void => {
+      if (!hasFailed && !signal.aborted) warn(`uploading blocks that the cluster may have: ${messageOf(error)}`)
+      hasFailed = true
+    }
+    const isStored = this.#query(holders, { onFailure, signal })
+    await source.cache?.confirm((roots) => isStored(roots, { recursive: true }))
     const progress = { name: '', sent: 0, skipped: 0 }
     const onBlock = (kind: 'sent' | 'skipped', bytes: number): void => {
       progress[kind] += bytes
       onProgress({ name: progress.name, bytes: progress.sent, skipped: progress.skipped })
     }
-    const entries = await this.#source.entries(isStored)
-    const target = new BlockBatches({ allocations: this.#plan.allocations, isStored, onBlock, signal })
+    const onEntry = (name: string, skipped?: number): void => {
+      progress.name = name
+      if (skipped !== undefined) onBlock('skipped', skipped)
+    }
+    const { allocations } = this.#plan
+    const target = new BlockBatches({
+      allocations,
+      isStored: source.isUnique ? async () => [] : isStored,
+      onBlock,
+      signal
+    })
     const params = { ...this.#params, format: 'blocks', streamChannels: true } as const
     const upload = Array.fromAsync(this.#client.add(target.parts(), params, { signal }))
     upload.catch((error: unknown) => ended.abort(error))
-    const session = new UnixfsSession({ target, wrap: params.wrap, progress: false, signal, profile: this.#profile })
-    async function* build(): AsyncGenerator<AddedOutput, void, undefined> {
-      for await (const entry of entries) {
-        progress.name = entry.name
-        if (entry.type === 'stored') onBlock('skipped', entry.size)
-        yield* session.add(importEntry(entry))
-      }
-      yield* session.finish()
-    }
     try {
       let root: AddedOutput | undefined
       try {
-        for await (const output of build()) {
+        for await (const output of source.build({ target, profile: this.#profile, signal, onEntry })) {
           if (root !== undefined) yield root
           root = output
         }
-        target.end(session.roots)
+        target.end(root?.cid ? [root.cid] : [])
       } catch (error) {
         target.fail(error)
       }
       const stored = (await upload).at(-1)
-      if (root === undefined || stored === undefined || root.cid?.equals(stored.cid) !== true)
+      if (!root?.cid || stored === undefined || !root.cid.equals(stored.cid))
         throw new ApiError(500, 'the peer has not confirmed the root of the upload')
+      source.cache?.commit(params.alias && cidToText(root.cid))
       yield { ...stored, name: root.name, size: root.size }
     } finally {
       ended.abort()
     }
   }
+
+  /** Without a reply, blocks count as missing. The upload reports any lasting error. */
+  #query(
+    initial: readonly PeerId[],
+    { onFailure, signal }: { onFailure: (error: unknown) => void; signal?: AbortSignal }
+  ): BlockQuery {
+    let holders = initial
+    const ask = async (cids: Parameters<BlockQuery>[0], recursive?: boolean): Promise<MissingBlocks | undefined> => {
+      const reply = await this.#client.missingBlocks(
+        cids,
+        { holders, alias: this.#params.alias },
+        { recursive, signal }
+      )
+      // A holder that hangs would delay each batch.
+      holders = reply.holders
+      if (holders.length === 0) throw new Error('no holder has responded')
+      return reply
+    }
+    return async (cids, { recursive } = { recursive: false }) => {
+      const isStored: boolean[] = []
+      for (let start = 0; start < cids.length; start += MAX_QUERIED_BLOCKS) {
+        const batch = cids.slice(start, start + MAX_QUERIED_BLOCKS)
+        const reply =
+          holders.length === 0
+            ? undefined
+            : await ask(batch, recursive || undefined).catch((error: unknown) => {
+                // The cache would lose links that the next run needs.
+                if (recursive && error instanceof TransportError) throw error
+                return void onFailure(error)
+              })
+        const missing = new Set(reply?.missing ?? batch.keys())
+        isStored.push(...batch.map((_, i) => !missing.has(i)))
+      }
+      return isStored
+    }
+  }
 }
 
 /** The profile of the peer, which reads the parameters from a query. */
-function profileOf(params: AddParams): ImportProfile {
+export function profileOf(params: AddParams): ImportProfile {
   return importProfile(addParamsFromQuery(parseQuery(addParamsToQuery(params))))
-}
-
-/** The entry as the peer would decode it from a multipart body. */
-function importEntry(entry: AddEntry | StoredEntry): ImportEntry {
-  if (entry.type === 'stored') return { path: entry.name, kind: 'dag', link: { cid: entry.cid, size: entry.size } }
-  const common = { path: entry.name, kind: entry.type, ...metadataOfField(fieldName(entry)) }
-  if (entry.type === 'directory') return common
-  return { ...common, content: readContent(entry.type === 'file' ? entry.content : entry.target) }
-}
-
-/** Never rejects: without a reply, the blocks are sent, and the upload reports any lasting error. */
-function blockQuery(
-  client: ClusterClient,
-  initial: readonly PeerId[],
-  { alias, signal }: Pick<AddParams, 'alias'> & { signal: AbortSignal }
-): BlockQuery {
-  let holders = initial
-  return async (cids) => {
-    const isStored: boolean[] = []
-    for (let start = 0; start < cids.length; start += MAX_QUERIED_BLOCKS) {
-      const batch = cids.slice(start, start + MAX_QUERIED_BLOCKS)
-      const reply =
-        holders.length === 0
-          ? undefined
-          : await client.missingBlocks(batch, { holders, alias }, { signal }).catch(() => undefined)
-      // A holder that hangs would delay each batch.
-      holders = reply?.holders ?? holders
-      const missing = new Set(reply?.missing ?? batch.keys())
-      isStored.push(...batch.map((_, i) => !missing.has(i)))
-    }
-    return isStored
-  }
-}
-
-/** The CIDs of the first blocks of each entry of the sample. Ends early at an entry that cannot be read. */
-async function sampleOf(source: IncrementalSource, profile: ImportProfile): Promise<CID[]> {
-  const sample: CID[] = []
-  try {
-    for await (const entry of source.sample()) {
-      const cids =
-        entry.type === 'stored' ? [entry.cid] : await firstBlocks(entry, profile, SAMPLE_SIZE / source.sampleSize)
-      sample.push(...cids)
-    }
-  } catch {
-    // The upload reports it.
-  }
-  return sample
-}
-
-async function firstBlocks(entry: AddEntry, profile: ImportProfile, count: number): Promise<CID[]> {
-  const cids: CID[] = []
-  const enough = new AbortController()
-  const target: BlockTarget = {
-    allocations: [],
-    markRoot() {},
-    put: ({ cid }) => void (cids.push(cid) >= count && enough.abort())
-  }
-  const session = new UnixfsSession({ target, wrap: false, progress: false, signal: enough.signal, profile })
-  await Array.fromAsync(session.add(importEntry(entry))).catch(() => {})
-  return cids.slice(0, Math.ceil(count))
 }

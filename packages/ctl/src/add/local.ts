@@ -1,14 +1,16 @@
-import { createReadStream } from 'node:fs'
-import type { BigIntStats, Dirent, Stats } from 'node:fs'
-import { lstat, readdir, readlink, realpath } from 'node:fs/promises'
-import { basename, join, normalize, relative } from 'node:path'
-import { compareText } from '@ipfs-cluster/api'
+import { createReadStream, lstatSync } from 'node:fs'
+import type { BigIntStats } from 'node:fs'
+import { lstat, realpath } from 'node:fs/promises'
+import { basename, normalize, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { isRacy, stampOf } from '../cache/location.ts'
+import type { UploadCache } from '../cache/upload-cache.ts'
 import { explainSystemError } from '../system-error.ts'
+import { readNames, readTarget, systemPath } from '../system-path.ts'
 import { SmallFiles } from './small-files.ts'
 import { metadataOf } from './snapshot.ts'
 import type { Snapshot } from './snapshot.ts'
-import type { LocalEntry } from './interface.ts'
+import type { FileOrigin, LocalEntry } from './interface.ts'
 
 export interface WalkOptions {
   readonly recursive: boolean
@@ -18,14 +20,35 @@ export interface WalkOptions {
   readonly preserveMtime?: boolean
   /** True for a path to leave out. It is relative to the argument, and ends with a slash for a directory. @default none */
   readonly ignores?: ((path: string) => boolean) | undefined
+  /** Absolute path of a further directory to leave out. @default none */
+  readonly omitted?: string | undefined
   /** Reads a directory that is in use. Absent: any entry that cannot be added fails the upload. */
   readonly snapshot?: Snapshot | undefined
+  /** Has the files that need not be read. A file that is named on the command line is always read. @default none */
+  readonly cache?: Pick<UploadCache, 'file'> | undefined
+  /** Yields all entries of a directory before those of its subdirectories. @default false */
+  readonly isByParent?: boolean
+}
+
+/** The options that leave entries out. */
+export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted'>
+
+/** An entry below an argument. */
+export interface Child {
+  readonly path: string
+  /** The path below the argument. It is empty for the argument itself. */
+  readonly below: string
+  readonly stats: BigIntStats
 }
 
 /** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
 const CHUNK_SIZE = 256 * 1024
 
-type FileType = Pick<Stats, 'isDirectory' | 'isFile' | 'isSymbolicLink'>
+const UNREAD: AsyncIterable<Uint8Array> = {
+  [Symbol.asyncIterator]() {
+    throw new Error('a cached file has no content')
+  }
+}
 
 /**
  * Returns the entries of a file or directory, which are read lazily.
@@ -34,16 +57,21 @@ type FileType = Pick<Stats, 'isDirectory' | 'isFile' | 'isSymbolicLink'>
  */
 export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<LocalEntry>> {
   const cleaned = path === '.' ? await realpath('.') : clean(path)
-  const stats = await lstat(cleaned).catch((error: unknown) => {
-    throw ExitError.during('', lstatError(error, cleaned))
+  const stats = await lstat(systemPath(cleaned), { bigint: true }).catch((error: unknown) => {
+    throw ExitError.during('', explainSystemError(error, 'lstat', cleaned))
   })
   if (stats.isDirectory() && !options.recursive) {
     throw new ExitError(`error : ${cleaned} is a directory, but Recursive option is not set`, 1, {
       hints: ['To add a directory, use -r.']
     })
   }
-  const entries = walk(cleaned, basename(cleaned), stats, { ...options, root: cleaned, smallFiles: new SmallFiles() })
-  return options.snapshot?.ofRoot(cleaned, stats, entries) ?? entries
+  async function* entries(): AsyncGenerator<LocalEntry, void, void> {
+    const walk = new Walk(basename(cleaned), options)
+    const root = { path: cleaned, below: '', stats }
+    yield* walk.entry(root)
+    if (stats.isDirectory()) yield* walk.directory(root)
+  }
+  return options.snapshot?.ofRoot(cleaned, stats, entries()) ?? entries()
 }
 
 /** As in rsync, `link/` and `link/.` name the directory behind a symbolic link. */
@@ -63,84 +91,124 @@ export async function isDirectoryPath(path: string): Promise<boolean> {
   throw new ExitError(`error : ${path} is not a file or directory. If it is a symbolic link, add its target.`)
 }
 
-/** True if an entry of a directory below `root` is left out. */
-export function isExcluded(
-  { hidden, ignores }: Pick<WalkOptions, 'hidden' | 'ignores'>,
-  root: string,
-  child: Dirent
-): boolean {
-  if (child.name.startsWith('.') && !hidden) return true
-  return ignores?.(relative(root, join(child.parentPath, child.name)) + (child.isDirectory() ? '/' : '')) === true
-}
-
-interface Walk extends WalkOptions {
-  readonly root: string
-  readonly smallFiles: SmallFiles
-}
-
-async function* walk(
-  path: string,
-  name: string,
-  type: FileType,
-  options: Walk
-): AsyncGenerator<LocalEntry, void, void> {
-  const { snapshot, preserveMode = false, preserveMtime = false } = options
-  if (snapshot !== undefined && type.isFile()) return yield* snapshot.file(path, name)
-  const metadata = preserveMode || preserveMtime ? metadataOf(await statsOf(path)) : {}
-  if (type.isDirectory()) {
-    yield { type: 'directory', name, ...metadata }
-    yield* walkDirectory(path, name, options)
-  } else if (type.isSymbolicLink()) {
-    yield { type: 'symlink', name, ...metadata, target: await readlink(path) }
-  } else if (type.isFile()) {
-    yield { type: 'file', name, ...metadata, content: options.smallFiles.read(path) ?? readFile(path) }
-  } else if (snapshot !== undefined) {
-    snapshot.skipSpecial(path)
-  } else {
-    throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
+/**
+ * The entries of a directory that are not left out, in the order of their names.
+ *
+ * @param onError - is called for an entry that cannot be examined
+ * @throws Error if the directory cannot be listed
+ */
+export function* childrenOf(
+  directory: Omit<Child, 'stats'>,
+  { hidden, ignores, omitted }: Filters,
+  onError: (path: string, error: unknown) => void
+): Generator<Child, void, void> {
+  for (const name of attempt('open', directory.path, readNames)) {
+    if (name.startsWith('.') && !hidden) continue
+    const path = directory.path === '/' ? `/${name}` : `${directory.path}/${name}`
+    const below = directory.below === '' ? name : `${directory.below}/${name}`
+    let stats: BigIntStats
+    try {
+      stats = statsOf(path)
+    } catch (error) {
+      if (ignores?.(`${below}/`) !== true) onError(path, error)
+      continue
+    }
+    const isDirectory = stats.isDirectory()
+    if (ignores?.(isDirectory ? `${below}/` : below) === true || (isDirectory && resolve(path) === omitted)) continue
+    yield { path, below, stats }
   }
 }
 
-async function* walkDirectory(directory: string, name: string, options: Walk): AsyncGenerator<LocalEntry, void, void> {
-  const children = await readdir(directory, { withFileTypes: true }).catch((error: unknown) => {
-    throw explainSystemError(error, 'open', directory)
-  })
-  for (const child of children.sort((a, b) => compareText(a.name, b.name))) {
-    if (isExcluded(options, options.root, child)) continue
-    const path = join(directory, child.name)
+/** Uses synchronous calls: the thread pool takes longer than a call for a cached inode. */
+class Walk {
+  readonly #root: string
+  readonly #options: WalkOptions
+  readonly #smallFiles = new SmallFiles()
+
+  /** @param root - name of the argument in the entries */
+  constructor(root: string, options: WalkOptions) {
+    this.#root = root
+    this.#options = options
+  }
+
+  *entry({ path, below, stats }: Child): Generator<LocalEntry, void, void> {
+    const { snapshot, preserveMode = false, preserveMtime = false } = this.#options
+    const name = below === '' ? this.#root : `${this.#root}/${below}`
+    const metadata = preserveMode || preserveMtime ? metadataOf(stats) : {}
+    if (stats.isDirectory()) yield { type: 'directory', name, ...metadata }
+    else if (stats.isSymbolicLink())
+      yield { type: 'symlink', name, ...metadata, target: attempt('readlink', path, readTarget) }
+    else if (stats.isFile()) {
+      const cache = below === '' ? undefined : this.#options.cache
+      const cached = cache?.file(path, stats)
+      if (cached !== undefined) return yield { type: 'file', name, ...metadata, cached, content: UNREAD }
+      const origin = cache && originOf(path, stats, snapshot)
+      if (snapshot !== undefined) for (const entry of snapshot.file(path, name)) yield { ...entry, origin }
+      else yield { type: 'file', name, ...metadata, origin, content: this.#smallFiles.read(path) ?? readFile(path) }
+    } else if (snapshot !== undefined) snapshot.skipSpecial(path)
+    else throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
+  }
+
+  /** All entries below a directory. */
+  *directory(directory: Omit<Child, 'stats'>): Generator<LocalEntry, void, void> {
+    const postponed: Omit<Child, 'stats'>[] = []
+    for (const child of childrenOf(directory, this.#options, (path, error) => this.#skip(path, error))) {
+      const { path, below, stats } = child
+      yield* this.#guarded(path, this.entry(child))
+      if (!stats.isDirectory()) continue
+      if (this.#options.isByParent === true) postponed.push({ path, below })
+      else yield* this.#guarded(path, this.directory(child))
+    }
+    for (const child of postponed) yield* this.#guarded(child.path, this.directory(child))
+  }
+
+  *#guarded(path: string, entries: Iterable<LocalEntry>): Generator<LocalEntry, void, void> {
     try {
-      yield* walk(path, `${name}/${child.name}`, await typeOf(child, path), options)
+      yield* entries
     } catch (error) {
-      if (options.snapshot === undefined) throw error
-      options.snapshot.skipFailed(path, error)
+      this.#skip(path, error)
+    }
+  }
+
+  #skip(path: string, error: unknown): void {
+    if (this.#options.snapshot === undefined) throw error
+    this.#options.snapshot.skipFailed(path, error)
+  }
+}
+
+function originOf(path: string, before: BigIntStats, snapshot: Snapshot | undefined): FileOrigin {
+  const [readAt, errors] = [Date.now(), snapshot?.unreadable]
+  return {
+    path,
+    stamp() {
+      // After an error, the content of a snapshot ends early.
+      if (snapshot?.unreadable !== errors || isRacy(before, readAt)) return undefined
+      try {
+        return stampOf(statsOf(path)) === stampOf(before) ? stampOf(before) : undefined
+      } catch {
+        return undefined
+      }
     }
   }
 }
 
-/** Some file systems do not return the types of directory entries. */
-async function typeOf(child: Dirent, path: string): Promise<FileType> {
-  const isKnown = child.isFile() || child.isDirectory() || child.isSymbolicLink()
-  if (isKnown && !child.name.includes('\uFFFD')) return child
-  return statsOf(path)
+function statsOf(path: string): BigIntStats {
+  return attempt('lstat', path, () => lstatSync(systemPath(path), { bigint: true }))
 }
 
-function statsOf(path: string): Promise<BigIntStats> {
-  return lstat(path, { bigint: true }).catch((error: unknown) => {
-    throw lstatError(error, path)
-  })
-}
-
-/** Node replaces bytes that are not UTF-8 by U+FFFD, and then finds no file of that name. */
-function lstatError(error: unknown, path: string): Error {
-  const failure = explainSystemError(error, 'lstat', path)
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || !path.includes('\uFFFD')) return failure
-  return new Error(`${failure.message}. The file name is not valid UTF-8. Rename the file and try again.`)
+function attempt<T>(call: string, path: string, run: (path: string) => T): T {
+  try {
+    return run(path)
+  } catch (error) {
+    throw explainSystemError(error, call, path)
+  }
 }
 
 /** Reads a file lazily. */
 async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
   try {
-    for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_SIZE })) yield chunk as Uint8Array
+    for await (const chunk of createReadStream(systemPath(path), { highWaterMark: CHUNK_SIZE }))
+      yield chunk as Uint8Array
   } catch (error) {
     throw explainSystemError(error, 'open', path)
   }

@@ -1,6 +1,11 @@
+import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
+import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { Output } from '../output/output.ts'
 import { addedPrinter, quietAddedPrinter } from '../output/pin.ts'
+import type { Printer } from '../output/printer.ts'
+import { countOf, sizeOf } from '../output/text/humanize.ts'
+import type { ChangedFile } from './interface.ts'
 
 export interface ReportOptions {
   /** Prints only CIDs. */
@@ -46,4 +51,25 @@ export class AddReport {
   get #printer(): typeof addedPrinter {
     return this.#options.quiet || this.#options.quieter ? quietAddedPrinter : addedPrinter
   }
+}
+
+const changePrinter: Printer<ChangedFile> = {
+  json: ({ name, bytes }) => ({ name: escapeBytes(name), bytes }),
+  text: ({ name, bytes }) => `would upload ${escapeControls(escapeBytes(name))} (${sizeOf(bytes)})\n`
+}
+
+/** Prints the result of a dry run. */
+export async function reportChanges(
+  output: Output,
+  stderr: TextSink,
+  files: AsyncIterable<ChangedFile>
+): Promise<void> {
+  const total = { files: 0, bytes: 0 }
+  for await (const file of files) {
+    output.print(changePrinter, file)
+    total.files++
+    total.bytes += file.bytes
+  }
+  output.end()
+  stderr.write(`Dry run: ${countOf(total.files, 'file')} with ${sizeOf(total.bytes)} to upload.\n`)
 }

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { explainSystemError } from '../system-error.ts'
+import { systemPath } from '../system-path.ts'
 
 /** Smaller files are read by this class, in bytes. */
 const SIZE_LIMIT = 64 * 1024
@@ -29,7 +30,7 @@ export class SmallFiles {
   #readStart(path: string, start: number): number {
     let file: number | undefined
     try {
-      file = openSync(path, 'r')
+      file = openSync(systemPath(path), 'r')
       let end = start
       for (let read = -1; read !== 0; end += read) {
         read = readSync(file, this.#buffer, end, start + SIZE_LIMIT - end, null)

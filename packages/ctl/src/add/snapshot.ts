@@ -1,11 +1,12 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
-import type { BigIntStats, Stats } from 'node:fs'
+import type { BigIntStats } from 'node:fs'
 import { lstat } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { EXIT } from '../exit-status.ts'
 import { countOf } from '../output/text/humanize.ts'
 import { explainSystemError } from '../system-error.ts'
+import { systemPath } from '../system-path.ts'
 import type { LocalEntry } from './interface.ts'
 
 /** Bytes that are read at once. */
@@ -29,6 +30,11 @@ export class Snapshot {
     this.#warn = warn
   }
 
+  /** Number of paths that could not be read so far. */
+  get unreadable(): number {
+    return this.#unreadable
+  }
+
   /** @throws ExitError if a file was unreadable */
   check(): void {
     if (this.#unreadable === 0) return
@@ -42,10 +48,10 @@ export class Snapshot {
   }
 
   /** Passes on the entries of an argument. If that vanishes, as an unmounted volume does, its entries prove nothing. */
-  async *ofRoot(path: string, before: Stats, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry> {
+  async *ofRoot(path: string, before: BigIntStats, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry> {
     try {
       yield* entries
-      const after = before.isDirectory() ? await lstat(path).catch(() => undefined) : before
+      const after = before.isDirectory() ? await lstat(path, { bigint: true }).catch(() => undefined) : before
       if (after?.ino !== before.ino || after.dev !== before.dev) throw new Error(`${path} was removed or unmounted`)
     } catch (error) {
       this.#onUnreadable(error)
@@ -54,7 +60,7 @@ export class Snapshot {
 
   /** Yields the entry of a file. Its content can be read repeatedly until the next entry is requested. */
   *file(path: string, name: string): Generator<LocalEntry, void, void> {
-    const file = attempt('open', path, () => openSync(path, OPEN_FLAGS))
+    const file = attempt('open', path, () => openSync(systemPath(path), OPEN_FLAGS))
     try {
       const before = fstatSync(file, { bigint: true })
       if (!before.isFile()) return this.skipSpecial(path)

@@ -1,13 +1,12 @@
-import { lstatSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { isExcluded } from './local.ts'
-import type { WalkOptions } from './local.ts'
+import { lstatSync } from 'node:fs'
+import { childrenOf } from './local.ts'
+import type { Child, Filters } from './local.ts'
 
 /** Bytes below which neither a size hint nor an incremental upload saves time. */
 const MIN_LARGE = 1 << 20
 
-/** Paths that are measured, so that a large tree does not delay its upload. */
-const MAX_PATHS = 20_000
+/** Paths that are measured, so that a large tree does not delay its upload. A later version has its holders already. */
+const MAX_PATHS = { first: 20_000, later: 2000 }
 
 /** Files of a sample, and blocks of all of them together. */
 export const SAMPLE_SIZE = 32
@@ -23,24 +22,41 @@ export interface Survey {
   readonly sample: readonly string[]
 }
 
-export function surveyOf(paths: readonly string[], options: Pick<WalkOptions, 'hidden' | 'ignores'>): Survey {
-  const queue = paths.map((path) => ({ root: path, path }))
+export function surveyOf(paths: readonly string[], filters: Filters, hasPrevious = false): Survey {
+  const limit = hasPrevious ? MAX_PATHS.later : MAX_PATHS.first
   const files: { path: string; end: number }[] = []
-  let [bytes, isComplete] = [0, true]
-  for (const { root, path } of queue) {
-    try {
-      const stats = lstatSync(path)
-      if (stats.isFile()) files.push({ path, end: (bytes += stats.size) })
-      if (!stats.isDirectory() || queue.length >= MAX_PATHS) continue
-      const children = readdirSync(path, { withFileTypes: true }).filter((child) => !isExcluded(options, root, child))
-      for (const { name } of children.slice(0, MAX_PATHS - queue.length)) queue.push({ root, path: join(path, name) })
-    } catch {
-      // The path is a URL, or the upload will report the error.
-      isComplete = false
-    }
+  let [bytes, count, isComplete] = [0, 0, true]
+  for (const { path, stats } of entriesOf(paths, filters, () => (isComplete = false)).take(limit)) {
+    count++
+    if (stats.isFile()) files.push({ path, end: (bytes += Number(stats.size)) })
   }
-  const isCutOff = queue.length >= MAX_PATHS
+  const isCutOff = count === limit
   const positions = Array.from({ length: SAMPLE_SIZE }, (_, i) => (bytes * i) / SAMPLE_SIZE)
   const sample = new Set(positions.flatMap((position) => files.find(({ end }) => end > position)?.path ?? []))
   return { bytes, isComplete: isComplete && !isCutOff, isLarge: isCutOff || bytes >= MIN_LARGE, sample: [...sample] }
+}
+
+/**
+ * Some arguments and all entries below them, level by level.
+ *
+ * @param onError - is called for a URL, and for a path whose error the upload will report
+ */
+export function* entriesOf(
+  paths: readonly string[],
+  filters: Filters,
+  onError: (path: string) => void
+): Generator<Child, undefined, void> {
+  const directories: Omit<Child, 'stats'>[] = []
+  function* visit(path: string, list: () => Iterable<Child>): Generator<Child, void, void> {
+    try {
+      for (const child of list()) {
+        if (child.stats.isDirectory()) directories.push({ path: child.path, below: child.below })
+        yield child
+      }
+    } catch {
+      onError(path)
+    }
+  }
+  for (const path of paths) yield* visit(path, () => [{ path, below: '', stats: lstatSync(path, { bigint: true }) }])
+  for (const directory of directories) yield* visit(directory.path, () => childrenOf(directory, filters, onError))
 }

@@ -1,20 +1,58 @@
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
+import { readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { TransferProgress } from '../transfer-line.ts'
-import type { UploadSource } from './interface.ts'
+import type { IncrementalUpload, Refusal } from './incremental.ts'
+import type { ChangedFile, UploadSource } from './interface.ts'
+
+export interface UploadListeners {
+  readonly onProgress: (progress: TransferProgress) => void
+  readonly warn: (text: string) => void
+}
 
 /** Uploads content incrementally if that is possible, and otherwise as a multipart body. Both yield the same outputs. */
 export async function* upload(
   client: ClusterClient,
   source: UploadSource,
   params: AddParams,
-  onProgress: (progress: TransferProgress) => void
+  listeners: UploadListeners
 ): AsyncGenerator<AddedOutput, void, void> {
   const entries = await source.entries()
-  if (source.incremental !== undefined && params.format === 'unixfs' && params.redundancy === 'none') {
-    const { IncrementalUpload } = await import('./incremental.ts')
-    const incremental = await IncrementalUpload.plan(client, source.incremental, params)
-    if (incremental !== undefined) return yield* incremental.run(onProgress)
+  const planned = await plan(client, source, params)
+  if ('run' in planned) return yield* planned.run(listeners)
+  let { reason } = planned
+  for await (const output of client.add(entries, params, listeners)) {
+    // Until now, the regular upload may have been refused for the same reason.
+    if (reason !== undefined) listeners.warn(`uploading all files: ${reason}`)
+    reason = undefined
+    yield output
   }
-  yield* client.add(entries, params, { onProgress })
+}
+
+/** The files that {@link upload} would send. */
+export async function* changedFiles(
+  client: ClusterClient,
+  source: UploadSource,
+  params: AddParams
+): AsyncGenerator<ChangedFile, void, void> {
+  const entries = await (source.files?.() ?? source.entries())
+  const planned = await plan(client, source, params)
+  if ('run' in planned) return yield* planned.changes()
+  if (planned.error !== undefined) throw planned.error
+  for await (const entry of entries) {
+    if (entry.type !== 'file') continue
+    let bytes = 0
+    for await (const chunk of readContent(entry.content)) bytes += chunk.length
+    yield { name: entry.name, bytes }
+  }
+}
+
+async function plan(
+  client: ClusterClient,
+  { incremental }: UploadSource,
+  params: AddParams
+): Promise<IncrementalUpload | Refusal> {
+  if (incremental === undefined || params.format !== 'unixfs' || params.redundancy !== 'none') return {}
+  const { IncrementalUpload } = await import('./incremental.ts')
+  return IncrementalUpload.plan(client, incremental, params)
 }

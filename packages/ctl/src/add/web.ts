@@ -11,7 +11,7 @@ export function isWebUrl(path: string): boolean {
 }
 
 /** Returns the entry of a URL, named after the last step of its path. The content is fetched lazily. */
-export async function* webEntries(text: string): AsyncGenerator<AddEntry, void, void> {
+export async function* webEntries(text: string): AsyncGenerator<AddEntry & { type: 'file' }, void, void> {
   const url = parseUrl(text)
   yield {
     type: 'file',
@@ -19,11 +19,6 @@ export async function* webEntries(text: string): AsyncGenerator<AddEntry, void, 
     content: fetchRedacted(url),
     source: redactUrl(url.href)
   }
-}
-
-/** Fetches the content of a URL lazily. */
-export function readUrl(text: string): AsyncIterable<Uint8Array> {
-  return fetchRedacted(parseUrl(text))
 }
 
 function parseUrl(text: string): URL {

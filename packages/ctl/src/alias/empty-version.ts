@@ -1,24 +1,45 @@
-import { readdir } from 'node:fs/promises'
+/**
+ * Refuses empty input as a version of an alias. An unmounted volume, a failed build and a failed database dump look like that,
+ * and a periodic job would prune all real versions with it.
+ */
+import { basename } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Filters } from '../add/local.ts'
+import { entriesOf } from '../add/survey.ts'
 import { EXIT } from '../exit-status.ts'
 
-/**
- * Refuses an empty directory as the next version of an alias. An unmounted volume or a failed build leaves one, and a
- * periodic job would prune all real versions with it.
- *
- * @throws ExitError if one of the paths is such a directory
- */
-export async function checkNotEmpty(alias: string, paths: readonly string[]): Promise<void> {
+/** @throws ExitError if a directory has no file to add, or the only path is a link or a file without bytes */
+export function checkNotEmpty(paths: readonly string[], filters: Filters): void {
   for (const path of paths) {
-    if (!(await isEmptyDirectory(path))) continue
-    throw new ExitError(`error : ${path} is empty, so the alias ${alias} is unchanged`, EXIT.unreadable, {
-      hints: ['Check that the volume is mounted. If the directory is empty on purpose, create a file in it.']
-    })
+    let isUnknown = false
+    // The upload reports a path that cannot be read.
+    const entries = entriesOf([path], filters, (unread) => (isUnknown ||= basename(unread) !== 'lost+found'))
+    const found = entries.find(({ stats }) => stats.isFile() || stats.isSymbolicLink())
+    // Such as /dev/stdin.
+    if (paths.length === 1 && found?.below === '' && found.stats.isSymbolicLink())
+      throw emptyError(`${path} is only a symbolic link`, 'Add its target, or "-" for standard input')
+    const isEmptyFile = paths.length === 1 && found?.below === '' && found.stats.isFile() && found.stats.size === 0n
+    if (isEmptyFile) throw emptyError(`${path} is empty`, 'Check the program that writes it')
+    if (found === undefined && !isUnknown)
+      throw emptyError(`${path} has no files to add`, 'Check that the volume is mounted')
   }
 }
 
-/** The upload reports a path that cannot be read. */
-async function isEmptyDirectory(path: string): Promise<boolean> {
-  const names = await readdir(path).catch(() => undefined)
-  return names?.every((name) => name === 'lost+found') === true
+/** Passes on a stream. @throws ExitError at its end if it has had no bytes */
+export async function* notEmpty(
+  name: string,
+  content: AsyncIterable<Uint8Array>
+): AsyncGenerator<Uint8Array, void, void> {
+  let size = 0
+  for await (const chunk of content) {
+    size += chunk.length
+    yield chunk
+  }
+  if (size === 0) throw emptyError(`${name} is empty`, 'Check the program that writes it')
+}
+
+function emptyError(problem: string, advice: string): ExitError {
+  return new ExitError(`error : ${problem}, so the alias is unchanged`, EXIT.unreadable, {
+    hints: [`${advice}. If it is empty on purpose, add --force.`]
+  })
 }

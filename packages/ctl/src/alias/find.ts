@@ -13,8 +13,8 @@ export async function findAlias(client: ClusterClient, name: string | undefined)
   }
 }
 
-/** Confirmed recipients are stored by the full name, so the peer must not pass off one alias as another. */
-export function checkName(alias: Alias, requested: string): Alias {
+/** The versions that were seen are stored by the full name. */
+function checkName(alias: Alias, requested: string): Alias {
   if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias
   throw new ExitError(`error : the peer returned another alias than ${requested}. Use another peer.`)
 }

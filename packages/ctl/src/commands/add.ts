@@ -2,31 +2,35 @@ import {
   chooseRedundancy,
   DEFAULT_SHARD_SIZE,
   defaultAddParams,
+  escapeBytes,
   escapeControls,
   importOptionsToParams,
   parseByteSize,
   REDUNDANCIES,
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, AliasTarget, PeerId, WhoAmI } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId, WhoAmI } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { plainSource } from '../add/entries.ts'
+import { isStream, STDIN } from '../add/entries.ts'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import type { UploadSource } from '../add/interface.ts'
 import { followedPath } from '../add/local.ts'
-import type { WalkOptions } from '../add/local.ts'
-import { AddReport } from '../add/report.ts'
+import { AddReport, reportChanges } from '../add/report.ts'
 import { Snapshot } from '../add/snapshot.ts'
+import { plainSource } from '../add/source.ts'
+import type { SourceInit } from '../add/source.ts'
 import { surveyOf } from '../add/survey.ts'
-import { upload } from '../add/upload.ts'
+import { changedFiles, upload } from '../add/upload.ts'
 import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
 import { checkNotEmpty } from '../alias/empty-version.ts'
 import { findAlias } from '../alias/find.ts'
+import { LocalAlias } from '../alias/local-alias.ts'
 import { recordSeen, seenVersion } from '../alias/seen.ts'
 import { waitForAlias } from '../alias/wait.ts'
+import { cacheDirectory } from '../cache/location.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import {
@@ -40,6 +44,7 @@ import {
 import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
 import { findPeers } from '../arguments/peer-argument.ts'
 import { policyFlag, withPolicy } from '../arguments/policy.ts'
+import type { Output } from '../output/output.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { replicasToAwait, waitFor } from '../wait.ts'
 
@@ -63,6 +68,7 @@ const flags = {
   quiet: bool({ char: 'q', summary: 'print only CIDs, one per line' }),
   quieter: bool({ char: 'Q', summary: 'print only the root CID' }),
   'no-stream': bool({ summary: 'buffer the output until the end. With --enc=json, print a single array' }),
+  'dry-run': bool({ summary: 'list the files that would be uploaded, and change nothing' }),
   ...helpGroup('input', {
     archive: bool({
       summary: 'add a snapshot with dot files, modes and times, and skip special files. Implies --recursive'
@@ -70,6 +76,7 @@ const flags = {
     hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
     ignore: strings({ summary: 'rule for paths to leave out, in the format of .gitignore (repeatable)' }),
     'ignore-rules-path': string({ summary: 'file with further rules for --ignore' }),
+    'no-cache': bool({ summary: 'read every file, even if its size, times and inode are those of the last version' }),
     'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
     format: string({
       default: 'unixfs',
@@ -80,7 +87,10 @@ const flags = {
     alias: string({ summary: 'make the content a new version of this alias' }),
     ...retentionFlags,
     if: ifFlag,
-    force: bool({ summary: 'replace the version of another user in a shared alias without having downloaded it' }),
+    force: bool({
+      summary:
+        'accept empty input, an alias that was rolled back, and a version of another user that you have not downloaded'
+    }),
     encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
     to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' })
   }),
@@ -116,16 +126,18 @@ const flags = {
 }
 
 type Flags = FlagValues<typeof flags>
+type Warn = (text: string) => void
 
 export class AddCommand extends CtlCommand {
   static override summary = 'Add files or directories to IPFS and pin them in the cluster'
   static override description = `
 Imports files, directories or HTTP(S) URLs into IPFS and pins the root CID.
-If you pass several paths, they are wrapped in one directory.
+If you pass several paths, they are wrapped in one directory. The path - reads
+standard input.
 
 The command skips the blocks that the cluster has already. To resume an
-interrupted upload, run it again. Small, erasure-coded and URL uploads send
-everything, as do uploads to a Go peer.
+interrupted upload, run it again. Small and erasure-coded uploads send
+everything, as do those from a URL, from standard input, and to a Go peer.
 
 With --archive or --encrypt, special files and files that change or vanish
 cause a warning. If a file is unreadable, the command pins nothing and exits
@@ -140,107 +152,169 @@ tolerance is lower, and the command prints it.
 
 With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until it has its replicas. Unchanged content adds no
-version, and an empty directory never replaces one (status 4). Of overlapping
-runs, the one that started later becomes current. See "alias set".
+version, and empty input is refused (status 4). A run reads only the files that
+have changed since the last one. Of overlapping runs, the one that started later
+becomes current. See "alias set".
 
 With --encrypt, each file is encrypted in the age format, and a directory hides
 its file names. The recipients are you (see "key add"), those in --to, the
-USER in "--alias USER:NAME", and those that you have shared the alias with. A
-new version of an alias uploads only the files that have changed. The name and
-metadata of the pin are not encrypted. After an encrypted version, the alias
-refuses plaintext.
+USER in "--alias USER:NAME", and those that you have shared the alias with. An
+alias keeps the keys of --to until you name others, and stays encrypted. The
+name and metadata of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
   static override takesNames = true
   static override flags = flags
-  static override args = { path: arg({ required: true, description: 'file, directory or URL' }) }
+  static override args = { path: arg({ required: true, description: 'file, directory, URL, or - for standard input' }) }
 
   async run(): Promise<number> {
     const { argv, flags: typed, given } = this.input(AddCommand)
-    return this.ask(async (client, output) => {
+    return this.ask(async (client, output, hosts) => {
       if (argv.length === 0) throw new ExitError('error : need at least one path')
+      if (argv.length > 1 && argv.includes(STDIN))
+        throw new ExitError('error : standard input cannot be combined with other paths')
       const caller = client.hasUserToken ? await client.access.whoami() : undefined
-      const flags = withImplied(
-        typed,
-        given,
-        !given.has('encrypt') && (await encryptsByDefault(client, typed.alias, caller))
-      )
+      const local = given.has('alias') ? new LocalAlias(this.context, hosts, readAliasName(typed.alias)) : undefined
+      const isDefault = !given.has('encrypt') && (await encryptsByDefault(client, local, caller))
+      const flags = withImplied(typed, given, isDefault)
       if (!flags.encrypt && this.context.given.has('key-file'))
         throw new ExitError('error : --key-file needs --encrypt')
-      const paths = flags.archive || flags.encrypt ? await Promise.all(argv.map(followedPath)) : argv
-      const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
-      if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-      if (params.alias !== undefined) params.alias = await this.#startRun(client, params.alias, { paths, flags, given })
       const line = new LiveLine(this.context.stderr)
       const warn = (text: string): void => {
         line.clear()
-        this.context.stderr.write(`warning: ${escapeControls(text)}\n`)
+        this.context.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
       }
-      const snapshot = flags.archive || flags.encrypt ? new Snapshot(warn) : undefined
-      const walk = { ...params, snapshot, ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']) }
-      // The manifest has the wrapping directory, the modes and the times.
-      if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
-      const extensions = importOptionsToParams(params).map(([name]) => name)
-      if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
-      params.userAllocations = await this.#allocations(client, flags.allocations)
-      const survey = surveyOf(paths, walk)
-      const source = flags.encrypt
-        ? await this.#encrypted(client, paths, walk, flags, caller)
-        : plainSource(paths, walk, survey)
-      params.sizeHint =
-        flags['size-hint'] === '' ? Number(survey.isLarge) * survey.bytes : readSizeHint(flags['size-hint'])
-      const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
-      const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
-      let redundancy: string | undefined
-      let isComplete = false
-      let hasWarning = false
-      try {
-        for await (const { warning, ...added } of upload(client, source, params, (each) => progress.show(each))) {
-          // The age files of a directory mean nothing to the user.
-          if (flags.encrypt && added.name.includes('/')) continue
-          if (!flags.quieter) line.clear()
-          if (warning !== undefined) warn(warning)
-          hasWarning ||= warning !== undefined
-          if (added.redundancy !== undefined && added.redundancy !== redundancy) {
-            line.clear()
-            redundancy = added.redundancy
-            this.context.stderr.write(`${escapeControls(redundancy)}\n`)
-          }
-          if (added.cid !== null) report.add(added)
-        }
-        isComplete = true
-      } catch (error) {
-        snapshot?.check()
-        throw error
-      } finally {
-        line.clear()
-        // A script must not take the last file for the snapshot or the version.
-        if (isComplete || !flags.quieter || (snapshot === undefined && !params.alias)) report.finish()
-        output.end()
-      }
-      if (params.alias === undefined) return flags.wait ? waitUntilPinned(client, report.last, flags, line) : undefined
-      const [{ name }, cid] = [params.alias, report.last?.cid]
-      if (caller !== undefined || name.includes(':')) await recordSeen(client, this.context, name, String(cid))
+      const init = await this.#prepare(client, argv, { flags, given, local, warn })
+      const { to, force } = flags
+      const encryption = { to, force, hosts, warn, self: caller?.name, keyFile: this.context.globals['key-file'] }
+      using source = flags.encrypt
+        ? await (await import('../encryption/index.ts')).encryptedSource(client, { ...encryption, ...init })
+        : await plainSource(init)
+      if (init.isDryRun)
+        return await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params))
+      const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn })
+      if (local === undefined) return flags.wait ? waitUntilPinned(client, root, flags, line) : undefined
+      if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
+      const { name } = local
+      if (caller !== undefined || name.includes(':')) await recordSeen(client, this.context, name, String(root?.cid))
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
-      if (flags.wait) await waitForAlias(client, name, cid, wait)
+      if (flags.wait) await waitForAlias(client, name, root?.cid, wait)
     })
+  }
+
+  /** Checks the arguments, and starts the run of an alias. `wrap` is what the user has asked for. */
+  async #prepare(
+    client: ClusterClient,
+    argv: readonly string[],
+    {
+      flags,
+      given,
+      local,
+      warn
+    }: { flags: Flags; given: ReadonlySet<string>; local: LocalAlias | undefined; warn: Warn }
+  ): Promise<SourceInit & { wrap: boolean }> {
+    const io = this.context
+    const isSnapshot = flags.archive || flags.encrypt
+    const paths = isSnapshot ? await Promise.all(argv.map(followedPath)) : argv
+    const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
+    if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
+    const run = params.alias && (await this.#startRun(client, params.alias, { flags, given }))
+    if (run !== undefined) params.alias = run.target
+    const walk = {
+      ...params,
+      io,
+      snapshot: isSnapshot ? new Snapshot(warn) : undefined,
+      ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']),
+      // The cache changes while it is read.
+      omitted: isSnapshot || local !== undefined ? cacheDirectory(io) : undefined,
+      needsContent: local !== undefined && !flags.force
+    }
+    if (walk.needsContent)
+      checkNotEmpty(
+        paths.filter((path) => !isStream(path)),
+        walk
+      )
+    // The pages have the wrapping directory, the modes and the times.
+    if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
+    const extensions = importOptionsToParams(params).map(([name]) => name)
+    if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
+    params.userAllocations = await this.#allocations(client, flags.allocations)
+    const survey = surveyOf(paths, walk, run?.described !== undefined)
+    params.sizeHint =
+      flags['size-hint'] === '' ? Number(survey.isLarge) * survey.bytes : readSizeHint(flags['size-hint'])
+    const alias = local && { local, described: run?.described }
+    return {
+      io,
+      paths,
+      walk,
+      params,
+      survey,
+      alias,
+      wrap: walk.wrap,
+      ignoresCache: flags['no-cache'],
+      isDryRun: flags['dry-run'],
+      printsOnlyRoot: flags.quieter
+    }
+  }
+
+  /** Uploads the content, and prints its outputs. */
+  async #upload(
+    client: ClusterClient,
+    source: UploadSource,
+    { params, survey, walk: { snapshot } }: SourceInit,
+    { flags, output, line, warn }: { flags: Flags; output: Output; line: LiveLine; warn: Warn }
+  ): Promise<{ root: AddedOutput | undefined; hasWarning: boolean }> {
+    const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
+    const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
+    const outputs = upload(client, source, params, { onProgress: (each) => progress.show(each), warn })
+    let redundancy: string | undefined
+    let isComplete = false
+    let hasWarning = false
+    try {
+      for await (const { warning, ...added } of outputs) {
+        // The age files of a directory mean nothing to the user.
+        if (flags.encrypt && added.name.includes('/')) continue
+        if (!flags.quieter) line.clear()
+        if (warning !== undefined) warn(warning)
+        hasWarning ||= warning !== undefined
+        if (added.redundancy !== undefined && added.redundancy !== redundancy) {
+          line.clear()
+          redundancy = added.redundancy
+          this.context.stderr.write(`${escapeControls(redundancy)}\n`)
+        }
+        if (added.cid !== null) report.add(added)
+      }
+      if (report.last?.cid) await source.onAdded?.(report.last.cid)
+      isComplete = true
+      return { root: report.last, hasWarning }
+    } catch (error) {
+      snapshot?.check()
+      throw refusalOf(error) ?? error
+    } finally {
+      line.clear()
+      // A script must not take the last file for the snapshot or the version.
+      if (isComplete || !flags.quieter || (snapshot === undefined && !params.alias)) report.finish()
+      output.end()
+    }
   }
 
   /** Starts the run before any file is read, so that older content cannot replace that of a later run. */
   async #startRun(
     client: ClusterClient,
     target: AliasTarget,
-    { paths, flags, given }: { paths: readonly string[]; flags: Flags; given: ReadonlySet<string> }
-  ): Promise<AliasTarget> {
+    { flags, given }: { flags: Flags; given: ReadonlySet<string> }
+  ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
     await requireExtended(client, 'deploy to an alias')
-    const [run, alias] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
-    if (alias !== undefined) await checkNotEmpty(target.name, paths)
+    const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
     // The peer would refuse the plaintext, but only after it has received some.
-    if (alias?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
+    if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
       throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
     const isExplicit = flags.force || target.ifCid !== undefined
-    return { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, alias) }
+    return {
+      target: { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, described) },
+      described
+    }
   }
 
   #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
@@ -270,23 +344,6 @@ refuses plaintext.
     return params
   }
 
-  async #encrypted(
-    client: ClusterClient,
-    paths: readonly string[],
-    walk: AddParams & WalkOptions,
-    flags: Flags,
-    caller: WhoAmI | undefined
-  ): Promise<UploadSource> {
-    const { encryptedSource } = await import('../encryption/index.ts')
-    const recipients = {
-      to: flags.to,
-      keyFile: this.context.globals['key-file'],
-      alias: walk.alias?.name,
-      self: caller?.name
-    }
-    return encryptedSource(client, this.context, paths, { ...walk, ...recipients })
-  }
-
   /** As in the Go release, unknown peers are skipped. */
   async #allocations(client: ClusterClient, text: string): Promise<PeerId[] | null> {
     if (text === '') return null
@@ -294,6 +351,12 @@ refuses plaintext.
     for (const problem of problems) this.context.stderr.write(`warning: --allocations: ${problem}\n`)
     return [...peers]
   }
+}
+
+/** The client reports an error of the content as one of its request. */
+function refusalOf(error: unknown): ExitError | undefined {
+  if (error instanceof ExitError) return error
+  return error instanceof Error ? refusalOf(error.cause) : undefined
 }
 
 /** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
@@ -312,6 +375,8 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
       { hints }
     )
   }
+  const fixed = ['file-mode', 'mtime'].find((name) => given.has(name))
+  if (encrypt && fixed !== undefined) throw new ExitError(`error : --encrypt cannot be combined with --${fixed}`)
   return {
     ...typed,
     encrypt,
@@ -319,9 +384,17 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
   }
 }
 
-/** The setting of the caller. An administrator who imports a directory also gets that of its owner. */
-async function encryptsByDefault(client: ClusterClient, alias: string, caller: WhoAmI | undefined): Promise<boolean> {
-  const owner = /^(\w.*):/.exec(alias)?.[1]
+/**
+ * The setting of the caller. An administrator who imports a directory also gets that of its owner. The peer cannot turn it off
+ * for an alias that this machine knows to be encrypted.
+ */
+async function encryptsByDefault(
+  client: ClusterClient,
+  alias: LocalAlias | undefined,
+  caller: WhoAmI | undefined
+): Promise<boolean> {
+  if ((await alias?.read())?.isEncrypted === true) return true
+  const owner = /^(\w.*):/.exec(alias?.name ?? '')?.[1]
   if (caller?.encrypt === true || owner === undefined || caller?.permissions.includes('admin:read') === false)
     return caller?.encrypt === true
   await requireExtended(client, 'deploy to an alias')

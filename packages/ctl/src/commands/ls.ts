@@ -1,8 +1,8 @@
 import { cidToText, FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { pathArg, plaintextFlag } from '../arguments/content.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
-import { locate, pathArg } from '../get/locate.ts'
 import type { Columns, Printer } from '../output/printer.ts'
 import { shortTime, sizeOf } from '../output/text/humanize.ts'
 
@@ -28,24 +28,22 @@ a single file. It decrypts the names in an encrypted directory with your key.
 To include CIDs, use "--enc wide". To list pins, use "pin ls".
 `
   static override usage = '<CID>[/path]'
+  static override flags = { force: plaintextFlag() }
   static override args = { path: pathArg }
 
   async run(): Promise<number> {
-    const { args } = this.input(LsCommand)
+    const { args, flags } = this.input(LsCommand)
     if (args.path === undefined) throw new ExitError('error : specify a CID or path')
     const path = readContentPath(args.path)
-    return this.ask(async (client, output) => {
-      const location = await locate(client, path, { decrypts: true })
-      if (location.isEncrypted) {
-        const { EncryptedPath } = await import('../encryption/index.ts')
-        const opened = await EncryptedPath.open(client, this.context, {
-          ...location,
-          keyFile: this.context.globals['key-file']
-        })
-        for (const entry of opened.list()) output.print(filePrinter, entry)
-      } else if (location.info.type === 'directory')
-        await output.printEach(filePrinter, client.contentDetails(location.path))
-      else output.print(filePrinter, location.info)
+    const { locate } = await import('../get/locate.ts')
+    return this.ask(async (client, output, hosts) => {
+      const options = { ...flags, hosts, keyFile: this.context.globals['key-file'] }
+      const { download, steps, encrypted } = await locate(client, this.context, path, options)
+      if (encrypted !== undefined) return output.printEach(filePrinter, encrypted.list(await encrypted.find(steps)))
+      const resolved = [cidToText(download.root), ...steps].join('/')
+      const info = await client.contentStat(resolved)
+      if (info.type === 'directory') await output.printEach(filePrinter, client.contentDetails(resolved))
+      else output.print(filePrinter, info)
     })
   }
 }

@@ -13,7 +13,7 @@ export class SavedLogin {
   constructor(io: Pick<Io, 'env'>, hosts: readonly (Endpoint | { readonly address: string })[]) {
     const defaults = defaultsFile(io)
     this.#path = defaults && join(dirname(defaults), 'logins.json')
-    this.#keys = hosts.map((host) => ('address' in host ? host.address : (host.unixPath ?? originOf(host))))
+    this.#keys = hosts.map(addressOf)
   }
 
   /** Returns undefined unless all hosts have the same token, because a failover sends it to each of them. */
@@ -36,4 +36,9 @@ export class SavedLogin {
       for (const [key, each] of logins) if (each === token) logins.delete(key)
     })
   }
+}
+
+/** Identifies a host in the files of the user. */
+export function addressOf(host: Endpoint | { readonly address: string }): string {
+  return 'address' in host ? host.address : (host.unixPath ?? originOf(host))
 }

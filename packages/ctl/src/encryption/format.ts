@@ -1,8 +1,6 @@
-/** Recognizes encrypted content without loading the age library (docs/dev/decisions/0056-client-side-encryption.md). */
+/** Recognizes encrypted content without loading the age library (docs/dev/spec/encryption.md). */
 
-import { AGE_VERSION_LINE, MANIFEST_NAME } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
+import { AGE_VERSION_LINE } from '@ipfs-cluster/api'
 
 /** Bytes that identify an age file. */
 const SIGNATURE_SIZE = AGE_VERSION_LINE.length
@@ -36,27 +34,8 @@ export function isEncrypted({ head }: Pick<PeekedStream, 'head'>): boolean {
   return head.startsWith(AGE_VERSION_LINE)
 }
 
-/** Reads the first bytes of a path. */
-export async function isAgeFile(client: ClusterClient, path: string, signal?: AbortSignal): Promise<boolean> {
-  let head = ''
-  for await (const bytes of client.content(path, { length: SIGNATURE_SIZE, signal })) {
-    head += Buffer.from(bytes).toString('latin1')
-    // A directory has no ranges.
-    if (head.length > SIGNATURE_SIZE) break
-  }
-  return isEncrypted({ head })
-}
-
-/**
- * True if a directory is encrypted.
- *
- * @param root - a CID or a name
- */
-export async function hasManifest(client: ClusterClient, root: string, signal?: AbortSignal): Promise<boolean> {
-  try {
-    return await isAgeFile(client, `${root}/${MANIFEST_NAME}`, signal)
-  } catch (error) {
-    if (error instanceof ApiError && [400, 404, 416].includes(error.status)) return false
-    throw error
-  }
+/** A time in nanoseconds since the Unix epoch as seconds with nine decimals. */
+export function decimalSeconds(nanoseconds: bigint): string {
+  const digits = String(nanoseconds < 0n ? -nanoseconds : nanoseconds).padStart(10, '0')
+  return `${nanoseconds < 0n ? '-' : ''}${digits.slice(0, -9)}.${digits.slice(-9)}`
 }

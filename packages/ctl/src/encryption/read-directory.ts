@@ -1,154 +1,330 @@
-import { basename } from 'node:path'
-import { Time } from '@ipfs-cluster/api'
+import { cidToText, escapeBytes, INDEX_NAME, OBJECT_NAME, Time } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { readContent } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
-import { pMapIterable } from 'p-map'
-import { readArchive } from '../get/archive.ts'
-import type { Archive, ArchiveEntry } from '../get/archive.ts'
+import type { LocalAlias } from '../alias/local-alias.ts'
+import { CachedLink, UploadCache } from '../cache/upload-cache.ts'
+import type { Link } from '../cache/upload-cache.ts'
+import { EXIT } from '../exit-status.ts'
+import { invalid } from '../get/download.ts'
+import type { Download, Place } from '../get/download.ts'
+import { isFatal, reasonOf } from '../get/failures.ts'
+import type { Item, Sink } from '../get/interface.ts'
 import { decrypt } from './cipher.ts'
+import type { DagBuilder } from './dag-builder.ts'
+import { isEncrypted, peek } from './format.ts'
 import { requireKeyFile } from './key-file.ts'
 import type { KeyFile } from './key-file.ts'
-import { readManifest } from './manifest.ts'
-import type { ManifestEntry } from './manifest.ts'
-import { Digest } from './write-directory.ts'
-import { EXIT } from '../exit-status.ts'
+import { Digest, KEYS, objectLink, scopeOf } from './objects.ts'
+import { MAX_TEXT, PAGE_NAME, parseIndex, parsePage, sortKey, subtreeKey } from './pages.ts'
+import type { Index, Page, Row } from './pages.ts'
+import { PRIVATE_ROOT } from './write-directory.ts'
 
-/** Files of up to this many bytes are downloaded ahead, several at a time. */
-const READ_AHEAD = { size: 1 << 20, files: 8 }
+/** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
+const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 
-/** Entries from which a whole directory is downloaded as one archive. A request for each file takes longer than the file. */
-const MIN_BULK_ENTRIES = 32
-
-/** The last second of the year 9999. */
-const MAX_SECONDS = 253_402_300_799
-
-export interface DirectoryInit {
-  /** CID of the directory. */
-  readonly root: string
-  /** Path below it; empty for the root. */
-  readonly path: string
-  /** Value of `--key-file`. */
-  readonly keyFile: string
-  readonly signal?: AbortSignal | undefined
+/** A page, with the paths that it can have. Without an index, they are unknown. */
+interface PageRange extends Omit<Page, 'first'> {
+  readonly first?: string | undefined
+  /** The first path of the next page. */
+  readonly next?: string | undefined
 }
 
-/** A path in an encrypted directory. */
-export class EncryptedPath {
-  readonly #client: ClusterClient
-  readonly #init: DirectoryInit
+export interface LoadedPage {
+  readonly text: string
+  readonly rows: readonly Row[]
+  /** The entries of its directory. */
+  readonly objects: ReadonlyMap<string, Link>
+}
+
+/** What the index says, or why it cannot be read. */
+type Opened =
+  | { index: Index; isAuthentic: boolean; text: string; ciphertext: Uint8Array }
+  | { index?: undefined; isAuthentic: false; error: unknown }
+
+interface RestoreOptions {
+  /** Keeps the mode of an entry that is taken out of a private root. */
+  readonly archive: boolean
+  /** Called for each file that the sink has got from an object, or has had already. */
+  readonly onFile: (path: string, object: CachedLink) => void
+}
+
+/** Reads an encrypted directory. Each call fetches only the pages that it needs, and verifies them against the index. */
+export class EncryptedDirectory {
+  readonly #download: Download
+  readonly #io: Io
   readonly #keyFile: KeyFile
-  readonly #entries: readonly ManifestEntry[]
-  readonly #entry: ManifestEntry
+  readonly #opened: Opened
+  readonly #pages: readonly PageRange[]
+  #last: { page: PageRange; loaded: Promise<LoadedPage> } | undefined
 
-  private constructor(client: ClusterClient, init: DirectoryInit, keyFile: KeyFile, entries: readonly ManifestEntry[]) {
-    const path = ['.', ...init.path.split('/').filter((step) => step !== '' && step !== '.')].join('/')
-    const entry = entries.find((each) => each.path === path)
-    if (entry === undefined) {
-      throw new ExitError(`error : the encrypted directory has no entry ${JSON.stringify(init.path)}`, EXIT.refused, {
-        hints: ['List its entries with "ipfs-cluster-ctl ls".']
-      })
-    }
-    this.#client = client
-    this.#init = init
-    this.#keyFile = keyFile
-    this.#entries = entries
-    this.#entry = entry
-  }
-
-  /** @throws ExitError without a matching key, and if the path does not exist */
-  static async open(client: ClusterClient, io: Io, init: DirectoryInit): Promise<EncryptedPath> {
-    const keyFile = await requireKeyFile(io, init.keyFile, init.root)
-    return new EncryptedPath(
-      client,
-      init,
-      keyFile,
-      (await readManifest(client, init.root, keyFile, init.signal)).entries
-    )
-  }
-
-  /** The entries of a directory, or else the entry itself. */
-  list(): FileInfo[] {
-    const { type, path } = this.#entry
-    const isChild = (each: ManifestEntry): boolean => !each.path.includes('/', path.length + 1)
-    return (type === 'directory' ? this.#descendants().filter(isChild) : [this.#entry]).map(infoOf)
+  private constructor(
+    download: Download,
+    init: { io: Io; keyFile: KeyFile; opened: Opened; pages: readonly PageRange[] }
+  ) {
+    this.#download = download
+    this.#io = init.io
+    this.#keyFile = init.keyFile
+    this.#opened = init.opened
+    this.#pages = init.pages
   }
 
   /**
-   * The path as an archive. Outside of a private root, it stays private.
-   *
-   * @param track - is applied to the plaintext of each file
+   * @param place - that of the index
+   * @returns undefined if it is not an age file
+   * @throws ExitError without a matching key, and for a malformed index
    */
-  archive(track: (bytes: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>): Archive {
-    const isPrivate = ((this.#entries[0]?.mode ?? 0) & 0o077) === 0
-    const root = { ...this.#entry, mode: this.#entry.mode & (isPrivate ? 0o700 : 0o777) }
-    const open: Open = (entry, ciphertext) => ({
-      header: this.#headerOf(entry),
-      body: track(this.#read(entry, ciphertext))
-    })
-    const all = this.#descendants()
-    const isBulk = this.#entry === this.#entries[0] && all.length >= MIN_BULK_ENTRIES
-    return { root: open(root), descendants: isBulk ? this.#inOneDownload(all, open) : oneByOne(all, open) }
-  }
-
-  /** The age files arrive in the order of their random names, so the directories come first. */
-  async *#inOneDownload(entries: readonly ManifestEntry[], open: Open): AsyncGenerator<ArchiveEntry, void, void> {
-    const { root, signal } = this.#init
-    const byObject = Map.groupBy(entries, ({ content }) => content?.object)
-    for (const entry of byObject.get(undefined)?.splice(0) ?? []) yield open(entry)
-    const { descendants } = await readArchive(this.#client.contentArchive(root, { signal }))
-    for await (const { header, body } of descendants) {
-      const entry = byObject.get(basename(header.name))?.shift()
-      if (entry !== undefined) yield open(entry, body)
-      else for await (const _ of body);
+  static async open(
+    download: Download,
+    place: Place,
+    { io, keyFile: flag }: { io: Io; keyFile: string }
+  ): Promise<EncryptedDirectory | undefined> {
+    const requireKey = (): Promise<KeyFile> => requireKeyFile(io, flag, cidToText(download.root))
+    let ciphertext: Buffer | undefined
+    try {
+      ciphertext = await readAgeFile(download, place)
+    } catch (error) {
+      const pages = isFatal(error) ? undefined : await findPages(download)
+      if (pages === undefined) throw error
+      return new EncryptedDirectory(download, {
+        io,
+        keyFile: await requireKey(),
+        opened: { isAuthentic: false, error },
+        pages
+      })
     }
-    // Further files with the same content, and any whose age file is missing.
-    yield* oneByOne([...byObject.values()].flat(), open)
+    if (ciphertext === undefined) return undefined
+    const keyFile = await requireKey()
+    const text = await readText(decrypt(readContent(ciphertext), keyFile), MAX_TEXT.index)
+    const { index, isAuthentic } = parseIndex(text, keyFile.privateKeys)
+    const pages = index.pages.map((page, i) => ({ ...page, next: index.pages[i + 1]?.first }))
+    return new EncryptedDirectory(download, { io, keyFile, opened: { index, isAuthentic, text, ciphertext }, pages })
   }
 
-  #descendants(): ManifestEntry[] {
-    return this.#entries.filter(({ path }) => path.startsWith(`${this.#entry.path}/`))
+  /** Undefined if its blocks are lost. All pages are then read, because each of them has whole paths. */
+  get index(): Index | undefined {
+    return this.#opened.index
   }
 
-  #headerOf({ type, path, mode, size, mtime, target = '' }: ManifestEntry): ArchiveEntry['header'] {
-    const name = `.${path.slice(this.#entry.path.length)}`
-    return { name, type, mode, size, linkname: target, pax: mtime === undefined ? {} : { mtime } }
+  /** True if a key of the user has written the index. */
+  get isAuthentic(): boolean {
+    return this.#opened.isAuthentic
   }
 
-  /** The names of the age files are not authenticated, so only the hash ties one to its entry. */
-  async *#read(
-    { path, size, content }: ManifestEntry,
-    ciphertext?: AsyncIterable<Uint8Array>
+  /** @throws ExitError if there is no such entry, or its page cannot be read */
+  async find(steps: readonly string[]): Promise<Row> {
+    const path = steps.join('/')
+    const root = this.index?.root ?? { mode: PRIVATE_ROOT, uid: 0, gid: 0, mtimeNs: undefined }
+    if (path === '') return { ...root, type: 'directory', path, size: 0 }
+    const key = sortKey(path)
+    for (const page of this.#pagesBetween(key, key)) {
+      const row = (await this.#load(page)).rows.find((each) => each.path === path)
+      if (row !== undefined) return row
+    }
+    throw new ExitError(`error : the encrypted directory has no entry ${JSON.stringify(path)}`, EXIT.refused, {
+      hints: ['List its entries with "ipfs-cluster-ctl ls".']
+    })
+  }
+
+  /** The entries of a directory, or else the entry itself. */
+  async *list(top: Row): AsyncGenerator<FileInfo, void, void> {
+    if (top.type !== 'directory') return yield infoOf(top)
+    const prefix = `${subtreeKey(top.path)}\0`
+    for (const page of this.#pagesWith(prefix))
+      yield* (await this.#load(page)).rows.filter(({ path }) => sortKey(path).startsWith(prefix)).map(infoOf)
+  }
+
+  /** All rows in their order, except those of the pages that another version has too. */
+  async *rowsNotIn(other: EncryptedDirectory): AsyncGenerator<Row, void, void> {
+    if (this.#opened.index === undefined) throw this.#opened.error
+    const shared = new Set(other.#pages.map(({ cid }) => cidToText(cid)))
+    for (const page of this.#pages) if (!shared.has(cidToText(page.cid))) yield* (await this.#load(page)).rows
+  }
+
+  /** Restores an entry, with all entries below it. */
+  async restore(top: Row, sink: Sink, options: RestoreOptions): Promise<void> {
+    const isPrivate = !options.archive && ((this.index?.root.mode ?? 0) & 0o077) === 0
+    const root = { ...top, mode: top.mode & (isPrivate ? 0o700 : 0o777) }
+    if (top.type !== 'directory') {
+      const page = this.#last?.page
+      if (page !== undefined) await this.#restoreRows(page, [{ ...root, path: '' }], sink, options)
+      return
+    }
+    await sink.directory(itemOf({ ...root, path: '' }))
+    if (this.#opened.index === undefined) sink.fail(INDEX_NAME, this.#opened.error)
+    const start = top.path === '' ? '' : `${top.path}/`
+    for (const page of this.#pagesWith(subtreeKey(top.path))) {
+      const loaded = await this.#read(page).catch((error: unknown) => sink.fail(rangeOf(page), error))
+      const rows = loaded?.rows.filter(({ path }) => path.startsWith(start)) ?? []
+      const relative = rows.map((row) => ({ ...row, path: row.path.slice(start.length) }))
+      if (relative.length > 0) await this.#restoreRows(page, relative, sink, options)
+    }
+  }
+
+  /** The cache for the files of another writer. Undefined if the user has written this version, whose objects `add` imports. */
+  openCache(alias: LocalAlias): UploadCache | undefined {
+    if (this.index === undefined || this.isAuthentic) return undefined
+    return new UploadCache(this.#io, { name: alias.id, scope: scopeOf(this.index) })
+  }
+
+  /**
+   * Makes a cache know the objects and pages of a version that the user has written.
+   *
+   * @param onError - is called for a page that cannot be read
+   */
+  async exportTo(cache: UploadCache, builder: DagBuilder, onError: (error: unknown) => void): Promise<void> {
+    if (!this.#opened.isAuthentic) return
+    for (const page of this.#pages) {
+      if (cache.hasLinks(KEYS.page(page))) continue
+      const loaded = await this.#load(page).catch(onError)
+      if (loaded === undefined) continue
+      const objects = loaded.rows.flatMap((row) => {
+        const link = row.content && loaded.objects.get(row.content.object)
+        return link === undefined ? [] : [[KEYS.object(row), objectLink(link, row)] as const]
+      })
+      cache.importLinks([
+        ...objects,
+        ...[KEYS.text(loaded.text), KEYS.page(page)].map((key) => [key, CachedLink.of(page)] as const)
+      ])
+    }
+    // Nothing authenticates the link to the index, so it is built again.
+    const { content, finish } = builder.file(readContent(this.#opened.ciphertext))
+    for await (const _ of content);
+    cache.importLinks([[KEYS.text(this.#opened.text), CachedLink.of(await finish())]])
+  }
+
+  async #restoreRows(page: PageRange, rows: readonly Row[], sink: Sink, { onFile }: RestoreOptions): Promise<void> {
+    const { objects } = await this.#read(page)
+    const absent: { name: string; row: Row; link: Link }[] = []
+    for (const row of rows) {
+      const { type, path, size, content, target = '' } = row
+      try {
+        if (type === 'directory') await sink.directory(itemOf(row))
+        else if (type === 'symlink') await sink.symlink({ ...itemOf(row), target })
+        else if (content === undefined) await sink.file({ ...itemOf(row), size, content: readContent([]) })
+        else if (sink.plan(path, { ...itemOf(row), size, sha256: content.sha256 }) !== 'skip') {
+          const link = objects.get(content.object)
+          if (link === undefined) throw invalid('its page lacks the age file')
+          absent.push({ name: content.object, row, link })
+        }
+      } catch (error) {
+        sink.fail(path, error)
+      }
+    }
+    for (const [{ row, link }, stream] of this.#download.each([page.name], absent)) {
+      try {
+        await sink.file({ ...itemOf(row), size: row.size, content: this.#decrypt(row, stream.file(link.cid)) })
+        onFile(row.path, objectLink(link, row))
+      } catch (error) {
+        stream.close()
+        sink.fail(row.path, error)
+      }
+    }
+  }
+
+  /** A writer can name any object in a row, so only the hash ties one to it. */
+  async *#decrypt(
+    { size, content }: Row,
+    ciphertext: AsyncIterable<Uint8Array>
   ): AsyncGenerator<Uint8Array, void, void> {
-    if (content === undefined) return
-    const { root, signal } = this.#init
-    const file = ciphertext ?? this.#client.content(`${root}/${content.object}`, { signal })
     const digest = new Digest()
-    for await (const chunk of digest.of(decrypt(file, this.#keyFile))) {
+    for await (const chunk of digest.of(decrypt(ciphertext, this.#keyFile))) {
       if (digest.size > size) break
       yield chunk
     }
-    if (digest.sha256 !== content.sha256)
-      throw new ExitError(`error : ${JSON.stringify(path)} does not match the manifest. Try an earlier version.`)
+    if (digest.sha256 !== content?.sha256 || digest.size !== size)
+      throw invalid('the file does not match the hash in its page')
+  }
+
+  #pagesWith(prefix: string): PageRange[] {
+    // No byte of a name is as high.
+    return this.#pagesBetween(prefix, `${prefix}\uffff`)
+  }
+
+  #pagesBetween(from: string, to: string): PageRange[] {
+    return this.#pages.filter(
+      ({ first, next }) => (first === undefined || sortKey(first) <= to) && (next === undefined || sortKey(next) > from)
+    )
+  }
+
+  /** Like {@link #read}, with the range of the page in its error. */
+  #load(page: PageRange): Promise<LoadedPage> {
+    return this.#read(page).catch((error: unknown) => {
+      throw isFatal(error) ? error : invalid(`cannot read ${escapeBytes(rangeOf(page))}: ${reasonOf(error)}`)
+    })
+  }
+
+  #read(page: PageRange): Promise<LoadedPage> {
+    if (this.#last?.page !== page) this.#last = { page, loaded: this.#fetch(page) }
+    return this.#last.loaded
+  }
+
+  async #fetch({ name, cid, first, next }: PageRange): Promise<LoadedPage> {
+    const { entries } = await this.#download.list({ steps: [name], cid })
+    const objects = new Map(entries.map((entry) => [entry.name, entry]))
+    const link = objects.get(PAGE_NAME)
+    if (link === undefined) throw invalid(`the page directory has no ${PAGE_NAME}`)
+    const ciphertext = this.#download.read({ steps: [name, PAGE_NAME], cid: link.cid })
+    const text = await readText(decrypt(ciphertext, this.#keyFile), MAX_TEXT.page)
+    const rows = parsePage(text)
+    const isBeyond = next !== undefined && sortKey(rows.at(-1)?.path ?? '') >= sortKey(next)
+    if (isBeyond || (first !== undefined && rows[0]?.path !== first))
+      throw invalid('the page has other paths than the index')
+    return { text, rows, objects }
   }
 }
 
-/** Without `ciphertext`, the body downloads its age file. */
-type Open = (entry: ManifestEntry, ciphertext?: AsyncIterable<Uint8Array>) => ArchiveEntry
-
-function oneByOne(entries: readonly ManifestEntry[], open: Open): AsyncIterable<ArchiveEntry> {
-  const read = async (entry: ManifestEntry): Promise<ArchiveEntry> => {
-    const { header, body } = open(entry)
-    return { header, body: entry.size > READ_AHEAD.size ? body : readContent(await Array.fromAsync(body)) }
-  }
-  return pMapIterable(entries, read, { concurrency: READ_AHEAD.files })
+/** @returns undefined for any other entry */
+async function readAgeFile(download: Download, { steps, cid }: Place): Promise<Buffer | undefined> {
+  using stream = download.open({ below: steps })
+  const node = await stream.node(cid)
+  const content = node.type === 'file' ? await peek(stream.content(node)) : undefined
+  return content !== undefined && isEncrypted(content) ? await readAll(content, 2 * MAX_TEXT.index) : undefined
 }
 
-function infoOf({ path, type, size, mode, mtime, target = '' }: ManifestEntry): FileInfo {
-  const [seconds = NaN, nanoseconds] = mtime?.split('.').map(Number) ?? []
-  const time =
-    seconds > Time.ZERO.toMilliseconds() / 1000 && seconds <= MAX_SECONDS ? new Time(seconds, nanoseconds) : Time.ZERO
-  return { name: path.slice(path.lastIndexOf('/') + 1), type, size, mode, mtime: time, target }
+/** The entries beside a lost index. Undefined unless they all look like page directories. */
+async function findPages(download: Download): Promise<PageRange[] | undefined> {
+  const { entries } = await download.list({ steps: [], cid: download.root })
+  const pages = entries.filter(({ name }) => name !== INDEX_NAME)
+  return pages.every(({ name }) => OBJECT_NAME.test(name)) ? pages : undefined
+}
+
+async function readAll(content: AsyncIterable<Uint8Array>, limit: number): Promise<Buffer> {
+  const chunks: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of content) {
+    if ((size += chunk.length) > limit)
+      throw invalid('the encrypted directory is malformed: its index or a page is too large')
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+async function readText(content: AsyncIterable<Uint8Array>, limit: number): Promise<string> {
+  return (await readAll(content, limit)).toString()
+}
+
+function rangeOf({ name, first, next }: PageRange): string {
+  if (first === undefined) return `the entries of the page ${name}`
+  return `the entries from "${first}" ${next === undefined ? 'to the end' : `up to "${next}"`}`
+}
+
+function itemOf({ path, mode, uid, gid, mtimeNs }: Row): Item {
+  return { path, mode, mtimeNs, owner: { uid, gid } }
+}
+
+function infoOf({ path, type, size, mode, mtimeNs, target = '' }: Row): FileInfo {
+  const fraction = (((mtimeNs ?? 0n) % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n
+  const seconds = mtimeNs === undefined ? TIME_RANGE.min : (mtimeNs - fraction) / 1_000_000_000n
+  const mtime =
+    seconds > TIME_RANGE.min && seconds <= TIME_RANGE.max ? new Time(Number(seconds), Number(fraction)) : Time.ZERO
+  return {
+    name: escapeBytes(path.slice(path.lastIndexOf('/') + 1)),
+    type,
+    size,
+    mode,
+    mtime,
+    target: escapeBytes(target)
+  }
 }

@@ -2,9 +2,9 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { escapeControls } from '@ipfs-cluster/api'
-import type { Alias } from '@ipfs-cluster/api'
-import { checkName } from '../alias/find.ts'
+import { compareText, escapeControls } from '@ipfs-cluster/api'
+import type { SourceInit } from '../add/source.ts'
+import type { Recipient } from '../alias/local-alias.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { explainSystemError } from '../system-error.ts'
 import { openDefaults, readDefaults, userFile } from '../user-defaults.ts'
@@ -17,26 +17,23 @@ const LOOKS_LIKE_KEY = /^age1|AGE-(SECRET-KEY|PLUGIN)-|\s/i
 /** Public keys by user. It is shared by all hosts. Otherwise, each peer of a cluster would get its own first use. */
 const TRUSTED_KEYS = 'trusted-keys.json'
 
-/** The confirmed users of each shared alias. */
-const CONFIRMED_USERS = 'recipients.json'
+const ROLES = { writer: 'writer', named: 'named', user: 'user:' }
 
-export interface RecipientOptions {
+export interface RecipientOptions extends Pick<SourceInit, 'alias' | 'isDryRun'> {
   /** User names and public keys. */
   readonly to: readonly string[]
   /** Value of `--key-file`. */
   readonly keyFile: string
-  /** Name of the alias as the user has typed it. */
-  readonly alias?: string | undefined
-  /** That alias, if it exists. */
-  readonly described?: Alias | undefined
-  /** Name of the caller, if it is a user. */
+  /** The recipients of the last version of the alias that the user has written. */
+  readonly known: readonly Recipient[]
+  /** The name of the caller according to the peer, so it can only remove recipients. */
   readonly self?: string | undefined
 }
 
 /**
- * Returns the public keys to encrypt for: the user's own, and those of the users that were named or confirmed on this
- * machine. The peer can only shorten that list, because anyone who controls it could otherwise add a reader. The result is
- * never empty.
+ * Returns the recipients of an upload, sorted: the user, those that `--to` names or has named last, and the users of the alias
+ * that were confirmed. The peer can only shorten that list, because anyone who controls it could otherwise add a reader. The
+ * result is never empty.
  *
  * @throws ExitError if a key is missing, invalid or not trusted
  */
@@ -44,53 +41,78 @@ export async function resolveRecipients(
   client: ClusterClient,
   io: Io,
   options: RecipientOptions
-): Promise<Set<string>> {
-  const { to, keyFile, alias = '', self } = options
-  const keys: string[] = []
-  for (const recipient of to) {
-    if (LOOKS_LIKE_KEY.test(recipient)) keys.push(parsePublicKey(recipient))
-    else keys.push(...(await keysOfUser(client, io, recipient)))
+): Promise<Recipient[]> {
+  const { to, keyFile, known } = options
+  const members = membersOf(options)
+  const named: string[] = []
+  for (const recipient of to.filter((each) => !members.includes(each))) {
+    if (LOOKS_LIKE_KEY.test(recipient)) named.push(parsePublicKey(recipient))
+    else named.push(...(await keysOfUser(client, io, recipient)))
   }
-  const owner = /^(.+):/.exec(alias)?.[1]
-  // With --to, the owner may have handed over a key instead of publishing it.
-  if (owner !== undefined && owner !== self) keys.push(...(await keysOfUser(client, io, owner, to.length === 0)))
-  for (const user of await confirmedUsers(io, options)) keys.push(...(await keysOfUser(client, io, user, false)))
-  if (keys.length === 0 || hasKeyFile(io, keyFile)) keys.push(...(await readKeyFile(io, keyFile)).publicKeys)
+  if (named.length === 0) named.push(...keysWith(known, ROLES.named))
+  const roles = new Map(named.map((key) => [key, ROLES.named]))
+  for (const user of await confirmedUsers(io, options, named.length > 0)) {
+    const role = ROLES.user + user
+    for (const key of await keysOfUser(client, io, user, {
+      isRequired: to.includes(user),
+      known: keysWith(known, role)
+    }))
+      roles.set(key, role)
+  }
+  if (roles.size === 0 || hasKeyFile(io, keyFile))
+    for (const key of (await readKeyFile(io, keyFile)).publicKeys) roles.set(key, ROLES.writer)
   else io.stderr.write('warning: you have no key file, so only the recipients can decrypt this content\n')
-  return new Set(keys)
+  return [...roles].sort(([a], [b]) => compareText(a, b)).map(([key, role]) => ({ key, role }))
 }
 
-/** Makes this machine encrypt the further versions of an alias for a user. */
-export async function confirmRecipient(io: Io, alias: Alias, requested: string, user: string): Promise<void> {
-  await changeConfirmed(io, checkName(alias, requested).name, (users) => [...users, user])
+/** The other users who can read the alias. */
+function membersOf(options: RecipientOptions): string[] {
+  const { readers = [], writers = [] } = options.alias?.described ?? {}
+  const owner = ownerOf(options)
+  return [...readers, ...writers, ...(owner === undefined ? [] : [owner])].filter((user) => user !== options.self)
 }
 
-/** The inverse of {@link confirmRecipient}. */
-export async function forgetRecipient(io: Io, alias: string, user: string): Promise<void> {
-  await changeConfirmed(io, alias, (users) => users.filter((each) => each !== user))
+function ownerOf({ alias }: RecipientOptions): string | undefined {
+  return /^(.+):/.exec(alias?.local.name ?? '')?.[1]
 }
 
-/** Naming a reader or a writer confirms them. A confirmation ends with the share, so that the peer cannot revive it. */
-async function confirmedUsers(io: Io, { described, to, self }: RecipientOptions): Promise<string[]> {
-  if (described === undefined || userFile(io, CONFIRMED_USERS) === undefined) return []
-  const members = [...described.readers, ...described.writers].filter((user) => user !== self)
-  const confirmed = await changeConfirmed(io, described.name, (users) =>
-    [...users, ...to].filter((user) => members.includes(user))
+function keysWith(recipients: readonly Recipient[], wanted: string): string[] {
+  return recipients.filter(({ role }) => role === wanted).map(({ key }) => key)
+}
+
+/**
+ * Naming a member confirms them. A confirmation ends with the share, so that the peer cannot revive it.
+ *
+ * @param hasNamed - true if the owner may have handed over a key instead of publishing it
+ */
+async function confirmedUsers(io: Io, options: RecipientOptions, hasNamed: boolean): Promise<string[]> {
+  const { alias, to, known, isDryRun } = options
+  if (alias === undefined) return []
+  const [members, owner, { shared, canceled }] = [membersOf(options), ownerOf(options), await alias.local.read()]
+  const isKnown = (user: string): boolean => keysWith(known, ROLES.user + user).length > 0 && !canceled.includes(user)
+  // The user has typed the name of the owner, but the peer must not supply its key.
+  const isOwnerTrusted = owner !== undefined && (await trustedKeys(io, owner)) !== undefined
+  const confirmed = members.filter(
+    (user) => to.includes(user) || shared.includes(user) || isKnown(user) || (user === owner && isOwnerTrusted)
   )
-  for (const user of members.filter((each) => !confirmed.includes(each)).map(escapeControls))
+  for (const user of members.filter((each) => !confirmed.includes(each))) {
+    const name = escapeControls(user)
+    if (user === owner && !hasNamed)
+      throw new ExitError(`error : this machine does not know the key of ${name}, who owns the alias`, 1, {
+        hints: [
+          `Get it from ${name}, and run "ipfs-cluster-ctl key trust ${name} KEY". To accept the key that the peer reports, add "--to ${name}" once.`
+        ]
+      })
     io.stderr.write(
-      `warning: the alias is shared with ${user}, who cannot decrypt this version. To confirm them once, add "--to ${user}".\n`
+      `warning: the alias is shared with ${name}, who cannot decrypt this version. To confirm them once, add "--to ${name}".\n`
     )
+  }
+  if (!isDryRun)
+    await alias.local.update(() => ({
+      shared: confirmed,
+      canceled: canceled.filter((user) => !confirmed.includes(user))
+    }))
   return confirmed
-}
-
-function changeConfirmed(io: Io, alias: string, change: (users: string[]) => string[]): Promise<string[]> {
-  return withUserFile(io, CONFIRMED_USERS, async (path) => {
-    const before = new Map(Object.entries(await readDefaults(path))).get(alias) ?? ''
-    const users = [...new Set(change(before.split(' ').filter(Boolean)))].sort()
-    if (users.join(' ') !== before) (await openDefaults(path)).set(alias, users.join(' '))
-    return users
-  })
 }
 
 /**
@@ -103,15 +125,29 @@ export async function trustKeys(io: Io, user: string, keys: readonly string[]): 
   await withUserFile(io, TRUSTED_KEYS, async (path) => (await openDefaults(path)).set(user, value))
 }
 
-/** Trusts keys on first use only, because an administrator or a peer can replace the published keys. */
-async function keysOfUser(client: ClusterClient, io: Io, user: string, isRequired = true): Promise<readonly string[]> {
+async function trustedKeys(io: Io, user: string): Promise<string[] | undefined> {
+  if (userFile(io, TRUSTED_KEYS) === undefined) return undefined
+  return new Map(Object.entries(await withUserFile(io, TRUSTED_KEYS, readDefaults))).get(user)?.split(' ')
+}
+
+/**
+ * Trusts keys on first use only, because an administrator or a peer can replace the published keys.
+ *
+ * @param options - on a new machine, the `known` keys of an earlier version take the place of that use
+ */
+async function keysOfUser(
+  client: ClusterClient,
+  io: Io,
+  user: string,
+  { isRequired = true, known = [] as string[] } = {}
+): Promise<readonly string[]> {
   const published = await publishedKeys(client, user).catch((error: unknown) => {
     if (isRequired || !(error instanceof ExitError || error instanceof ApiError)) throw error
     io.stderr.write(`warning: not encrypting for ${user}: ${escapeControls(error.message.replace(/^error : /, ''))}\n`)
     return []
   })
   if (published.length === 0) return []
-  const trusted = new Map(Object.entries(await withUserFile(io, TRUSTED_KEYS, readDefaults))).get(user)?.split(' ')
+  const trusted = (await trustedKeys(io, user)) ?? (known.length > 0 ? known : undefined)
   if (trusted === undefined) {
     await trustKeys(io, user, published)
     for (const key of published) io.stderr.write(`trusting the public key of ${user} on first use: ${key}\n`)

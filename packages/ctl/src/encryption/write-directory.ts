@@ -1,134 +1,167 @@
-import { createHash, hash, randomBytes } from 'node:crypto'
-import { MANIFEST_NAME } from '@ipfs-cluster/api'
-import { ExitError } from '@ipfs-cluster/cli-kit'
+import { randomBytes } from 'node:crypto'
+import { INDEX_NAME } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
-import type { AddContent, AddEntry } from '@ipfs-cluster/client'
-import type { LocalEntry, StoredEntry } from '../add/interface.ts'
+import type { AddEntry } from '@ipfs-cluster/client'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
+import type { BuildContext, LocalEntry } from '../add/interface.ts'
+import { CachedLink } from '../cache/upload-cache.ts'
+import type { Link, UploadCache } from '../cache/upload-cache.ts'
 import { encrypt } from './cipher.ts'
-import { formatEntry, formatHeader, MAX_MANIFEST_SIZE } from './manifest.ts'
-import type { Manifest, ManifestEntry } from './manifest.ts'
+import type { DagBuilder } from './dag-builder.ts'
+import { contentOf, Digest, KEYS, objectLink } from './objects.ts'
+import type { FileContent } from './objects.ts'
+import { boundaryAt, formatIndex, formatPage, formatRow, PAGE_LIMITS, PAGE_NAME } from './pages.ts'
+import type { Index, Metadata, Page } from './pages.ts'
 
 /** The mode of a root that keeps `get` from showing its content to other accounts. */
-const PRIVATE_ROOT = 0o700
+export const PRIVATE_ROOT = 0o700
 
-const SECOND_NS = 1_000_000_000n
+export type LocalFile = LocalEntry & { type: 'file' }
 
-/** An earlier version with the same recipients. */
-export interface Previous {
-  readonly manifest: Manifest
-  /** Its age files that can be linked again, by name. */
-  readonly objects: ReadonlyMap<string, StoredEntry>
-}
+/** An age file to upload. Read it to its end before the next one. */
+export type AgeFile = AddEntry & { type: 'file'; content: AsyncIterable<Uint8Array> }
 
-export interface DirectoryOptions {
-  readonly publicKeys: ReadonlySet<string>
+export interface WriterInit {
+  /** The `counter` is that of the previous version. */
+  readonly header: Omit<Index, 'root' | 'pages'>
+  /** The private keys that authenticate the index. */
+  readonly identities: readonly string[]
   /** Records the mode of the root. Otherwise, it is private. */
   readonly keepsRootMode: boolean
-  readonly previous?: Previous | undefined
+  readonly builder: DagBuilder
+  /** Absent if all age files have to be new. */
+  readonly cache?: UploadCache | undefined
+  readonly onEntry?: BuildContext['onEntry']
 }
 
-/**
- * Encrypts a tree. Yields the entries of a flat directory, each of which must be read before the next one.
- *
- * @param tree - starts with the root directory. The content of a file must be readable twice.
- * @throws ExitError if the manifest gets too large
- */
-export async function* encryptDirectory(
-  tree: AsyncIterable<LocalEntry>,
-  { publicKeys, keepsRootMode, previous }: DirectoryOptions
-): AsyncGenerator<AddEntry | StoredEntry, void, void> {
-  const objects = new Objects(publicKeys, previous)
-  let text = formatHeader(publicKeys)
-  let rootName: string | undefined
-  for await (const entry of tree) {
-    const { type, name, mode = PRIVATE_ROOT, uid = 0, gid = 0, mtimeNs } = entry
-    const isPrivate = rootName === undefined && !keepsRootMode
-    rootName ??= name
-    text += formatEntry({
-      type,
-      path: `.${name.slice(rootName.length)}`,
-      mode: isPrivate ? PRIVATE_ROOT : mode & 0o7777,
-      uid,
-      gid,
-      mtime: mtimeNs === undefined ? undefined : formatTime(mtimeNs),
-      ...(entry.type === 'file' ? yield* objects.add(entry.content, entry.size ?? 0) : { size: 0 }),
-      target: entry.type === 'symlink' ? entry.target : undefined
-    })
-    if (text.length > MAX_MANIFEST_SIZE) throw tooLarge()
-  }
-  if (Buffer.byteLength(text) > MAX_MANIFEST_SIZE) throw tooLarge()
-  const unchanged = hash('sha256', text) === previous?.manifest.sha256 ? previous.objects.get(MANIFEST_NAME) : undefined
-  yield unchanged ?? { type: 'file', name: MANIFEST_NAME, content: await encrypt(readContent(text), publicKeys) }
+interface OpenPage {
+  readonly name: string
+  readonly first: string
+  readonly rows: string[]
+  readonly links: Map<string, Link>
+  bytes: number
 }
 
-type FileContent = Pick<ManifestEntry, 'size' | 'content'>
-
-/** The age files of a directory, one for each distinct plaintext. */
-class Objects {
+/** Encrypts a tree, and keeps only one page of it in memory. */
+export class DirectoryWriter {
+  readonly #init: WriterInit
   readonly #publicKeys: ReadonlySet<string>
-  /** Names by the SHA-256 of the plaintext. */
-  readonly #names = new Map<string, string>()
-  /** A file of another size is new, so it is read only once. */
-  readonly #sizes = new Set<number>()
-  /** Those of the previous version that are not linked yet. */
-  readonly #unlinked: Map<string, StoredEntry>
 
-  constructor(publicKeys: ReadonlySet<string>, previous: Previous | undefined) {
-    this.#publicKeys = publicKeys
-    this.#unlinked = new Map(previous?.objects)
-    for (const file of previous?.manifest.entries ?? [])
-      if (this.#unlinked.has(file.content?.object ?? '')) this.#keep(file)
+  constructor(init: WriterInit) {
+    this.#init = init
+    this.#publicKeys = new Set(init.header.recipients.map(({ key }) => key))
   }
 
-  /** Compares the bytes, because a file can change without a new size or time. */
-  async *add(content: AddContent, size: number): AsyncGenerator<AddEntry | StoredEntry, FileContent, void> {
-    if (size === 0) return { size }
-    if (this.#sizes.has(size)) {
-      const digest = new Digest()
-      for await (const _ of digest.of(content));
-      const object = this.#names.get(digest.sha256)
-      const stored = this.#unlinked.get(object ?? '')
-      if (stored !== undefined && this.#unlinked.delete(stored.name)) yield stored
-      if (object !== undefined) return digest.toContent(object)
+  /**
+   * Yields the age files that are not cached, with their paths in the directory.
+   *
+   * @param tree - the root, and then all entries in the order of `sortKey`. The content of a file must be readable twice
+   */
+  async *write(tree: AsyncIterable<LocalEntry>): AsyncGenerator<AgeFile, { root: Link; index: Index }, void> {
+    const { header, keepsRootMode, builder } = this.#init
+    const key = Buffer.from(header.key, 'hex')
+    const pages: Page[] = []
+    let top: LocalEntry | undefined
+    let page: OpenPage | undefined
+    for await (const entry of tree) {
+      await yieldIfDue()
+      if (top === undefined) {
+        top = entry
+        continue
+      }
+      const path = entry.name.slice(top.name.length + 1)
+      const { name, isBoundary } = boundaryAt(key, path)
+      if (
+        page === undefined ||
+        isBoundary ||
+        page.rows.length === PAGE_LIMITS.rows ||
+        page.bytes >= PAGE_LIMITS.bytes
+      ) {
+        if (page !== undefined) pages.push(yield* this.#close(page))
+        page = { name, first: path, rows: [], links: new Map(), bytes: 0 }
+      }
+      const content = entry.type === 'file' ? yield* this.#file(entry, page) : { size: 0 }
+      const target = entry.type === 'symlink' ? entry.target : undefined
+      const row = formatRow({ type: entry.type, path, ...metadataOf(entry), ...content, target })
+      page.rows.push(row)
+      page.bytes += Buffer.byteLength(row)
     }
-    const [digest, name] = [new Digest(), randomBytes(16).toString('hex')]
-    yield { type: 'file', name, content: await encrypt(digest.of(content), this.#publicKeys) }
-    return this.#keep(digest.toContent(name))
+    if (page !== undefined) pages.push(yield* this.#close(page))
+    const root = { ...metadataOf(top ?? {}), ...(!keepsRootMode && { mode: PRIVATE_ROOT }) }
+    const { index, link } = yield* this.#index({ ...header, root, pages })
+    const entries = new Map<string, Link>(pages.map((each) => [each.name, each]))
+    return { root: await builder.directory(entries.set(INDEX_NAME, link)), index }
   }
 
-  #keep(file: FileContent): FileContent {
-    if (file.content !== undefined) this.#names.set(file.content.sha256, file.content.object)
-    this.#sizes.add(file.size)
-    return file
-  }
-}
-
-/** The size and the hash of the bytes that were actually read. */
-export class Digest {
-  size = 0
-  sha256 = ''
-
-  async *of(content: AddContent): AsyncGenerator<Uint8Array, void, void> {
-    const hasher = createHash('sha256')
-    for await (const chunk of readContent(content)) {
-      hasher.update(chunk)
-      this.size += chunk.length
-      yield chunk
+  async *#file(file: LocalFile, page: OpenPage): AsyncGenerator<AgeFile, FileContent, void> {
+    const { cache, onEntry } = this.#init
+    if (file.size === 0) return { size: 0 }
+    let link = await findObject(file, cache)
+    onEntry?.(file.name, link && file.size)
+    if (link === undefined) {
+      const [digest, object] = [new Digest(), randomBytes(16).toString('hex')]
+      const stored = yield* this.#store(`${page.name}/${object}`, digest.of(file.content))
+      const content = { size: digest.size, content: { sha256: digest.sha256, object } }
+      link = objectLink(stored, content)
+      cache?.saveLink(KEYS.object(content), link)
     }
-    this.sha256 = hasher.digest('hex')
+    const content = contentOf(link)
+    cache?.touchLink(KEYS.object(content))
+    if (file.origin !== undefined) cache?.saveFile(file.origin.path, file.origin.stamp(), link)
+    page.links.set(content.content?.object ?? '', link)
+    // The file was truncated after it was opened.
+    return content.size === 0 ? { size: 0 } : content
   }
 
-  toContent(object: string): FileContent {
-    return { size: this.size, content: this.size === 0 ? undefined : { sha256: this.sha256, object } }
+  /** The rows name their objects by random names, so an unchanged text stands for an unchanged directory. */
+  async *#close({ name, first, rows, links }: OpenPage): AsyncGenerator<AgeFile, Page, void> {
+    const { builder, cache } = this.#init
+    const text = formatPage(rows)
+    let link: Link | undefined = cache?.link(KEYS.text(text))
+    if (link === undefined) {
+      link = await builder.directory(
+        links.set(PAGE_NAME, yield* this.#store(`${name}/${PAGE_NAME}`, readContent(text)))
+      )
+      for (const key of [KEYS.text(text), KEYS.page(link)]) cache?.saveLink(key, CachedLink.of(link))
+    }
+    cache?.touchLink(KEYS.page(link))
+    return { name, first, cid: link.cid, size: link.size }
+  }
+
+  /** An unchanged tree keeps the index of the previous version, and so its CID. */
+  async *#index(previous: Index): AsyncGenerator<AgeFile, { index: Index; link: Link }, void> {
+    const { identities, cache } = this.#init
+    const unchanged = cache?.link(KEYS.text(formatIndex(previous, identities)))
+    if (unchanged !== undefined) return { index: previous, link: unchanged }
+    const index = { ...previous, counter: previous.counter + 1 }
+    const text = formatIndex(index, identities)
+    const link = yield* this.#store(INDEX_NAME, readContent(text))
+    cache?.saveLink(KEYS.text(text), CachedLink.of(link))
+    return { index, link }
+  }
+
+  async *#store(name: string, plaintext: AsyncIterable<Uint8Array>): AsyncGenerator<AgeFile, Link, void> {
+    const file = this.#init.builder.file(await encrypt(plaintext, this.#publicKeys))
+    yield { type: 'file', name, content: file.content }
+    return file.finish()
   }
 }
 
-/** Before 1970, the fraction would have to count backwards, so it is dropped. */
-function formatTime(nanoseconds: bigint): string {
-  const fraction = ((nanoseconds % SECOND_NS) + SECOND_NS) % SECOND_NS
-  return `${(nanoseconds - fraction) / SECOND_NS}.${String(nanoseconds < 0n ? 0 : fraction).padStart(9, '0')}`
+/** The age file that has the bytes of a file already. A file whose size none has is not read. */
+export async function findObject(
+  { cached, origin, size = 0, content }: LocalFile,
+  cache: UploadCache | undefined
+): Promise<CachedLink | undefined> {
+  if (cached !== undefined || cache === undefined) return cached
+  // Only this path leads to the object of another writer that `get` has restored here.
+  const earlier = origin && cache.file(origin.path)
+  if ((earlier && contentOf(earlier).size) !== size && !cache.hasLinks(KEYS.object({ size }))) return undefined
+  const digest = new Digest()
+  for await (const _ of digest.of(content));
+  if (earlier !== undefined && contentOf(earlier).content?.sha256 === digest.sha256) return earlier
+  return cache.link(KEYS.object({ size: digest.size, content: { sha256: digest.sha256, object: '' } }))
 }
 
-function tooLarge(): ExitError {
-  return new ExitError('error : the directory has too many entries to encrypt. Add its subdirectories separately.')
+function metadataOf({ mode = PRIVATE_ROOT, uid = 0, gid = 0, mtimeNs }: Partial<LocalEntry>): Metadata {
+  return { mode: mode & 0o7777, uid, gid, mtimeNs }
 }

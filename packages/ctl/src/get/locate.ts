@@ -1,43 +1,113 @@
-import { cidToText } from '@ipfs-cluster/api'
-import type { FileInfo } from '@ipfs-cluster/api'
-import { arg } from '@ipfs-cluster/cli-kit'
+import { cidToText, escapeControls, INDEX_NAME, tryParseCid } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { hasManifest } from '../encryption/format.ts'
-
-export const pathArg = arg({
-  required: true,
-  description: 'CID, @ALIAS, @ALIAS@VERSION or /ipns/NAME, with an optional path below it'
-})
+import { DAG_PB } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
+import { LocalAlias } from '../alias/local-alias.ts'
+import { isEncrypted, peek } from '../encryption/format.ts'
+import type { EncryptedDirectory } from '../encryption/index.ts'
+import { Download, invalid } from './download.ts'
+import { isFatal } from './failures.ts'
 
 /** A path whose name is resolved, so that further requests get the same content. */
-export type Location =
-  | { readonly isEncrypted: true; readonly root: string; readonly path: string }
-  | { readonly isEncrypted: false; readonly path: string; readonly info: FileInfo }
+export interface Location {
+  readonly download: Download
+  /** The path below the root. */
+  readonly steps: readonly string[]
+  /** Set if the root is an encrypted directory. */
+  readonly encrypted?: EncryptedDirectory | undefined
+  /** Set if the path begins with an alias. */
+  readonly alias?: LocalAlias | undefined
+}
+
+export interface LocateOptions {
+  /** The addresses of the peers. */
+  readonly hosts: readonly string[]
+  /** Value of `--key-file`. Undefined to take an encrypted directory for a plain one. */
+  readonly keyFile: string | undefined
+  /** Accepts plaintext from an alias that was encrypted. @default false */
+  readonly force?: boolean
+  readonly signal?: AbortSignal
+}
 
 /**
- * Finds out what a path names.
+ * Finds out what a path names, and compares a version of an alias with what this machine knows of it.
  *
  * @param path - see `readContentPath`
- * @param options - without `decrypts`, an encrypted directory is a plain one
+ * @throws ExitError without a key for it, and for plaintext in place of an encrypted alias
  */
-export async function locate(
-  client: ClusterClient,
-  path: string,
-  { decrypts, signal }: { decrypts: boolean; signal?: AbortSignal }
-): Promise<Location> {
-  const steps = path.split('/')
-  const name = steps.splice(0, steps[0] === 'ipns' ? 2 : 1).join('/')
-  const top = await client.contentStat(name, { signal }).catch((error: unknown) => {
-    // A path can lead from another type of DAG to a file.
-    if (steps.length === 0 || !(error instanceof ApiError) || error.status !== 400) throw error
-  })
-  const root = top?.cid === undefined ? name : cidToText(top.cid)
-  if (decrypts && top?.type === 'directory' && (await hasManifest(client, root, signal)))
-    return { isEncrypted: true, root, path: steps.join('/') }
+export async function locate(client: ClusterClient, io: Io, path: string, options: LocateOptions): Promise<Location> {
+  const { hosts, keyFile, signal } = options
+  const all = path.split('/')
+  const name = all.splice(0, all[0] === 'ipns' ? 2 : 1).join('/')
+  const steps = all.filter((step) => step !== '' && step !== '.')
+  const root = tryParseCid(name) ?? (await client.contentStat(name, { signal })).cid
+  if (root === undefined) throw invalid(`the peer has not resolved ${name}`)
   // A denylist can have the path below the name.
-  if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal })
-  const resolved = [root, ...steps].join('/')
-  const info = (steps.length === 0 ? top : undefined) ?? (await client.contentStat(resolved, { signal }))
-  return { isEncrypted: false, path: resolved, info }
+  if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal }).catch(onlyDenial)
+  const download = new Download(client, root, signal)
+  const [, aliasName, version] = /^@(.+?)(?:@([^@:]+))?$/.exec(name) ?? []
+  const alias = aliasName === undefined ? undefined : new LocalAlias(io, hosts, aliasName)
+  if (keyFile === undefined) return { download, steps, alias }
+  const encrypted = await openEncrypted(download, io, keyFile)
+  if (alias !== undefined)
+    await checkVersion(io, { download, encrypted }, alias, { ...options, isCurrent: version === undefined })
+  return { download, steps, encrypted, alias }
+}
+
+/** @returns undefined for a plain directory, and for a file */
+async function openEncrypted(download: Download, io: Io, keyFile: string): Promise<EncryptedDirectory | undefined> {
+  // The other shards of the root can still be restored.
+  const onLostShard = (error: unknown): undefined => {
+    if (isFatal(error) || messageOf(error).includes(cidToText(download.root))) throw error
+  }
+  const place = download.root.code === DAG_PB ? await download.find([INDEX_NAME]).catch(onLostShard) : undefined
+  if (place === undefined) return undefined
+  const { EncryptedDirectory } = await import('../encryption/index.ts')
+  return EncryptedDirectory.open(download, place, { io, keyFile })
+}
+
+async function checkVersion(
+  io: Io,
+  { download, encrypted }: Omit<Location, 'steps'>,
+  alias: LocalAlias,
+  { isCurrent, force = false }: { isCurrent: boolean; force?: boolean }
+): Promise<void> {
+  const record = await alias.read()
+  const warn = (text: string): void => void io.stderr.write(`warning: ${escapeControls(text)}\n`)
+  if (encrypted === undefined) {
+    if (!record.isEncrypted) return
+    if (await isAgeFile(download))
+      return record.counter > 0
+        ? warn(`the alias ${alias.name} had a directory, but this is a single file, which anyone can have written`)
+        : undefined
+    const problem = `the alias ${alias.name} is encrypted, but ${cidToText(download.root)} is plaintext, which anyone can have written`
+    if (force || !isCurrent) return warn(problem)
+    throw new ExitError(`error : ${problem}`, 1, {
+      hints: [`Find your last version with "ipfs-cluster-ctl alias show ${alias.name}", or add --force.`]
+    })
+  }
+  const { index, isAuthentic } = encrypted
+  if (index === undefined) return warn('the index of this version is lost, so its writer is unknown')
+  const bareName = (name: string): string => name.slice(name.indexOf(':') + 1)
+  if (!isAuthentic) warn('another key has written this version')
+  else if (bareName(index.alias) !== bareName(alias.name))
+    warn(`this version was not written for the alias ${alias.name}`)
+  else if (isCurrent && index.counter < record.counter)
+    warn(
+      'this version is older than one that this machine has seen. The newer one is pending, or the alias was rolled back'
+    )
+  await (isAuthentic && index.alias === alias.name ? alias.onIndex(index) : alias.update(() => ({ isEncrypted: true })))
+}
+
+async function isAgeFile(download: Download): Promise<boolean> {
+  using stream = download.open({})
+  const node = await stream.node(download.root)
+  return node.type === 'file' && isEncrypted(await peek(stream.content(node)))
+}
+
+function onlyDenial(error: unknown): void {
+  if (!(error instanceof ApiError) || error.status === 410) throw error
 }

@@ -47,7 +47,6 @@ const CODES_BY_MESSAGE: readonly (readonly [message: RegExp, code: ErrorCode])[]
   [/replication_factor_m(in|ax)/, 'ERR_BAD_REPLICATION_FACTOR'],
   [/^cannot repin a CID/, 'ERR_PIN_CONFLICT'],
   [/^the stored pin of \S+ cannot be read/, 'ERR_PIN_UNREADABLE'],
-  [/^no link named /, 'ERR_NO_FILE'],
   [/^block \S+ is not available/, 'ERR_CONTENT_UNAVAILABLE'],
   [/^the user .* does not exist$/, 'ERR_UNKNOWN_USER'],
   [/^there is no token with/, 'ERR_UNKNOWN_TOKEN'],
@@ -66,6 +65,7 @@ function hintFor(error: ApiError): string | undefined {
   // A failed login names its own fix, and the usual one is to log in.
   if (/^unauthorized: the (provider|login|JWT) |the issuer .*of the JWT/.test(error.message)) return undefined
   if (error.status === 401) return error.next
+  if (error.message.startsWith('no link named ')) return 'Check the path with "ipfs-cluster-ctl ls".'
   const known = CODES_BY_MESSAGE.find(([message]) => message.test(error.message))
   return known === undefined ? error.advice : ERRORS[known[1]].next
 }

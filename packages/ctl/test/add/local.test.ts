@@ -65,7 +65,7 @@ describe('localEntries', () => {
     expect(read.map((content, i) => content.equals(Buffer.alloc(sizes[i]!, i + 1)))).toEqual(sizes.map(() => true))
   })
 
-  it('reports a file whose name is not UTF-8', async () => {
+  it('reads a file whose name is not UTF-8', async () => {
     const other = join(directory, 'latin1')
     await mkdir(other)
     try {
@@ -73,9 +73,13 @@ describe('localEntries', () => {
     } catch {
       return // Some file systems do not allow such names.
     }
-    await expect(walk(other)).rejects.toThrow(
-      /^lstat .*caf\uFFFD: no such file or directory\. The file name is not valid UTF-8/
-    )
+    expect(await walk(other)).toEqual(['directory latin1', 'file latin1/caf\udce9 x'])
+  })
+
+  it('can list all entries of a directory before those below them', async () => {
+    await writeFile(join(directory, 'dir/empty/.x'), '')
+    const lines = await walk(join(directory, 'dir'), { hidden: true, isByParent: true })
+    expect(lines.slice(-3)).toEqual(['directory dir/sub', 'file dir/empty/.x', 'file dir/sub/c.txt c'])
   })
 
   it('includes hidden files with the option, or if they are named', async () => {

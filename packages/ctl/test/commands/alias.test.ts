@@ -40,9 +40,9 @@ const failure = (status: number, text: string): unknown => ({ status, text: expe
 it.each(['--archive', '-r'])('refuses an empty directory as the next version with %s', async (flag) => {
   const [name, path] = [`volume${flag}`, join(directory, `volume${flag}`)]
   await mkdir(join(path, 'lost+found'), { recursive: true })
-  await outputOf(`add ${flag} --alias ${name} --wait ${path}`)
+  await outputOf(`add ${flag} --alias ${name} --force --wait ${path}`)
   await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)
-  expect(await ctl(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'is empty'))
+  expect(await ctl(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'has no files'))
   expect(await read(name)).toBe('photo')
 })
 

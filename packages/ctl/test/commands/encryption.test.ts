@@ -1,38 +1,30 @@
-import { hash } from 'node:crypto'
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { rm } from 'node:fs/promises'
+import { INDEX_NAME } from '@ipfs-cluster/api'
+import { beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { Encrypter, generateIdentity, identityToRecipient } from 'age-encryption'
-import { packTar } from 'modern-tar'
-import { formatEntry, formatHeader } from '../../src/encryption/manifest.ts'
-import type { ManifestEntry } from '../../src/encryption/manifest.ts'
-import { cannedPeer, withStat } from '../canned-peer.ts'
 import { run } from '../run.ts'
+import { corrupting, ServedContent } from '../served-content.ts'
 
-const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 /** Plaintext bytes in a chunk of an age file, and the size of its authentication tag. */
 const [CHUNK, TAG] = [64 * 1024, 16]
 
-let home = ''
+const served = new ServedContent()
+const { at } = served
+
 let publicKey = ''
 
-const at = (path: string): string => join(home, path)
 const keyFile = (): string => at('.config/ipfs-cluster-ctl/key.txt')
-const ctl = (...words: string[]) => run(words, { HOME: home })
+const ctl = (...words: string[]) => run(words, { HOME: served.home })
 const failure = (text: string) => ({ status: 1, stderr: expect.stringContaining(text) })
 const otherKey = async (): Promise<string> => identityToRecipient(await generateIdentity())
 
 beforeEach(async () => {
-  home = await mkdtemp(join(tmpdir(), 'ctl-encryption-'))
   publicKey = (await ctl('key', 'add')).stdout.trim()
   mkdirSync(at('out'))
   mkdirSync(at('secret-directory'))
   writeFileSync(at('secret-directory/secret-name'), 'secret-content', { mode: 0o700 })
 })
-
-afterEach(() => rm(home, { recursive: true }))
 
 describe('key', () => {
   it('creates a private file, and never overwrites it', async () => {
@@ -56,32 +48,33 @@ describe('key', () => {
 })
 
 describe('add --encrypt', () => {
-  /** Adds the directory to a peer on which every user has the keys `published`. */
+  /** Adds the directory as a user. The peer reports the keys `published` for every user, and `readers` for every alias. */
   async function add(words: readonly string[], published: readonly string[] = [], readers: string[] = []) {
-    await using peer = await cannedPeer((request) => {
-      if (request === 'GET /version') return { document: { version: '1.1.6+ts.0.1.0' } }
-      if (request.includes(' /aliases/')) return { document: { name: 'me:docs', readers } }
-      return request.endsWith('/keys')
-        ? { document: { keys: published } }
-        : { stream: [{ name: 'encrypted', cid: CID }] }
-    })
-    const outcome = await ctl('--host', peer.host, 'add', '-r', ...words, at('secret-directory'))
-    const upload = peer.bodies.join('')
-    // Of the one file, and of the manifest.
-    const stanzas = upload.split('\n-> X25519 ').length - 1
-    return { ...outcome, requests: peer.requests, upload, recipients: stanzas / 2 }
+    served.tamper = (body, url) => {
+      if (url.endsWith('/keys')) return Buffer.from(JSON.stringify({ keys: published }))
+      const isAlias = /^\/aliases\/\w+$/.test(url) && body.includes('"versions"')
+      return isAlias ? Buffer.from(JSON.stringify({ ...JSON.parse(body.toString()), readers })) : body
+    }
+    const outcome = await served.ctl(['add', '-r', '-Q', ...words, at('secret-directory')])
+    const uploads = served.traffic.requests.filter((url) => url.startsWith('/add?'))
+    const read = async (path: string): Promise<string> =>
+      (await served.peer.root.rest(`GET /content/${outcome.stdout.trim()}${path}`)).text
+    const [stored, index] = outcome.status === 0 ? [await read('?format=car'), await read(`/${INDEX_NAME}`)] : ['', '']
+    return { ...outcome, uploads, stored, recipients: index.split('\n-> X25519 ').length - 1 }
   }
 
+  beforeAll(() => Promise.all(['bob', 'constructor'].map((user) => served.peer.cluster.access.addUser(user, {}))))
+
   it('sends neither names nor plaintext', async () => {
-    const { status, requests, upload, recipients } = await add(['--encrypt', '-w', '--to', await otherKey()])
+    const { status, uploads, stored, recipients } = await add(['--encrypt', '-w', '--to', await otherKey()])
     expect([status, recipients]).toEqual([0, 2])
-    expect(requests).toEqual([expect.stringContaining('wrap-with-directory=false')])
-    expect(requests.join() + upload).not.toContain('secret-')
+    expect(uploads).toEqual([expect.stringContaining('wrap-with-directory=false')])
+    expect(uploads.join() + stored).not.toContain('secret-')
   })
 
   it('needs either a key file or a recipient', async () => {
     await rm(keyFile())
-    expect(await add(['--encrypt'])).toMatchObject({ ...failure('key add'), requests: [] })
+    expect(await add(['--encrypt'])).toMatchObject({ ...failure('key add'), uploads: [] })
     expect(await add(['--encrypt', '--to', publicKey])).toMatchObject({
       status: 0,
       recipients: 1,
@@ -100,7 +93,7 @@ describe('add --encrypt', () => {
     [['--encrypt', '--to', 'AGE-SECRET-KEY-1QQQQ'], 'unsupported type of key'],
     [['--encrypt', 'http://127.0.0.1/file'], 'cannot encrypt a URL in a directory']
   ])('sends nothing with %j', async (words, message) => {
-    expect(await add(words)).toMatchObject({ ...failure(message), requests: [] })
+    expect(await add(words)).toMatchObject({ ...failure(message), uploads: [] })
   })
 
   it('rejects two paths with the same name', async () => {
@@ -111,6 +104,7 @@ describe('add --encrypt', () => {
     const [keys, words] = [[await otherKey()], ['--encrypt', '--alias', 'docs']]
     // Trusting the key of a user does not make them a reader of everything.
     await add(['--encrypt', '--to', 'bob'], keys)
+    await add(words)
     expect(await add(words, keys, ['bob'])).toMatchObject({
       recipients: 1,
       stderr: expect.stringContaining('--to bob')
@@ -129,18 +123,25 @@ describe('add --encrypt', () => {
     expect(await add(words, [first])).toMatchObject({ status: 0, stderr: expect.stringContaining(first) })
     expect(await add(words, [first])).toMatchObject({ status: 0, recipients: 2, stderr: '' })
     for (const keys of [[second], [first, second]]) {
-      expect(await add(words, keys)).toMatchObject({ ...failure(`Not trusted: ${second}`), upload: '' })
+      expect(await add(words, keys)).toMatchObject({ ...failure(`Not trusted: ${second}`), uploads: [] })
     }
     await ctl('key', 'trust', user, first, second)
     expect(await add(words, [first, second])).toMatchObject({ status: 0, recipients: 3 })
     expect(await add(words, [second])).toMatchObject({ status: 0, recipients: 2 })
   })
 
+  it('takes the key of an owner from the peer only if --to names them', async () => {
+    const [keys, words] = [[await otherKey()], ['--encrypt', '--alias', 'bob:home']]
+    expect(await add(words, keys)).toMatchObject({ ...failure('does not know the key of bob'), uploads: [] })
+    await add([...words, '--to', 'bob'], keys)
+    expect(await add(words, keys)).toMatchObject({ recipients: 2, stderr: '' })
+  })
+
   it('does not treat a corrupt trust file as a first use', async () => {
     writeFileSync(at('.config/ipfs-cluster-ctl/trusted-keys.json'), '{"bob')
     expect(await add(['--encrypt', '--to', 'bob'], [publicKey])).toMatchObject({
       ...failure('invalid JSON'),
-      upload: ''
+      uploads: []
     })
   })
 })
@@ -152,16 +153,10 @@ describe('get of encrypted content', () => {
     return encrypter.encrypt(plaintext)
   }
 
-  /** @param error - makes the peer fail just before the end of the file */
-  async function get(body: Uint8Array, words = ['-o', at('out/result')], error = '') {
-    const archive = await packTar([{ header: { name: CID, size: body.length }, body }])
-    await using peer = await cannedPeer(
-      withStat(() => (_request, response) => {
-        response.writeHead(200, { trailer: 'X-Stream-Error' }).addTrailers({ 'X-Stream-Error': error })
-        response.end(error === '' ? archive : archive.subarray(0, body.length))
-      })
-    )
-    return { ...(await ctl('--host', peer.host, 'get', ...words, CID)), files: readdirSync(at('out')) }
+  async function get(body: Uint8Array, words = ['-o', at('out/result')]) {
+    writeFileSync(at('file.age'), body)
+    const cid = await served.outputOf(['add', '-Q', '--chunker', `size-${CHUNK}`, at('file.age')])
+    return { ...(await served.ctl(['get', ...words, cid])), files: readdirSync(at('out')) }
   }
 
   it.each([0, 1, CHUNK, CHUNK + 1])('restores a private file of %d bytes', async (size) => {
@@ -183,8 +178,8 @@ describe('get of encrypted content', () => {
     expect(await get(file)).toMatchObject({ ...failure('not encrypted for any key'), files: [] })
     await rm(keyFile())
     expect(await get(file)).toMatchObject({ ...failure('no key file'), files: [] })
-    await get(file, ['--no-decrypt', '-o', at('out')])
-    expect(readFileSync(at(`out/${CID}`)).equals(file)).toBe(true)
+    await get(file, ['--no-decrypt', '-o', at('out/result')])
+    expect(readFileSync(at('out/result')).equals(file)).toBe(true)
   })
 
   it.each<[string, (file: Uint8Array) => Uint8Array]>([
@@ -203,52 +198,9 @@ describe('get of encrypted content', () => {
     expect(await get(Buffer.from(header))).toMatchObject(failure('too large'))
   })
 
-  it('does not report a failed download as corruption', async () => {
-    const outcome = await get(await encrypted(new Uint8Array(3 << 20)), undefined, 'a block is missing')
-    expect(outcome).toMatchObject({ status: 2, stderr: expect.stringContaining('a block is missing'), files: [] })
-  })
-
-  describe('with a hostile manifest', () => {
-    type Entry = Partial<ManifestEntry> & Pick<ManifestEntry, 'path'>
-    const CONTENT = { size: 4, content: { sha256: hash('sha256', 'text'), object: 'a'.repeat(32) } }
-    const link = (target: string): Entry => ({ type: 'symlink', path: './l', target })
-
-    async function getDirectory(entries: readonly Entry[], plaintext = 'text') {
-      const lines = [{ type: 'directory', path: '.' } as const, ...entries].map((entry) =>
-        formatEntry({ type: 'file', mode: 0o7777, uid: 0, gid: 0, mtime: '1.000000000', size: 0, ...entry })
-      )
-      const [manifest, file] = [await encrypted(formatHeader(new Set()) + lines.join('')), await encrypted(plaintext)]
-      await using peer = await cannedPeer((request) => {
-        const isManifest = request.includes('manifest')
-        if (request.endsWith('?format=stat')) return { document: { type: isManifest ? 'file' : 'directory' } }
-        return (_request, response) => response.end(isManifest ? manifest : file)
-      })
-      return { ...(await ctl('--host', peer.host, 'get', '-o', at('out/result'), CID)), files: readdirSync(at('out')) }
-    }
-
-    it('restores any name, without special mode bits', async () => {
-      expect(await getDirectory([{ path: './a\tb\n\\n', ...CONTENT }])).toMatchObject({ status: 0 })
-      expect(readFileSync(at('out/result/a\tb\n\\n'), 'utf8')).toBe('text')
-      expect(statSync(at('out/result/a\tb\n\\n'))).toMatchObject({ mode: 0o100777 & ~process.umask(), mtimeMs: 1000 })
-    })
-
-    it.each<[string, Entry[]]>([
-      ['invalid file name', [{ path: './../escaped' }]],
-      ['invalid file name', [{ path: './/escaped' }]],
-      ['line 3 is invalid', [{ path: '/escaped' }]],
-      ['leads through a link', [link('..'), { path: './l/escaped' }]],
-      ['file exists', [link('../escaped'), { path: './l' }]],
-      ['file exists', [link('..'), { type: 'directory', path: './l' }]],
-      ['line 3 is invalid', [{ path: './f', size: 4, content: { ...CONTENT.content, object: '../other' } }]]
-    ])('writes nothing outside the target: %s', async (message, entries) => {
-      expect(await getDirectory(entries)).toMatchObject({ ...failure(message), files: [] })
-    })
-
-    it.each(['next', 'tex', 'text and more'])('rejects the content %j of another file', async (plaintext) => {
-      expect(await getDirectory([{ path: './f', ...CONTENT }], plaintext)).toMatchObject({
-        ...failure('does not match'),
-        files: []
-      })
-    })
+  it('does not report a wrong block as corruption of the file', async () => {
+    const file = await encrypted(new Uint8Array(3 * CHUNK))
+    served.tamper = corrupting(file.subarray(-20))
+    expect(await get(file)).toMatchObject({ status: 2, stderr: expect.stringContaining('its hash'), files: [] })
   })
 })

@@ -1,204 +1,289 @@
+import { randomBytes, randomUUID } from 'node:crypto'
 import {
-  existsSync,
+  chmodSync,
   lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   readlinkSync,
+  rmSync,
   symlinkSync,
   writeFileSync
 } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { packTar } from 'modern-tar'
-import type { TarHeader } from 'modern-tar'
-import { cannedPeer, withStat } from '../canned-peer.ts'
-import type { CannedResponse } from '../canned-peer.ts'
-import { run } from '../run.ts'
+import { dirname } from 'node:path'
+import { defaultAddParams } from '@ipfs-cluster/api'
+import { encodeCarHeader, encodeSectionHeader, importProfile, NodeBuilder } from '@ipfs-cluster/dag'
+import { describe, expect, it } from '@jest/globals'
+import { unpackTar } from 'modern-tar'
+import { corrupting, ServedContent } from '../served-content.ts'
 
-const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
+const served = new ServedContent()
+const { at, bytesAt, ctl, outputOf } = served
 
-let directory = ''
+const MIB = 1 << 20
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'ctl-get-'))
-})
+/** The shard, of eight, in which `get` looks for the index of an encrypted directory. */
+const SLOT_OF_INDEX = '3'
 
-afterEach(() => rm(directory, { recursive: true }))
+const read = (path: string): string => readFileSync(at(path), 'utf8')
+const list = (path: string): string[] => readdirSync(at(path), { recursive: true, encoding: 'utf8' }).sort()
+const get = (path: string, output: string, ...flags: string[]): ReturnType<typeof ctl> =>
+  ctl(['get', ...flags, '-o', at(output), path])
+const failure = (status: number, text: string): object => ({ status, stderr: expect.stringContaining(text) })
 
-type Entry = Partial<TarHeader> & { name: string; content?: string }
-
-/** Runs `get` with a peer that sends an archive without its last `cut` bytes. */
-async function get(
-  entries: readonly Entry[],
-  words: readonly string[] = [],
-  { path = CID, cut = 0 }: { path?: string; cut?: number } = {}
-): Promise<{ status: number; stdout: string; stderr: string; requests: readonly string[] }> {
-  const archive = await packTar(
-    entries.map(({ content = '', ...header }) => ({
-      header: { size: Buffer.byteLength(content), ...header },
-      body: content
-    }))
-  )
-  const answer: CannedResponse = (_request, response) => {
-    response.writeHead(200, { 'content-type': 'application/x-tar' })
-    response.write(archive.subarray(0, archive.length - cut))
-    if (cut === 0) response.end()
-    else setImmediate(() => response.destroy())
+/** Creates the directory `tree`, and adds it. */
+async function add(files: Record<string, string | Uint8Array>, ...flags: string[]): Promise<string> {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(at(`tree/${path}`)), { recursive: true })
+    writeFileSync(bytesAt(`tree/${path}`), content)
   }
-  await using peer = await cannedPeer(withStat(() => answer))
-  const outcome = await run(['--host', peer.host, 'get', ...words, path])
-  return { ...outcome, requests: peer.requests.slice(-1) }
+  return outputOf(['add', '--archive', '-Q', ...flags, at('tree')])
 }
 
-const directoryEntry = (name: string): Entry => ({ name: `${name}/`, type: 'directory' })
+/** A file, a link, or the entries of a directory, whose names can repeat. */
+type Forged = string | { link: string } | [name: string, Forged][]
 
-describe('get', () => {
-  it('saves a file at the given path', async () => {
-    const target = join(directory, 'new', 'deep')
-    const { status, requests } = await get([{ name: 'a b', content: 'abc' }], ['-o', target], {
-      path: `/ipfs/${CID}/x/a b`
-    })
-    expect([status, requests]).toEqual([0, [`GET /content/${CID}/x/a%20b?format=tar`]])
-    expect(readFileSync(target, 'utf8')).toBe('abc')
-    await get([{ name: 'a b', content: 'other' }], ['-o', target])
-    expect(readFileSync(target, 'utf8')).toBe('other')
-    await get([{ name: 'f', content: 'in directory' }], ['-o', directory], { path: `${CID}/f` })
-    expect(readFileSync(join(directory, 'f'), 'utf8')).toBe('in directory')
-    expect(readdirSync(directory).sort()).toEqual(['f', 'new'])
+/** Adds a DAG that no importer would build. */
+async function forge(root: Forged): Promise<string> {
+  const nodes = new NodeBuilder(importProfile(defaultAddParams()))
+  const sections: Uint8Array[] = []
+  function build(node: Forged): ReturnType<NodeBuilder['symlink']> {
+    const built = Array.isArray(node)
+      ? nodes.directory(node.map(([name, child]) => ({ ...build(child), name })))
+      : typeof node === 'string'
+        ? nodes.leaf([Buffer.from(node)], 'file')
+        : nodes.symlink(Buffer.from(node.link))
+    sections.push(encodeSectionHeader(built.cid.bytes, built.data.length), built.data)
+    return built
+  }
+  writeFileSync(at('car'), Buffer.concat([encodeCarHeader([build(root).cid]), ...sections]))
+  const cid = await outputOf(['add', '--format', 'car', '-Q', at('car')])
+  rmSync(at('car'))
+  return cid
+}
+
+describe('a single file', () => {
+  it('is saved at the given path, or under its name in a directory', async () => {
+    const name = `${'я'.repeat(122)}.jpg`
+    const cid = await add({ [`x/${name}`]: 'abc' })
+    expect(await get(`/ipfs/${cid}/x/${name}`, 'out/new/deep')).toMatchObject({ status: 0 })
+    await get(`${cid}/x/${name}`, 'out')
+    expect(list('out')).toEqual(['new', 'new/deep', name])
+    expect([read('out/new/deep'), read(`out/${name}`)]).toEqual(['abc', 'abc'])
+    expect(await outputOf(['get', '-o', '-', `${cid}/x/${name}`])).toBe('abc')
+    expect(await ctl(['get', '-o', '/dev/null', `${cid}/x/${name}`])).toMatchObject({ status: 0 })
   })
 
-  it('drops the setuid, setgid and sticky bits of a single file', async () => {
-    await get([{ name: 'run', content: '#!', mode: 0o7755 }], ['-o', join(directory, 'run')])
-    expect(lstatSync(join(directory, 'run')).mode & 0o7777).toBe(0o755 & ~process.umask())
+  it('replaces a different one only with --force', async () => {
+    const cid = await add({ f: 'abc' })
+    for (const content of ['xyz', 'longer']) {
+      writeFileSync(at('f'), content)
+      expect(await get(`${cid}/f`, 'f')).toMatchObject(failure(1, '--force'))
+      expect(read('f')).toBe(content)
+    }
+    for (const flags of [['--force'], []]) expect(await get(`${cid}/f`, 'f', ...flags)).toMatchObject({ status: 0 })
+    expect(read('f')).toBe('abc')
   })
 
-  it('replaces a symbolic link of an earlier get, and follows one that --output names', async () => {
-    const [own, notes] = [join(directory, 'own'), join(directory, 'notes')]
-    const path = `${CID}/notes`
-    writeFileSync(own, 'mine')
-    await get([{ name: 'notes', type: 'symlink', linkname: own }], ['-o', directory], { path })
-    expect(readlinkSync(notes)).toBe(own)
-    expect(await get([{ name: 'notes', content: 'foreign' }], ['-o', directory], { path })).toMatchObject({ status: 0 })
-    expect([readFileSync(own, 'utf8'), readFileSync(notes, 'utf8')]).toEqual(['mine', 'foreign'])
-    symlinkSync(own, join(directory, 'named'))
-    await get([{ name: 'notes', content: 'wanted' }], ['-o', join(directory, 'named')], { path })
-    expect(readFileSync(own, 'utf8')).toBe('wanted')
+  it('follows only a symbolic link that --output names', async () => {
+    mkdirSync(at('out'))
+    writeFileSync(at('own'), 'mine')
+    const [link, file] = [await forge([['notes', { link: at('own') }]]), await forge([['notes', 'foreign']])]
+    expect(await get(`${link}/notes`, 'named')).toMatchObject(failure(1, 'is a symbolic link'))
+    await get(`${link}/notes`, 'out')
+    expect(readlinkSync(at('out/notes'))).toBe(at('own'))
+    await get(`${file}/notes`, 'out', '--force')
+    expect([read('own'), read('out/notes')]).toEqual(['mine', 'foreign'])
+    symlinkSync(at('own'), at('named'))
+    await get(`${file}/notes`, 'named', '--force')
+    expect(read('own')).toBe('foreign')
   })
 
-  it.each<Entry>([
-    { name: 'f', type: 'symlink', linkname: '../elsewhere' },
-    { name: 'f', type: 'link', linkname: '../elsewhere' },
-    { name: 'f', type: 'character-device' }
-  ])('creates no $type at the path of --output', async (entry) => {
-    expect(await get([entry], ['-o', join(directory, 'f')])).toMatchObject({ status: 1 })
-    expect(readdirSync(directory)).toEqual([])
+  it('resumes from the part that is intact', async () => {
+    const content = randomBytes(4 * MIB)
+    const cid = await add({ large: content })
+    const interrupt = async (): Promise<string> => {
+      served.tamper = (body) => body.subarray(0, 3 * MIB)
+      expect(await get(`${cid}/large`, 'out/large', '--force')).toMatchObject(failure(1, 'To resume'))
+      served.tamper = (body) => body
+      return at(`out/${list('out').find((name) => name.endsWith('.part'))}`)
+    }
+    await interrupt()
+    await get(`${cid}/large`, 'out/large')
+    expect(served.traffic.down).toBeLessThan(1.5 * MIB)
+    expect(readFileSync(at('out/large')).equals(content)).toBe(true)
+
+    rmSync(at('out/large'))
+    writeFileSync(await interrupt(), 'damage', { flag: 'r+' })
+    await get(`${cid}/large`, 'out/large')
+    expect(readFileSync(at('out/large')).equals(content)).toBe(true)
+    expect(list('out')).toEqual(['large'])
   })
 
-  it('saves a directory with its content', async () => {
-    const target = join(directory, 'd')
-    const entries = [
-      directoryEntry('d'),
-      { name: 'd/back\\slash "é"\n', content: 'odd' },
-      { name: 'd/run', content: '#!', mode: 0o4755 },
-      directoryEntry('d/sub'),
-      { name: 'd/sub/link', type: 'symlink' as const, linkname: '../run' },
-      { name: 'd/sub/none' }
-    ]
-    expect(await get(entries, ['-o', target])).toMatchObject({ status: 0, stdout: '' })
-    expect(readdirSync(target).sort()).toEqual(['back\\slash "é"\n', 'run', 'sub'])
-    expect(lstatSync(join(target, 'run')).mode & 0o7777).toBe(0o755 & ~process.umask())
-    expect(readlinkSync(join(target, 'sub', 'link'))).toBe('../run')
-    expect(readFileSync(join(target, 'sub', 'none'), 'utf8')).toBe('')
+  it('keeps its holes', async () => {
+    const content = Buffer.concat([Buffer.alloc(2 * MIB + 1), Buffer.from('data'), Buffer.alloc(2 * MIB - 5)])
+    await get(`${await add({ sparse: content })}/sparse`, 'sparse')
+    expect(readFileSync(at('sparse')).equals(content)).toBe(true)
+    expect(lstatSync(at('sparse')).blocks * 512).toBeLessThan(MIB)
+  })
+})
+
+describe('a directory', () => {
+  it('has names and targets of any bytes', async () => {
+    const names = ['back\\slash "é"\n', 'caf\udce9', 'caf\udce8', '\ufeffmark']
+    mkdirSync(at('tree'))
+    symlinkSync(Buffer.from('t\xe9', 'latin1'), at('tree/link'))
+    for (const [i, flags] of [[], ['--max-directory-links', '2']].entries()) {
+      const cid = await add(Object.fromEntries(names.map((name) => [name, 'x'])), ...flags)
+      // Into a new directory in one request, and into an existing one by name.
+      mkdirSync(at(`old${i}`))
+      for (const out of [`new${i}`, `old${i}`]) {
+        expect(await get(cid, out)).toMatchObject({ status: 0, stderr: '' })
+        expect(readdirSync(at(out), 'latin1').sort()).toEqual(readdirSync(at('tree'), 'latin1').sort())
+        expect(readlinkSync(at(`${out}/link`), 'latin1')).toBe('t\xe9')
+      }
+      expect(await ctl(['get', '--tar', '-o', '-', cid])).toMatchObject(failure(2, 'is not UTF-8'))
+    }
   })
 
-  it.each<[string, Entry[]]>([
-    ['a step up', [{ name: 'd/../../out', content: 'x' }]],
-    ['an absolute path', [{ name: 'd//out', content: 'x' }]],
+  it('gets exact modes only with --archive, and never special bits', async () => {
+    await add({ 'd/run': '#!' })
+    chmodSync(at('tree/d/run'), 0o4777)
+    chmodSync(at('tree/d'), 0o577)
+    const cid = await add({})
+    await get(cid, 'masked')
+    await get(cid, 'exact', '--archive')
+    const modes = ['masked/d/run', 'masked/d', 'exact/d/run', 'exact/d'].map(
+      (path) => lstatSync(at(path)).mode & 0o7777
+    )
+    expect(modes).toEqual([0o777 & ~process.umask(), 0o777 & ~process.umask(), 0o777, 0o577])
+    for (const path of ['tree/d', 'exact/d']) chmodSync(at(path), 0o700)
+  })
+
+  it('is merged into an existing one, which keeps its mode and its files', async () => {
+    const cid = await add({ same: 'same', differs: 'new', 'd/absent': 'absent' })
+    mkdirSync(at('out'))
+    chmodSync(at('out'), 0o2770)
+    for (const name of ['same', 'differs', 'other']) writeFileSync(at(`out/${name}`), name)
+    expect(await get(cid, 'out')).toMatchObject(failure(5, 'failed: differs: a different file exists'))
+    expect([read('out/differs'), read('out/d/absent')]).toEqual(['differs', 'absent'])
+    expect(await get(cid, 'out', '--force')).toMatchObject({ status: 0 })
+    expect(list('out')).toEqual(['d', 'd/absent', 'differs', 'other', 'same'])
+    expect([read('out/differs'), lstatSync(at('out')).mode & 0o7777]).toEqual(['new', 0o2770])
+  })
+
+  it.each([[[]], [['--max-directory-links', '2']]])(
+    'loses only the file with a wrong block, and then fetches only that. Flags: %j',
+    async (flags) => {
+      const names = ['a/1', 'b/c/1', 'b/c/2', 'b/c/3', 'b/d/1', 'b/e', 'f']
+      const files = Object.fromEntries(names.map((name) => [name, randomUUID().repeat(1000)]))
+      const cid = await add(files, ...flags)
+      served.tamper = corrupting(files['b/c/2']!)
+      const { status, stderr } = await get(cid, 'out')
+      expect([status, stderr.match(/^failed: \S+/gm)]).toEqual([5, ['failed: b/c/2:']])
+      expect(list('out')).toEqual(list('tree').filter((name) => name !== 'b/c/2'))
+      served.tamper = (body) => body
+      expect(await get(cid, 'out')).toMatchObject({ status: 0 })
+      expect(served.traffic.down).toBeLessThan(2 * 36_000)
+      for (const name of names) expect(read(`out/${name}`)).toBe(files[name])
+    }
+  )
+
+  it('loses only the entries of a missing shard', async () => {
+    const files = Object.fromEntries(Array.from({ length: 10 }, (_, i) => [`file${i}`, randomUUID()]))
+    const cid = await add(files, '--max-directory-links', '2', '--max-hamt-fanout', '8')
+    const { Links } = (await served.peer.root.proxy(`dag/get?arg=${cid}`)).lines[0]
+    const shard = Links.find(({ Name }: { Name: string }) => Name === SLOT_OF_INDEX).Hash['/']
+    served.tamper = corrupting(
+      await (await served.peer.root.open('proxy', `POST /api/v0/block/get?arg=${shard}`)).bytes()
+    )
+    expect(await get(cid, 'out')).toMatchObject(failure(5, 'failed: ./*'))
+    expect(list('out').length).toBeGreaterThan(4)
+  })
+
+  it('ends at a lost connection, and leaves no incomplete file', async () => {
+    const cid = await add({ a: 'a' })
+    served.tamper = (body, url) => (url.includes('scope=all') ? undefined : body)
+    expect((await get(cid, 'out/d')).status).toBe(1)
+    expect(list('out')).toEqual([])
+  })
+
+  it.each<[string, Forged]>([
+    ['a step up', [['..', [['out', 'x']]]]],
+    ['a path', [['../out', 'x']]],
+    ['the directory itself', [['.', 'x']]],
+    ['an empty name', [['', 'x']]],
     [
-      'a link',
+      'a link in place of a directory',
       [
-        { name: 'd/l', type: 'symlink', linkname: '..' },
-        { name: 'd/l/out', content: 'x' }
+        ['l', { link: '..' }],
+        ['l', [['out', 'x']]]
       ]
     ],
     [
       'a link in place of a file',
       [
-        { name: 'd/l', type: 'symlink', linkname: '../out' },
-        { name: 'd/l', content: 'x' }
+        ['l', { link: '../out' }],
+        ['l', 'x']
       ]
     ],
-    ['the directory itself', [{ name: 'd/.', content: 'x' }]],
-    ['a device', [{ name: 'd/tty', type: 'character-device' }]]
-  ])('writes nothing outside the directory: %s', async (_what, entries) => {
-    const { status, stderr } = await get([directoryEntry('d'), ...entries], ['-o', join(directory, 'd')])
-    expect([status, stderr]).toEqual([1, expect.stringContaining('error')])
-    expect(readdirSync(directory)).toEqual([])
+    [
+      'a directory that becomes a link',
+      [
+        ['l', []],
+        ['l', { link: '..' }],
+        ['l', [['out', 'x']]]
+      ]
+    ]
+  ])('writes nothing outside the target: %s', async (_, forged) => {
+    const cid = await forge(forged)
+    expect((await get(cid, 'jail/d')).status).toBe(5)
+    await get(cid, 'jail/d', '--force')
+    await get(cid, 'jail/e', '--force')
+    expect(readdirSync(at('jail'))).toEqual(['d', 'e'])
   })
 
-  it('removes incomplete files, and keeps existing ones', async () => {
-    const target = join(directory, 'f')
-    writeFileSync(target, 'before')
-    const large = 'x'.repeat(1_000_000)
-    expect(await get([{ name: 'f', content: large }], ['-o', target], { cut: 500_000 })).toMatchObject({ status: 1 })
-    expect(readFileSync(target, 'utf8')).toBe('before')
-    const entries = [directoryEntry('d'), { name: 'd/a', content: 'a' }, { name: 'd/b', content: large }]
-    expect(await get(entries, ['-o', join(directory, 'd')], { cut: 500_000 })).toMatchObject({ status: 1 })
-    expect(readdirSync(directory)).toEqual(['f'])
+  it('never writes through a link that the target has had', async () => {
+    const cid = await add({ 'd/f': 'new', f: 'new' })
+    for (const path of ['out', 'elsewhere']) mkdirSync(at(path))
+    symlinkSync(at('elsewhere'), at('out/d'))
+    symlinkSync(at('elsewhere/f'), at('out/f'))
+    expect(await get(cid, 'out')).toMatchObject(failure(5, '2 paths failed'))
+    expect(await get(cid, 'out', '--force')).toMatchObject({ status: 0 })
+    expect([list('elsewhere'), read('out/d/f')]).toEqual([[], 'new'])
   })
 
-  it('prints the error of a response that is cut short', async () => {
-    await using peer = await cannedPeer(
-      withStat(() => (_request, response) => {
-        response.writeHead(200, { trailer: 'X-Stream-Error' })
-        response.addTrailers({ 'X-Stream-Error': `block ${CID} is not available: nobody has it` })
-        void packTar([{ header: { name: 'f', size: 3 }, body: 'abc' }]).then((bytes) =>
-          response.end(bytes.subarray(0, 513))
-        )
-      })
-    )
-    const outcome = await run(['--host', peer.host, 'get', CID, '-o', join(directory, 'f')])
-    expect(outcome).toMatchObject({ status: 2, stderr: expect.stringContaining('nobody has it') })
-    expect(readdirSync(directory)).toEqual([])
+  it('goes to standard output only as an archive, which is verified too', async () => {
+    const content = randomUUID()
+    const cid = await add({ 'd/f': content })
+    expect(await ctl(['get', '-o', '-', cid])).toMatchObject({ ...failure(1, '--tar'), stdout: '' })
+    mkdirSync(at('out'))
+    await get(cid, 'out', '--tar')
+    const entries = await unpackTar(readFileSync(at(`out/${cid}.tar`)))
+    expect(entries.map(({ header }) => header.name.replace(/\/$/, ''))).toEqual([cid, `${cid}/d`, `${cid}/d/f`])
+    expect(Buffer.from(entries[2]!.data!).toString()).toBe(content)
+    served.tamper = corrupting(content)
+    expect(await get(cid, 'out/damaged', '--tar')).toMatchObject(failure(2, 'do not match its hash'))
+    expect(list('out')).toHaveLength(1)
   })
+})
 
-  it('does not write into a directory with other content', async () => {
-    const target = join(directory, 'd')
-    mkdirSync(target)
-    expect(await get([directoryEntry('d'), { name: 'd/a' }], ['-o', target])).toMatchObject({ status: 0 })
-    const again = await get([directoryEntry('d'), { name: 'd/b' }], ['-o', target])
-    expect(again).toMatchObject({ status: 1, stderr: expect.stringContaining(`${target} already exists`) })
-    expect(readdirSync(target)).toEqual(['a'])
-    symlinkSync(target, join(directory, 'l'))
-    await get([{ name: 'l', content: 'x' }], ['-o', join(directory, 'a', 'l')])
-    expect(existsSync(join(directory, 'a', 'l'))).toBe(true)
-  })
+it('does not take other content for a CID', async () => {
+  const [cid, other] = [await forge([['f', 'right']]), await forge([['f', 'wrong']])]
+  for (const suffix of ['', '/f']) {
+    const bodies: Buffer[] = []
+    served.tamper = (body) => (bodies.push(body), body)
+    await ctl(['get', '-o', '-', other + suffix])
+    served.tamper = () => bodies.shift()
+    expect(await ctl(['get', '-o', '-', cid + suffix])).toMatchObject({
+      ...failure(2, 'has not sent the block'),
+      stdout: ''
+    })
+  }
+})
 
-  it('writes a file to standard output, a directory only as an archive', async () => {
-    expect(await get([{ name: 'f', content: 'abc' }], ['-o', '-'])).toMatchObject({ status: 0, stdout: 'abc' })
-    const refused = await get([directoryEntry('d')], ['-o', '-'])
-    expect(refused).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('--tar') })
-    const archived = await get([directoryEntry('d')], ['--tar', '-o', '-'])
-    expect(archived).toMatchObject({ status: 0, stdout: expect.stringContaining('ustar') })
-    await get([directoryEntry('d')], ['--tar', '-o', directory])
-    expect(readdirSync(directory)).toEqual([`${CID}.tar`])
-  })
-
-  it('explains why content is not available', async () => {
-    await using peer = await cannedPeer(() => ({
-      document: { code: 504, message: `block ${CID} is not available: nobody has it` },
-      status: 504
-    }))
-    const target = join(directory, 'f')
-    const outcome = await run(['--host', peer.host, 'get', CID, '-o', target])
-    expect(outcome).toMatchObject({ status: 2, stdout: '', stderr: expect.stringMatching(/^error : /) })
-    expect(outcome.stderr).toContain('ipfs-cluster-ctl status')
-    expect(readdirSync(directory)).toEqual([])
-    for (const words of [['notacid'], ['/ipns/'], [], [CID, CID]]) {
-      expect(await run(['--host', peer.host, 'get', ...words])).toMatchObject({ status: 1 })
-    }
-  })
+it('explains a path that does not exist, and refuses invalid arguments', async () => {
+  expect(await get(`${await forge([])}/absent`, 'out')).toMatchObject(failure(2, 'no link named "absent"'))
+  for (const words of [['notacid'], ['/ipns/'], [], ['bafkqaaa', 'bafkqaaa']])
+    expect(await ctl(['get', ...words])).toMatchObject({ status: 1 })
 })

@@ -1,4 +1,5 @@
 import { cidToText, ClusterError, ContentEntry, FileInfo, Time } from '@ipfs-cluster/api'
+import type { CarSelection } from '@ipfs-cluster/api'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import {
   KuboError,
@@ -16,18 +17,20 @@ import { contentType, disposition, isKnownTag, requestedRange } from '@ipfs-clus
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { document, empty, lines } from '../reply/reply.ts'
-import { blockReader } from '../routing/block-reader.ts'
+import { blockReader, OPENING_TIMEOUT } from '../routing/block-reader.ts'
 import { failure, restErrorBody } from '../reply/failure.ts'
 import type { HttpRequest } from '../routing/request.ts'
 import { awaitFirst } from './add/peek.ts'
+import { contentCar } from './content-car.ts'
 import { mapStream } from './streams.ts'
 
-/** Milliseconds to wait for each block before the first byte is sent. */
-const OPENING_TIMEOUT = 10_000
 /** Content of a CID never changes. It is `private`, as shared caches do not check credentials. */
 const IMMUTABLE = 'private, max-age=29030400, immutable'
 
-export const CONTENT_FORMATS = ['tar', 'list', 'stat', 'details'] as const
+export const CONTENT_FORMATS = ['tar', 'car', 'list', 'stat', 'details'] as const
+
+const CAR_TYPE = 'application/vnd.ipld.car; version=1; order=dfs; dups=y'
+const WHOLE_DAG: CarSelection = { scope: 'all', below: [], entries: [], offset: 0 }
 
 /** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
 const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
@@ -39,6 +42,8 @@ export interface ContentForm {
   /** Name for the saved file; empty: the name in the path. */
   readonly filename: string
   readonly isDownload: boolean
+  /** Applies to the format `car`. @default the whole DAG */
+  readonly blocks?: CarSelection
 }
 
 /** Content at a path. */
@@ -60,6 +65,7 @@ export async function contentReply(
   const opening = blockReader(source, OPENING_TIMEOUT)
   const name = path.segments.at(-1) ?? cidToText(path.root)
   try {
+    if (form.format === 'car') return await carReply(source, path, form, request)
     const node = await findNode(opening, path, request)
     const found = { node, name, opening, blocks: readerBelow(source, path) }
     if (form.format === 'tar') return await tarReply(source, found, request)
@@ -90,6 +96,18 @@ async function findNode(blocks: BlockReader, path: ContentPath, { signal, memory
   const node = await unixfsNode(blocks, cid, { signal })
   memory?.charge(node.blockSize)
   return node
+}
+
+async function carReply(
+  source: ContentSource,
+  path: ContentPath,
+  { blocks = WHOLE_DAG }: ContentForm,
+  request: HttpRequest
+): Promise<Reply> {
+  const { signal, memory } = request
+  const bytes = await withFirstChunk(contentCar(source, path, blocks, { signal, memory }), request)
+  // A cache could keep a response that has ended at a missing block.
+  return bytesReply({ headers: ['Cache-Control', 'no-store'], bytes, contentType: CAR_TYPE })
 }
 
 async function tarReply(source: ContentSource, found: Found, request: HttpRequest): Promise<Reply> {

@@ -1,6 +1,9 @@
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import type { BlockReader } from '@ipfs-cluster/dag/read'
 
+/** Milliseconds to wait for each block before the first byte of a file is sent. */
+export const OPENING_TIMEOUT = 10_000
+
 /**
  * Block source for UnixFS functions over the content of the cluster.
  *

@@ -1,6 +1,6 @@
 /** The guards of an upload to an alias: a stolen token, overlapping runs, encryption, and a full quota. */
 import { randomBytes, randomUUID } from 'node:crypto'
-import { AGE_VERSION_LINE, MANIFEST_NAME, parseCid } from '@ipfs-cluster/api'
+import { AGE_VERSION_LINE, defaultAddParams, INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import { cborBlock, encodeCarHeader, encodeSectionHeader, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
@@ -124,6 +124,35 @@ it('stamps each version by the clock of its moment, so that one wrong time costs
   expect(await listed()).toEqual([5, 3, 2, 1])
 })
 
+it('audits and limits the queries for blocks', async () => {
+  const user = await served.user()
+  const cids = Array.from({ length: 1000 }, () => 'bafkqaaa')
+  const query = (): Promise<Result> => user.rest(`POST /add/missing?holders=${served.cluster.peerId}`, { cids })
+  await query()
+  expect(served.audited.at(-1)).toMatchObject({ operation: 'query-blocks', caller: { user: user.name } })
+  const waiting = new AbortController()
+  const { missingBlocks } = served.cluster.as({ api: 'library', user: user.name, role: 'user' })
+  const params = { ...defaultAddParams(), holders: [] }
+  const burst = Array.from({ length: 200 }, () => missingBlocks(cids.map(parseCid), params, waiting))
+  await expect(Promise.all(burst)).rejects.toMatchObject({ code: 'ERR_RATE_LIMIT' })
+  waiting.abort()
+})
+
+it('has the right sizes, whether it derives them from the base or counts again', async () => {
+  const owner = await served.user()
+  const large = rawBlock(randomBytes(100_000))
+  const errors: unknown[] = []
+  for (let i = 0; i < 4; i++) {
+    const leaves = [large, rawBlock(randomBytes(1000))]
+    const blocks = [...leaves.slice(Math.min(i, 1)), cborBlock(leaves.map(({ cid }) => cid))]
+    await upload(owner, 'format=blocks&alias=home', { car: carOf(blocks) })
+    const [{ size, added_bytes: added }] = (await read(owner)).versions
+    const rest = 1000 + blocks.at(-1)!.data.length
+    errors.push([size - 100_000 - rest, i === 0 ? 0 : added - rest])
+  }
+  expect(errors).toEqual(Array.from({ length: 4 }, () => [0, 0]))
+})
+
 describe('of overlapping runs', () => {
   const start = async (session: Session): Promise<string> =>
     (await session.rest('POST /aliases/home/runs')).lines[0].run
@@ -155,7 +184,7 @@ describe('plaintext', () => {
   const APIS: Record<string, (session: Session, query: string, block: Block, text: string) => Promise<Result>> = {
     'a file': (session, query, _, text) => upload(session, `cid-version=1&${query}`, { file: text }),
     'a file beside a manifest': (session, query, _, text) =>
-      upload(session, `cid-version=1&wrap-with-directory=true&${query}`, { [MANIFEST_NAME]: ciphertext(), file: text }),
+      upload(session, `cid-version=1&wrap-with-directory=true&${query}`, { [INDEX_NAME]: ciphertext(), file: text }),
     'a CAR file': (session, query, block) => upload(session, `format=car&${query}`, { car: carOf([block]) }),
     blocks: (session, query, block) => upload(session, `format=blocks&${query}`, { car: carOf([block]) })
   }

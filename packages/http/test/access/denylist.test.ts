@@ -62,6 +62,7 @@ describe.each(['an administrator', 'a user'])('%s', (who) => {
     ['dag/import', 410, () => session.proxy('dag/import', car)],
     ['a download', 410, () => session.rest(`GET /content/${cid}`)],
     ['a download through the parent', 410, () => session.rest(`GET /content/${parent}/file`)],
+    ['a verified download', 410, () => session.rest(`GET /content/${cid}?format=car`)],
     ['an archive', 410, () => session.rest(`GET /content/${cid}?format=tar`)]
   ])('is refused %s', async (_name, status, request) => {
     const result = await request()
@@ -69,8 +70,8 @@ describe.each(['an administrator', 'a user'])('%s', (who) => {
     expect(result.text).not.toContain('private')
   })
 
-  it('gets an aborted archive of the parent', async () => {
-    const text = await received(session.open('rest', `GET /content/${parent}?format=tar`))
+  it.each(['tar', 'car'])('gets an aborted %s of the parent', async (format) => {
+    const text = await received(session.open('rest', `GET /content/${parent}?format=${format}`))
     expect(text).not.toContain(content)
     expect(text).toContain('(aborted)')
   })
@@ -116,6 +117,13 @@ it('applies the paths and names of a .deny file, and reports its malformed lines
     expect((await user.rest(`POST /pins/${path}`)).status).toBe(410)
   }
   expect((await user.proxy(`cat?arg=${root}/file`)).text).toContain(BLOCKED)
-  expect(await received(user.open('rest', `GET /content/${root}?format=tar`))).not.toContain('behind a path')
+  for (const query of [
+    'format=tar',
+    'format=car',
+    'format=car&below=ZmlsZQ',
+    'format=car&entries=ZmlsZQ',
+    'format=car&offset=1'
+  ])
+    expect(await received(user.open('rest', `GET /content/${root}?${query}`))).not.toContain('behind a path')
   expect((await user.rest(`GET /content/${root}`)).status).toBe(200)
 })

@@ -1,6 +1,6 @@
 import { FingerprintSet, rawAlias } from '@ipfs-cluster/dag'
-import { walk } from '@ipfs-cluster/dag/read'
-import type { ReadOptions } from '@ipfs-cluster/dag/read'
+import { compareDags, walk } from '@ipfs-cluster/dag/read'
+import type { DagDifference, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 import { LRUCache } from 'lru-cache'
@@ -29,10 +29,10 @@ export interface PinEntry {
 
 export interface PinOptions extends ReadOptions {
   name?: string
-  /** A recursive pin whose subtrees need not be checked again. @default none */
+  /** A recursive pin whose subtrees need not be checked again. @default that of an earlier {@link Pins.compare} */
   base?: CID | undefined
-  /** Called for each block that was found, with the bytes that were found since the previous call. */
-  onProgress?: (bytes: number) => void
+  /** Called for each block that was found, with the bytes that were found since the previous call. A base hides those. */
+  onProgress?: ((bytes: number | undefined) => void) | undefined
 }
 
 export interface PinsComponents {
@@ -52,6 +52,9 @@ const MAX_INLINE_LEAVES = 100_000
 /** Removed pins that are remembered, at about 150 bytes each. The blocks of earlier ones keep their grace period. */
 const MAX_REMOVED = 100_000
 
+/** Roots whose base is cached until their pin arrives. */
+const MAX_BASES = 1000
+
 /** Pins of the node. A change is durable once its promise resolves, and so are the blocks of the pin. */
 export class Pins {
   readonly #database: Database
@@ -64,6 +67,8 @@ export class Pins {
   /** Without this order, a removal would find nothing while an earlier pin waits for the disk, and the pin would stay. */
   readonly #changes = new KeyedQueue<string>()
   readonly #removed = new LRUCache<string, true>({ maxSize: MAX_REMOVED, sizeCalculation: () => 1 })
+  /** By the root. */
+  readonly #bases = new LRUCache<string, CID>({ max: MAX_BASES })
 
   constructor(components: PinsComponents) {
     this.#reprovider = components.reprovider
@@ -81,7 +86,9 @@ export class Pins {
       lease.protect(root.multihash.bytes)
       await this.#blocks.ensure(root, options)
     } else {
-      const base = (await this.#isComplete(options.base)) ? options.base : undefined
+      const wanted = options.base ?? this.#bases.get(keyOf(root.bytes))
+      this.#bases.delete(keyOf(root.bytes))
+      const base = (await this.#isComplete(wanted)) ? wanted : undefined
       if (base !== undefined) lease.protectDag(base)
       await this.#fetch(root, lease, { ...options, base })
       // The base may have been removed or damaged meanwhile.
@@ -92,6 +99,23 @@ export class Pins {
     options.signal?.throwIfAborted()
     await this.record(root, mode, options.name)
     this.#blocks.store.recent.onPinned(lease.blocks)
+  }
+
+  /**
+   * Compares a stored DAG with an earlier version, which also becomes the `base` of its next pin.
+   *
+   * @returns `isComplete` is true if that version is a pin without known damage, which proves that all blocks are stored
+   * @throws if a block is missing that only the later version has
+   */
+  async compare(
+    root: CID,
+    base: CID,
+    options: Pick<WalkOptions, 'signal' | 'onBlock'>
+  ): Promise<DagDifference & { isComplete: boolean }> {
+    // Pinning the same root again is a request to check it.
+    if (!root.equals(base)) this.#bases.set(keyOf(root.bytes), base)
+    const difference = await compareDags(this.#blocks, { root, base }, { ...options, offline: true })
+    return { ...difference, isComplete: await this.#isComplete(base) }
   }
 
   /** Pins a DAG whose blocks are all stored, and protected by a lease of the caller. */
@@ -231,7 +255,7 @@ export class Pins {
         if (inline.size < MAX_INLINE_LEAVES && inline.add(bytes)) inlineBytes += multihash.size
       },
       onBlock: (_cid, size) => {
-        options.onProgress?.(size + inlineBytes)
+        options.onProgress?.(options.base === undefined ? size + inlineBytes : undefined)
         inlineBytes = 0
       }
     })

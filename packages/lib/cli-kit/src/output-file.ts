@@ -1,5 +1,6 @@
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 
 /** Permissions of a new file, from which the umask is subtracted. */
 const DEFAULT_MODE = 0o666
@@ -31,13 +32,15 @@ export async function openOutputFile(path: string, mode?: number, newMode = DEFA
   return { handle, isDevice: true, commit: async () => {}, [Symbol.asyncDispose]: () => handle.close() }
 }
 
-/** Unused path beside a file or directory, for content that is renamed when it is complete. */
-export function temporaryPath(path: string): string {
-  return `${path}.${Math.random().toString(36).slice(2, 10)}.tmp`
+/** Unused path beside a file, for content that is renamed when it is complete. The name of the file can have the maximum length. */
+function temporaryPath(path: string): string {
+  return join(
+    dirname(path),
+    `${basename(path).slice(0, 32).toWellFormed()}.${Math.random().toString(36).slice(2, 10)}.tmp`
+  )
 }
 
-/** Like {@link openOutputFile}, but replaces a link instead of following it. */
-export async function openReplacement(target: string, mode = DEFAULT_MODE): Promise<OutputFile> {
+async function openReplacement(target: string, mode: number): Promise<OutputFile> {
   const temporary = temporaryPath(target)
   const handle = await open(temporary, 'wx', mode)
   return {

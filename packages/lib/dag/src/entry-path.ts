@@ -1,5 +1,4 @@
-import { isUtf8 } from 'node:buffer'
-import { ClusterError } from '@ipfs-cluster/api'
+import { nameFromBytes } from '@ipfs-cluster/api'
 
 /** Parsed path of an entry. */
 export interface EntryPath {
@@ -35,15 +34,11 @@ export function outputName(root: string, below: readonly string[]): string {
  * taken literally.
  *
  * @param name - one character for each byte of the header
- * @throws ClusterError `ERR_NOT_UTF8`. With replacement characters, different files could get one name, and be lost.
+ * @returns see `nameFromBytes`
  */
 export function pathOfFileName(name: string): string {
   const bytes = Buffer.from(unescapeBytes(name.replaceAll('+', ' ')) ?? name, 'latin1')
-  if (!isUtf8(bytes)) {
-    const next = 'rename the file, or add it with Kubo and pin its CID'
-    throw new ClusterError('ERR_NOT_UTF8', `the file name ${JSON.stringify(name)} is not valid UTF-8: ${next}`)
-  }
-  return splitEntryPath(bytes.toString(), true).below.join('/')
+  return splitEntryPath(nameFromBytes(bytes), true).below.join('/')
 }
 
 /** Decodes percent-encoding to one character for each byte. Returns undefined for a malformed escape. */

@@ -5,7 +5,7 @@ import type { FileMetadata } from './metadata.ts'
 
 /** A file, directory or symlink to be added, or a DAG that is stored already. Parent directories need no entry. */
 export interface AddEntry extends FileMetadata {
-  /** Path below the root of the add, separated by `/`; empty for a single file without a name. */
+  /** Path below the root of the add, separated by `/`; empty for a single file without a name. See `nameFromBytes`. */
   path: string
   kind: 'file' | 'directory' | 'symlink' | 'dag'
   /**

@@ -193,7 +193,7 @@ export class UnixfsSession {
   }
 
   #output(name: string, { cid, size }: DagNode): AddedOutput {
-    return { name, cid, bytes: 0, size, allocations: [...this.#init.target.allocations] }
+    return { name: name.toWellFormed(), cid, bytes: 0, size, allocations: [...this.#init.target.allocations] }
   }
 }
 
@@ -206,7 +206,7 @@ class Progress {
 
   constructor(isRequested: boolean, name: string) {
     this.#isRequested = isRequested
-    this.#name = name
+    this.#name = name.toWellFormed()
   }
 
   *advance(bytes: number): Generator<AddedOutput, void, undefined> {

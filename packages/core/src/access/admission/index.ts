@@ -94,9 +94,9 @@ export type Change =
 
 /** The outcome of a change, or a refused request. */
 export interface AuditEvent {
-  /** The kind of the change, or the name of the refused route. */
+  /** The kind of the change, `query-blocks`, or the name of the refused route. */
   readonly operation: string
-  /** A CID, a peer ID, a user name, a token ID or the path of the request. */
+  /** A CID, a peer ID, a user name, a token ID, the size of a query, or the path of the request. */
   readonly target?: string | undefined
   /** The requested role and quotas, for `add-user` and `change-user`. */
   readonly settings?: UserSettings

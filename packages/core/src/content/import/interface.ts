@@ -130,16 +130,18 @@ export interface AddOptions extends PinAddedOptions {
   onBlock?: ((bytes: number) => void) | undefined
   /**
    * Receives the size of a DAG in bytes before it is pinned. Not called if it has missing blocks. With unrelated blocks, it
-   * is called only for the format `blocks`.
+   * is called only for the format `blocks`. With a `base`, the size can be unknown.
    */
-  onSize?: ((root: CID, bytes: number, hasUnrelated: boolean) => void) | undefined
+  onSize?: ((root: CID, bytes: number | undefined, hasUnrelated: boolean) => void) | undefined
   /**
    * Required for the format `blocks`. Called before a root is pinned, if the upload has omitted some of its blocks.
    *
-   * @returns the size of the DAG in bytes
+   * @returns the size of the DAG in bytes, if the check has measured it
    * @throws an error that fails the add unless one of these peers has all blocks, and protects them
    */
-  checkStored?: ((root: CID, peers: readonly PeerId[]) => Promise<number>) | undefined
+  checkStored?: ((root: CID, peers: readonly PeerId[]) => Promise<number | undefined>) | undefined
+  /** The previous version of the content, whose blocks need no check. @default none */
+  base?: CID | undefined
   /** Called for each root as soon as it is known. An error fails the add. */
   onRoot?: (() => void) | undefined
   /** Is charged for the bytes that grow with the number of entries and blocks. @default no limit */

@@ -1,3 +1,4 @@
+import { IDENTITY } from '@ipfs-cluster/dag'
 import { abortable, hedge } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -61,6 +62,8 @@ class CodedContent implements ContentSource {
   readonly #memory: Account | undefined
   readonly #fallback: Fallback | undefined
   #exported: ExportedBlocks | undefined
+  /** True once the content is known not to be erasure-coded. */
+  #isReplicated = false
 
   constructor(
     ipfs: CodedContentComponents['ipfs'],
@@ -81,6 +84,10 @@ class CodedContent implements ContentSource {
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
+    // A deadline and a hedge cost more than a small block itself.
+    const exported =
+      this.#isReplicated && cid.multihash.code !== IDENTITY ? await this.#exported?.takeSoon(cid) : undefined
+    if (exported !== undefined) return exported
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
     return readContent(cid, options, (signal) =>
       hedge((each) => this.#read(cid, each), fallback, { signal, delay: FALLBACK_DELAY })
@@ -89,6 +96,7 @@ class CodedContent implements ContentSource {
 
   async #read(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     const codedPin = await abortable(this.#codedPin(), { signal })
+    this.#isReplicated = codedPin === undefined
     const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
     if (codedPin !== undefined) return (await codedPin.getBlock(cid, { signal })) ?? fetch()
     return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })

@@ -11,6 +11,9 @@ const MAX_AHEAD_BLOCKS = 4096
 /** Size of the cache for blocks that occur again in the DAG, since an export has each block only once. */
 const CACHE_BYTES = 4 << 20
 
+/** Milliseconds without a block after which an export has stalled. */
+const STALL_TIME = 100
+
 /** Maximum bytes of memory for one export. */
 export const EXPORT_BYTES: number = MAX_AHEAD_BYTES + CACHE_BYTES
 
@@ -27,6 +30,8 @@ export class ExportedBlocks {
   #aheadBytes = 0
   readonly #received = { bytes: 0, blocks: 0 }
   #reading: Promise<void> | undefined
+  /** False if that read has stalled. */
+  #isPrompt: Promise<boolean> | undefined
   #hasEnded = false
 
   /** @param car - read no faster than blocks are requested */
@@ -40,20 +45,27 @@ export class ExportedBlocks {
     return this.#recent.get(key, async () => (await this.#take(key)) ?? fetch())
   }
 
+  /** Like {@link get}. @returns undefined if the export lacks the block, or stalls */
+  async takeSoon(cid: CID): Promise<Uint8Array | undefined> {
+    const key = blockKey(cid)
+    const mayWait = this.#allowance()
+    while (!this.#ahead.has(key) && this.#recent.peek(key) === undefined && mayWait()) {
+      this.#reading ??= this.#readNext()
+      if (!(await (this.#isPrompt ??= isPrompt(this.#reading)))) break
+    }
+    const data = this.#remove(key)
+    // A concurrent request for the same block can have taken it.
+    return data === undefined ? this.#recent.peek(key) : this.#recent.get(key, async () => data)
+  }
+
   get #canRead(): boolean {
     return !this.#hasEnded && this.#aheadBytes < MAX_AHEAD_BYTES && this.#ahead.size < MAX_AHEAD_BLOCKS
   }
 
   async #take(key: string): Promise<Uint8Array | undefined> {
-    // Other requests can drain the buffer for as long as a large file takes. A prefetched block that follows the file
-    // would time out if it waited for its turn.
-    const { bytes, blocks } = this.#received
-    const mayWait = (): boolean =>
-      this.#received.bytes - bytes < MAX_AHEAD_BYTES && this.#received.blocks - blocks < MAX_AHEAD_BLOCKS
-    while (!this.#ahead.has(key) && this.#canRead && mayWait()) await (this.#reading ??= this.#readNext())
-    const data = this.#ahead.get(key)
-    this.#ahead.delete(key)
-    this.#aheadBytes -= data?.length ?? 0
+    const mayWait = this.#allowance()
+    while (!this.#ahead.has(key) && mayWait()) await (this.#reading ??= this.#readNext())
+    const data = this.#remove(key)
     if (data === undefined && this.#fetched.add(key).size > MAX_AHEAD_BLOCKS) {
       const [oldest = key] = this.#fetched
       this.#fetched.delete(oldest)
@@ -61,9 +73,31 @@ export class ExportedBlocks {
     return data
   }
 
+  /**
+   * Other requests can drain the buffer for as long as a large file takes. A prefetched block that follows the file would time
+   * out if it waited for its turn.
+   *
+   * @returns a function that is true while a request that begins now can wait for the export
+   */
+  #allowance(): () => boolean {
+    const { bytes, blocks } = this.#received
+    return () =>
+      this.#canRead &&
+      this.#received.bytes - bytes < MAX_AHEAD_BYTES &&
+      this.#received.blocks - blocks < MAX_AHEAD_BLOCKS
+  }
+
+  #remove(key: string): Uint8Array | undefined {
+    const data = this.#ahead.get(key)
+    this.#ahead.delete(key)
+    this.#aheadBytes -= data?.length ?? 0
+    return data
+  }
+
   async #readNext(): Promise<void> {
     const { done, value } = await this.#blocks.next()
     this.#reading = undefined
+    this.#isPrompt = undefined
     this.#hasEnded = done === true
     // Readers take an inline block from its CID.
     if (done === true || value.cid.multihash.code === identity.code) return
@@ -74,6 +108,13 @@ export class ExportedBlocks {
     this.#ahead.set(key, value.data)
     this.#aheadBytes += value.data.length
   }
+}
+
+function isPrompt(read: Promise<void>): Promise<boolean> {
+  const { promise, resolve } = Promise.withResolvers<boolean>()
+  const timer = setTimeout(resolve, STALL_TIME, false)
+  void read.then(() => (clearTimeout(timer), resolve(true)))
+  return promise
 }
 
 async function* verifiedBlocks(car: AsyncIterable<Uint8Array>): AsyncGenerator<Block, void> {

@@ -13,6 +13,11 @@ export class RecentReads {
     this.#completed = new LRUCache({ maxSize: limit })
   }
 
+  /** The result of a completed read. */
+  peek(key: string): Promise<Uint8Array> | undefined {
+    return this.#completed.peek(key)
+  }
+
   /** Returns the cached data, or reads it. Failed reads are not cached. */
   get(key: string, read: () => Promise<Uint8Array>): Promise<Uint8Array> {
     const cached = this.#active.get(key) ?? this.#completed.peek(key)

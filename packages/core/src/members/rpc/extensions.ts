@@ -8,7 +8,7 @@ import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
 import { joinReplyMsgpack } from './join-messages.ts'
-import type { DagSizes, Transfer, TransferState, Versions } from '../../ipfs/index.ts'
+import type { Comparison, DagSizes, Transfer, TransferState, Versions } from '../../ipfs/index.ts'
 
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
@@ -51,6 +51,12 @@ const dagSizesMsgpack: msgpack.MsgpackCodec<DagSizes> = msgpack.struct<DagSizes>
   sharedBytes: msgpack.field('s', msgpack.int)
 })
 
+const comparisonMsgpack: msgpack.MsgpackCodec<Comparison> = msgpack.struct<Comparison>({
+  addedBytes: msgpack.field('a', msgpack.int),
+  removedBytes: msgpack.field('r', msgpack.int),
+  isComplete: msgpack.field('c', msgpack.boolean)
+})
+
 /** RPC methods that only peers of this implementation have. They have a protocol of their own. */
 export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
@@ -68,8 +74,10 @@ export const EXTENSIONS = {
   IPFSConnector: defineService('IPFSConnector', {
     /** There is one argument. The blocks stay protected until the caller closes its direction. */
     Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
-    /** The next three are the methods of `StoredBlocks`. */
+    /** The next five are the methods of `StoredBlocks`. */
     Has: unary(msgpack.list(msgpack.cid), msgpack.list(msgpack.boolean), 'trusted'),
+    HasDags: unary(msgpack.list(msgpack.cid), msgpack.list(msgpack.boolean), 'trusted'),
+    Compare: unary(versionsMsgpack, comparisonMsgpack, 'trusted'),
     Measure: unary(versionsMsgpack, dagSizesMsgpack, 'trusted'),
     Refs: streaming(msgpack.cid, msgpack.cid, 'trusted'),
     LocalBlock: unary(msgpack.cid, msgpack.bytes, 'trusted', { maxReplyBytes: MAX_BLOCK_REPLY }),

@@ -45,6 +45,8 @@ export class RemoteMember implements Member {
       withDeadline(MEMBER_TIMEOUT, signal, (end) =>
         this.#callExtension(EXTENSIONS.IPFSConnector.Has, [...cids], { signal: end })
       ),
+    hasDags: (roots, options) => this.#callWithoutTimeout(EXTENSIONS.IPFSConnector.HasDags, [...roots], options),
+    compare: (dag, options) => this.#callWithoutTimeout(EXTENSIONS.IPFSConnector.Compare, dag, options),
     measure: (dag, options) => this.#callWithoutTimeout(EXTENSIONS.IPFSConnector.Measure, dag, options),
     refs: (root, options) => endIfDead(this.#detection(options), (limited) => this.#refs(root, limited))
   }

@@ -138,7 +138,9 @@ export class ClusterAdder {
     const sizes: [CID, number][] = []
     // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
     const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
-    const onSize: AddOptions['onSize'] = isCounted ? (root, bytes) => void sizes.push([root, bytes]) : undefined
+    const onSize: AddOptions['onSize'] = isCounted
+      ? (root, bytes) => void (bytes !== undefined && sizes.push([root, bytes]))
+      : undefined
     const isPolicyNamed = policyNameOf(requested) !== undefined
     const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
     const checkStored = isIncremental ? this.#storedCheck(params, options) : undefined
@@ -174,10 +176,13 @@ export class ClusterAdder {
   }
 
   /** Only a peer that has received the upload protects the content. The best holders are asked first. */
-  #storedCheck({ local, noPin, holders: best = [] }: AddParams, { signal }: AbortOptions): AddOptions['checkStored'] {
+  #storedCheck(
+    { local, noPin, holders: best = [] }: AddParams,
+    { base, signal }: AddOptions
+  ): AddOptions['checkStored'] {
     const { peerId, holders } = this.#components
     return (root, peers) =>
-      holders.secure(root, local ? [peerId] : [...best.filter((peer) => peers.includes(peer)), ...peers], {
+      holders.secure({ root, base }, local ? [peerId] : [...best.filter((peer) => peers.includes(peer)), ...peers], {
         noPin,
         signal
       })

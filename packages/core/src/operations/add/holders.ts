@@ -4,16 +4,17 @@
  * 1. The client sends a sample of its CIDs. The peer *selects* the eligible peers that have most of them.
  * 2. During the upload, the client *queries* each batch of CIDs, and sends the blocks that none of these holders has.
  * 3. The peer *secures* the DAG on one holder that has all blocks. The others fetch what they lack when they pin it.
+ *    Beside a complete pin of the previous version, each holder visits only the blocks that have changed.
  *
  * The peer keeps no state between these requests, and relies on no result of a query.
  */
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import type { AddParams, MissingBlocks, PeerId, Pin } from '@ipfs-cluster/api'
+import type { AddParams, BlockQuery, MissingBlocks, PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Denials } from '../../access/denylist/index.ts'
-import type { DagSizes, StoredBlocks, Versions } from '../../ipfs/index.ts'
+import type { Comparison, DagSizes, StoredBlocks, Versions } from '../../ipfs/index.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 import { MAX_HOLDERS, PIN_TIME_FACTOR, SAMPLE_SIZE, SAMPLE_TIMEOUT } from './defaults.ts'
@@ -64,14 +65,19 @@ export class BlockHolders {
   }
 
   /** Finds the blocks that none of some peers has. Omits peers that fail. @throws ClusterError `ERR_DENIED` */
-  async query(cids: readonly CID[], peers: readonly PeerId[], options: AbortOptions): Promise<MissingBlocks> {
+  async query(
+    cids: readonly CID[],
+    peers: readonly PeerId[],
+    { recursive = false, ...options }: QueryOptions
+  ): Promise<MissingBlocks> {
     await this.#checkAllowed(cids)
     let missing = [...cids.entries()]
     const holders: PeerId[] = []
     // One after the other, because the first usually has all.
     for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
       const asked = missing.map(([, cid]) => cid)
-      const has = asked.length === 0 ? [] : await stored.has(asked, options).catch(() => undefined)
+      const has =
+        asked.length === 0 ? [] : await stored[recursive ? 'hasDags' : 'has'](asked, options).catch(() => undefined)
       if (has === undefined) continue
       missing = missing.filter((_, i) => has[i] !== true)
       holders.push(peer)
@@ -83,17 +89,20 @@ export class BlockHolders {
    * Checks that one of some peers has a complete DAG without a denied block, and pins it there provisionally. That pin cannot be
    * part of the upload: Kubo would search the network for a missing block, without a limit.
    *
-   * @returns its size in bytes
+   * @returns its size in bytes; undefined if its `base` has saved the walk
    * @throws ClusterError `ERR_BLOCKS_MISSING`, `ERR_DENIED`
    */
   async secure(
-    root: CID,
+    { root, base }: Versions,
     peers: readonly PeerId[],
     { noPin, signal }: AbortOptions & { noPin: boolean }
-  ): Promise<number> {
+  ): Promise<number | undefined> {
     const { denials, member } = this.#components
     const start = performance.now()
-    const { bytes, peer } = await this.measure({ root }, peers, { signal })
+    const compared = base && (await this.compare({ root, base }, peers, { signal, needsProof: true }))
+    const { bytes, peer } = compared
+      ? { ...compared, bytes: undefined }
+      : await this.measure({ root }, peers, { signal })
     const timeout = MEMBER_TIMEOUT + PIN_TIME_FACTOR * (performance.now() - start)
     const holder = member(peer)
     // Undefined if no denylist has an entry.
@@ -107,6 +116,25 @@ export class BlockHolders {
       await holder.putBlocks([{ cid: root, data, pin: true }], { signal: end })
     }).catch((cause: unknown) => Promise.reject(blocksMissing(root, cause)))
     return bytes
+  }
+
+  /**
+   * Compares a DAG with its base on all of some peers, whose pins of it then skip what both share.
+   *
+   * @param options - with `needsProof`, only a result counts that proves the DAG complete
+   * @returns the first result; undefined if there is none
+   */
+  compare(
+    dag: Versions,
+    peers: readonly PeerId[],
+    { needsProof = false, signal }: AbortOptions & { needsProof?: boolean }
+  ): Promise<(Comparison & { peer: PeerId }) | undefined> {
+    const results = this.#storesOf(peers).map(async ([peer, stored]) => {
+      const result = await stored.compare(dag, { signal })
+      if (needsProof && !result.isComplete) throw new Error('the base is incomplete')
+      return { ...result, peer }
+    })
+    return Promise.any(results).catch(() => undefined)
   }
 
   /** Measures a DAG on the first of some peers that has all of its blocks. @throws ClusterError `ERR_BLOCKS_MISSING` */
@@ -159,6 +187,8 @@ export class BlockHolders {
     for (const cid of cids) await this.#components.denials.check(cid)
   }
 }
+
+export interface QueryOptions extends AbortOptions, Pick<BlockQuery, 'recursive'> {}
 
 export interface SelectOptions extends AbortOptions {
   allocate: (params: AddParams) => Promise<Record<'allocations' | 'recipients', readonly PeerId[]>>

@@ -1,5 +1,5 @@
 import { compareText } from '@ipfs-cluster/api'
-import type { PeerId, VersionBase } from '@ipfs-cluster/api'
+import type { PeerId, SizeRecord, VersionBase } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { SIZES } from '../../consensus/records/index.ts'
@@ -14,9 +14,12 @@ import type { History } from './history.ts'
 import { isLive, isVersion, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
+/** The part of its size by which that of a version can be wrong. Beyond it, all blocks are counted again. */
+const MAX_MARGIN = 0.05
+
 export interface VersionCostsComponents {
   livePeers: () => readonly PeerId[]
-  holders: Pick<BlockHolders, 'measure'>
+  holders: Pick<BlockHolders, 'compare' | 'measure'>
   records: Records
   requests: Pick<PinRequests, 'update'>
   state: Pick<PinState, 'get'>
@@ -29,6 +32,15 @@ export type Sizes = ReadonlyMap<string, number>
 export interface VersionSize {
   readonly size: number | undefined
   readonly addedBytes: number | undefined
+}
+
+interface MeasureOptions extends AbortOptions {
+  allocations?: readonly PeerId[] | undefined
+  bytes?: number | undefined
+}
+
+interface Measured extends SizeRecord {
+  base: VersionBase
 }
 
 /**
@@ -45,16 +57,11 @@ export class VersionCosts {
   /**
    * Measures the content of a new version against its base.
    *
-   * @param options - `allocations` are the peers that have an upload
+   * @param options - `allocations` are the peers that have an upload, and `bytes` is its size if it has all blocks
    */
-  async compare(
-    history: History,
-    root: CID,
-    options: AbortOptions & { allocations?: readonly PeerId[] | undefined }
-  ): Promise<{ base?: VersionBase; bytes?: number }> {
+  async compare(history: History, root: CID, options: MeasureOptions): Promise<Partial<Measured>> {
     const previous = chainOf(history).findLast(({ id }) => id < timeDigits(Date.now() + 1))
-    const base = previous && (await this.#measure(root, previous, options))
-    return base === undefined ? {} : { base, bytes: base.sharedBytes + base.addedBytes }
+    return (previous && (await this.#measure(root, previous, options))) ?? {}
   }
 
   /** Measures the versions again whose base differs between two histories. Call it before a removal, and after a restore. */
@@ -65,7 +72,7 @@ export class VersionCosts {
       const previous = chain[i - 1]
       if (previous === undefined || [formerBases.get(version.id), version.alias.base?.id].includes(previous.id))
         continue
-      const base = (await this.#measure(version.cid, previous, options)) ?? estimateBase(version, before, after)
+      const base = (await this.#measure(version.cid, previous, options))?.base ?? estimateBase(version, before, after)
       if (base === undefined) continue
       await this.#components.requests.update(version, (stored) =>
         isVersion(stored) ? withTag(stored, { base }) : stored
@@ -89,13 +96,18 @@ export class VersionCosts {
     return Math.max(0, costOf(before, sizes) - costOf(after.with(rebased), sizes))
   }
 
-  /** @returns undefined if no peer has both */
+  /**
+   * Derives the size from that of the base and their difference. Only a copy of a block in an unchanged part makes it wrong,
+   * so the difference is also its margin.
+   *
+   * @returns undefined if no peer has both
+   */
   async #measure(
     root: CID,
     base: Version,
-    { allocations, signal }: AbortOptions & { allocations?: readonly PeerId[] | undefined }
-  ): Promise<VersionBase | undefined> {
-    const { state, holders, livePeers } = this.#components
+    { allocations, bytes: counted, signal }: MeasureOptions
+  ): Promise<Measured | undefined> {
+    const { state, holders, records, livePeers } = this.#components
     const [pin, basePin] = await Promise.all([state.get(root), state.get(base.cid)])
     if (allocations === undefined && pin === undefined) return undefined
     const isAmong = (peer: PeerId, peers: readonly PeerId[] | null | undefined): boolean =>
@@ -104,8 +116,26 @@ export class VersionCosts {
     const peers = livePeers().filter(
       (peer) => isAmong(peer, allocations ?? pin?.allocations) && isAmong(peer, basePin?.allocations)
     )
-    const sizes = await holders.measure({ root, base: base.cid }, peers, { signal }).catch(() => undefined)
-    return sizes && { id: base.id, sharedBytes: sizes.sharedBytes, addedBytes: sizes.bytes - sizes.sharedBytes }
+    const dag = { root, base: base.cid }
+    const split = (size: SizeRecord, added: number): Measured => {
+      const addedBytes = Math.min(added, size.bytes)
+      return { ...size, base: { id: base.id, sharedBytes: size.bytes - addedBytes, addedBytes } }
+    }
+    const [own, before] = await records.getMany(SIZES, [root, base.cid].map(pinKey))
+    const difference = await holders.compare(dag, peers, { signal })
+    if (difference !== undefined && before !== undefined) {
+      const { addedBytes, removedBytes } = difference
+      const bytes = before.bytes + addedBytes - removedBytes
+      const margin = (before.margin ?? 0) + addedBytes + removedBytes
+      if (margin <= MAX_MARGIN * bytes)
+        return split(counted === undefined ? (own ?? { bytes, margin }) : { bytes: counted }, addedBytes)
+    }
+    const sizes = await holders.measure(dag, peers, { signal }).catch(() => undefined)
+    // A damaged base cannot be measured, but it can be compared.
+    return (
+      sizes &&
+      split({ bytes: sizes.bytes }, Math.min(sizes.bytes - sizes.sharedBytes, difference?.addedBytes ?? Infinity))
+    )
   }
 }
 

@@ -58,6 +58,8 @@ export interface PutRequestOptions extends AbortOptions {
   allocations?: readonly PeerId[] | undefined
   /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
   bytes?: number | undefined
+  /** See `SizeRecord.margin`. @default the size is exact */
+  margin?: number | undefined
   /** Makes the request a version of an alias, and replaces `isSeparate`. @default none */
   version?: NewVersion
 }
@@ -172,7 +174,7 @@ export class PinRequests {
     owner: string,
     cid: CID,
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
-    { isSeparate = false, isReplacement = false, bytes, version, ...options }: PutRequestOptions = {}
+    { isSeparate = false, isReplacement = false, bytes, margin, version, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
     const { placements, pinning } = this.#components
     const key = pinKey(cid)
@@ -181,7 +183,7 @@ export class PinRequests {
       await this.#components.denials.check(cid)
       checkNotDirect(await this.#components.state.get(cid))
       // Earlier requests for the CID were accepted without its size.
-      if (bytes !== undefined) await this.#judge(key, bytes, true)
+      if (bytes !== undefined) await this.#judge(key, bytes, true, margin)
       const existing = await this.find(owner, key)
       const isUpdated = (each: PinRequest): boolean =>
         version === undefined
@@ -216,7 +218,7 @@ export class PinRequests {
             isNewContent: existing.every(({ failure }) => failure !== ''),
             bytes: cost
           })
-        const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes })] : []
+        const size = recorded === undefined && bytes !== undefined ? [SIZES.put(key, { bytes, margin })] : []
         const put = REQUESTS.put(requestKey(request), request)
         await this.#records.change([...(version?.related ?? []), ...size, put, RELEASES.delete(key)])
       })
@@ -335,7 +337,7 @@ export class PinRequests {
     return this.#byCid.run(key, task)
   }
 
-  async #judge(key: string, bytes: number, isFinal: boolean): Promise<void> {
+  async #judge(key: string, bytes: number, isFinal: boolean, margin?: number): Promise<void> {
     const [records, fetches] = [this.#records, this.fetches]
     const owners = (await records.index.owners(key)).sort()
     if (owners.length === 0) return fetches.update(key, bytes, { before: [], after: [] })
@@ -366,7 +368,7 @@ export class PinRequests {
       const remaining = owners.length - before.length + after.size
       // The release stops the fetches of all peers.
       if (remaining === 0) changes.push(RELEASES.put(key, { at: Time.now() }))
-      else if (isFinal) changes.push(SIZES.put(key, { bytes }))
+      else if (isFinal) changes.push(SIZES.put(key, { bytes, margin }))
       // If another peer has recorded the size meanwhile, the usage may have included it.
       if (changes.length > 0 && (await records.get(SIZES, key)) === undefined) await records.change(changes)
     })

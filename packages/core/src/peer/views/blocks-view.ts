@@ -1,8 +1,8 @@
 import { ACTIONS, ClusterError, MAX_QUERIED_BLOCKS } from '@ipfs-cluster/api'
 import type { AddParams, MissingBlocks } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
+import type { QueryOptions } from '../../operations/add/holders.ts'
 import { fullName } from '../../operations/aliases/index.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -10,8 +10,8 @@ import { accessedAlias } from './aliases-view.ts'
 import { prepareUpload, reuseFor } from './uploads.ts'
 
 /**
- * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would. For a
- * caller who cannot read content, the blocks that it may not omit are missing.
+ * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would, but
+ * is cheap enough to guess a small file, so it is audited and rate-limited. For a caller who cannot read content, the blocks that it may not omit are missing.
  *
  * @param place - returns the parameters with which an upload of that caller is allocated
  */
@@ -20,9 +20,9 @@ export function missingBlocks(
   gate: Gate,
   place?: (params: AddParams) => Promise<AddParams>
 ): Cluster['missingBlocks'] {
-  const { holders, adder, aliasTable, consensus } = useCases
+  const { holders, adder, aliasTable, consensus, rates } = useCases
 
-  async function query(cids: readonly CID[], params: AddParams, options: AbortOptions): Promise<MissingBlocks> {
+  async function query(cids: readonly CID[], params: AddParams, options: QueryOptions): Promise<MissingBlocks> {
     if (params.holders !== undefined) return holders.query(cids, params.holders, options)
     if (params.alias === undefined)
       return adder.selectHolders(cids, (await place?.(params)) ?? params, {
@@ -35,10 +35,7 @@ export function missingBlocks(
     return adder.selectHolders(cids, placed, { ...options, previous, isRequested: true })
   }
 
-  return async (cids, params, options = {}) => {
-    if (cids.length > MAX_QUERIED_BLOCKS)
-      throw new ClusterError('ERR_BAD_REQUEST', `too many CIDs. Send at most ${MAX_QUERIED_BLOCKS} in each request`)
-    await gate.admit({ kind: 'add', params: { ...params, format: 'blocks' } }, options)
+  async function queryAllowed(cids: readonly CID[], params: AddParams, options: QueryOptions): Promise<MissingBlocks> {
     if (params.alias === undefined) return query(cids, params, options)
     gate.authorize(ACTIONS['set-alias'], 'add')
     const reuse = await reuseFor(useCases, gate, accessedAlias(aliasTable, gate, params.alias.name, 'write'), options)
@@ -52,5 +49,22 @@ export function missingBlocks(
     const missing = new Set(result.missing)
     const stored = new Set(allowed.filter((_, i) => !missing.has(i)).map(([position]) => position))
     return { ...result, missing: [...cids.keys()].filter((position) => !stored.has(position)) }
+  }
+
+  return async (cids, params, options = {}) => {
+    if (cids.length > MAX_QUERIED_BLOCKS)
+      throw new ClusterError('ERR_BAD_REQUEST', `too many CIDs. Send at most ${MAX_QUERIED_BLOCKS} in each request`)
+    await gate.admit({ kind: 'add', params: { ...params, format: 'blocks' } }, options)
+    const { role, user = '' } = gate.caller
+    if (role === 'user') await rates.consume('blocks', user, cids.length, options)
+    const result = await queryAllowed(cids, params, options)
+    // Without CIDs, the request only keeps an upload alive, or selects its peers.
+    if (cids.length > 0)
+      gate.audit({
+        operation: 'query-blocks',
+        target: `${cids.length} blocks, ${result.missing.length} missing`,
+        status: 200
+      })
+    return result
   }
 }

@@ -8,7 +8,7 @@ import type { PutRequestOptions } from '../../operations/requests/index.ts'
 import type { Credit } from '../../operations/requests/quotas.ts'
 import type { UseCases } from '../use-cases.ts'
 
-interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory' | 'inspectBlock'> {
+interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory' | 'inspectBlock' | 'base'> {
   /** The user whose quotas apply. Undefined for an alias of the cluster. */
   user: string | undefined
   /** Must still be valid at the end of the upload. */
@@ -24,10 +24,10 @@ export async function* uploadRequested(
   { adder, reservations, rates, tokens, recentUploads }: UseCases,
   entries: AsyncIterable<AddEntry>,
   params: AddParams,
-  { user, token, credit, request, signal, beforePin, memory, inspectBlock }: RequestedUpload
+  { user, token, credit, request, signal, beforePin, memory, inspectBlock, base }: RequestedUpload
 ): AsyncGenerator<AddedOutput> {
   await using reservation = user === undefined ? undefined : await reservations.reserve(user, token?.maxBytes, credit)
-  const counted = new Map<string, number>()
+  const counted = new Map<string, number | undefined>()
   const pinned: CID[] = []
   const warnings = new Set<string | undefined>()
   let [rootCount, expected, hasUnrelated] = [0, 0, false]
@@ -41,6 +41,7 @@ export async function* uploadRequested(
     },
     memory,
     inspectBlock,
+    base,
     onRoot: () => reservation?.countRoots(++rootCount),
     onBlock: (bytes) => reservation?.grow(bytes),
     onSize(root, bytes, isUnrelated) {

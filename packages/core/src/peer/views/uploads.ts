@@ -43,6 +43,7 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
         },
         user: alias.owner === CLUSTER_OWNER ? undefined : alias.owner,
         token: gate.caller.token,
+        base: aliasTable.history(fullName(alias)).intended?.cid,
         credit: await aliases.creditFor(alias, deployment),
         async request(root, put, roots) {
           if (roots > 1)

@@ -11,6 +11,7 @@ import {
   retentionFlags,
   switchFlags
 } from '../../alias/arguments.ts'
+import { LocalAlias } from '../../alias/local-alias.ts'
 import { aliasLogPrinter, aliasPrinter } from '../../alias/printers.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationFlags } from '../../arguments/flags.ts'
@@ -101,9 +102,12 @@ A version inherits the replication factors or the policy of the previous one.
     const settings = { ...readRetention(values, given), ...(given.has('encrypt') && { encrypt: values.encrypt }) }
     if (Object.keys(settings).length === 0)
       throw new ExitError('error : specify the CID or the path of the content, or a rule such as --keep-daily')
-    return this.ask(async (client, output) => {
+    return this.ask(async (client, output, hosts) => {
       const dryRun = values['dry-run']
-      this.#report(output, await client.aliases.change(name, settings, { dryRun }), dryRun)
+      const alias = await client.aliases.change(name, settings, { dryRun })
+      if (given.has('encrypt') && !dryRun)
+        await new LocalAlias(this.context, hosts, name).update(() => ({ isEncrypted: values.encrypt }))
+      this.#report(output, alias, dryRun)
     })
   }
 

@@ -1,5 +1,6 @@
 import { bool } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
+import { LocalAlias } from '../../alias/local-alias.ts'
 import { aliasPrinter } from '../../alias/printers.ts'
 import { readUser, userArg } from '../../arguments/access.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
@@ -29,13 +30,14 @@ pin and decrypt the earlier versions whose CIDs they have.
     const { args, flags, given } = this.input(AliasShareCommand)
     const [name, user] = [readAliasName(args.alias), readUser(args.user)]
     refuseTogether(given, 'cancel', ['write'])
-    const { confirmRecipient, forgetRecipient } = await import('../../encryption/index.ts')
-    return this.ask(async (client, output) => {
+    return this.ask(async (client, output, hosts) => {
       const alias = flags.cancel
         ? await client.aliases.unshare(name, user)
         : await client.aliases.share(name, user, { write: flags.write })
-      if (flags.cancel) await forgetRecipient(this.context, alias.name, user)
-      else await confirmRecipient(this.context, alias, name, user)
+      // A job can use the other form of the name. The one that the peer reports must not gain a recipient.
+      const bare = name.slice(name.indexOf(':') + 1)
+      for (const each of new Set(flags.cancel ? [name, bare, alias.name] : [name]))
+        await new LocalAlias(this.context, hosts, each).share(user, !flags.cancel)
       output.print(aliasPrinter, alias)
     })
   }

@@ -94,8 +94,14 @@ export const addRoutes: readonly Route<Cluster>[] = [
       500: FAILED
     },
     async handle(cluster, { params }, request) {
-      const { cids } = parseStrict((await readText(request, MAX_QUERY_BYTES)) || '{}', BlockQuery, 'the request body')
-      return document(MissingBlocks.toText(await cluster.missingBlocks(cids, params, { signal: request.signal })))
+      const { cids, recursive } = parseStrict(
+        (await readText(request, MAX_QUERY_BYTES)) || '{}',
+        BlockQuery,
+        'the request body'
+      )
+      return document(
+        MissingBlocks.toText(await cluster.missingBlocks(cids, params, { recursive, signal: request.signal }))
+      )
     }
   }),
   clusterRoute({

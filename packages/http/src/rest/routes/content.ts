@@ -1,4 +1,13 @@
-import { ClusterError, ContentEntry, FileInfo, quote, splitIpfsPath } from '@ipfs-cluster/api'
+import {
+  CAR_SCOPES,
+  carSelectionFromQuery,
+  ClusterError,
+  ContentEntry,
+  FileInfo,
+  MAX_CAR_ENTRIES,
+  quote,
+  splitIpfsPath
+} from '@ipfs-cluster/api'
 import { isMissingBlock } from '@ipfs-cluster/core/ipfs'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { ContentPath } from '@ipfs-cluster/dag/read'
@@ -40,7 +49,7 @@ const contentForm: QueryGroup<ContentForm> = {
       choices: CONTENT_FORMATS,
       doc:
         'By default, the response is the content of a file or the listing of a directory. Use `tar` to download ' +
-        'an archive instead. Use `list` to accept only a directory, so that the request fails if the path is a ' +
+        'an archive instead, or `car` for blocks that you can verify. Use `list` to accept only a directory, so that the request fails if the path is a ' +
         'file. Use `stat` for the type, size, mode and time of the path, and `details` for those of the entries of ' +
         'a directory'
     },
@@ -49,12 +58,31 @@ const contentForm: QueryGroup<ContentForm> = {
       type: 'string',
       doc: 'File name for the download. Its extension determines the content type'
     },
-    { name: 'download', type: 'boolean', default: false, doc: 'Make browsers save the file instead of displaying it' }
+    { name: 'download', type: 'boolean', default: false, doc: 'Make browsers save the file instead of displaying it' },
+    { name: 'below', type: 'string', doc: 'With `format=car`, a further path below that of the request, in base64url' },
+    {
+      name: 'entries',
+      type: 'string',
+      doc: `With \`format=car\`, up to ${MAX_CAR_ENTRIES} entries of the directory to return. Join their names with slashes, and encode that in base64url`
+    },
+    {
+      name: 'scope',
+      type: 'string',
+      choices: CAR_SCOPES,
+      doc: 'With `format=car`, return `all` blocks of each entry, only its `listing`, or the blocks along its `path`'
+    },
+    {
+      name: 'offset',
+      type: 'integer',
+      default: 0,
+      doc: 'With `format=car`, omit the blocks of a file before this byte'
+    }
   ],
   read: (query) => ({
     format: readFormat(query.get('format') ?? ''),
     filename: query.get('filename') ?? '',
-    isDownload: query.get('download') === 'true'
+    isDownload: query.get('download') === 'true',
+    blocks: carSelectionFromQuery(query)
   })
 }
 
@@ -99,7 +127,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
       status: 200,
       type: schemas.bytes,
       contentType: FILE_TYPES,
-      doc: 'The file content, or an archive with `format=tar`',
+      doc: 'The file content, or an archive with `format=tar` or `format=car`',
       headers: {
         ETag: 'Identifier of the content, for use in `If-None-Match`',
         'Accept-Ranges': 'Set to `bytes` for files, which support range requests'

@@ -37,10 +37,10 @@ describe('toEntries', () => {
     expect(await nameOf(disposition)).toBe(name)
   })
 
-  it.each(['filename="d%2Fcaf%E9"', 'filename="caf\u00e9"', "filename*=UTF-8''caf%E9"])(
-    'refuses %s, which is not UTF-8',
+  it.each(['filename="caf%E9"', 'filename="caf\u00e9"', "filename*=UTF-8''caf%E9"])(
+    'keeps the bytes of %s, which is not UTF-8',
     async (name) => {
-      await expect(nameOf(`form-data; ${name}`)).rejects.toMatchObject({ code: 'ERR_NOT_UTF8' })
+      expect(await nameOf(`form-data; ${name}`)).toBe('caf\udce9')
     }
   )
 

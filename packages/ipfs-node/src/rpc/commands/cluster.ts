@@ -3,6 +3,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { parseCid } from '@ipfs-cluster/api'
 import { KuboError } from '../../errors.ts'
 import type { Command, RpcContext } from '../context.ts'
+import { reportProgress } from '../progress.ts'
 import { importCars } from './dag.ts'
 import type { Transfers } from '../../exchange/transfers.ts'
 
@@ -26,6 +27,18 @@ export const clusterMissing: Command = {
     const Missing: string[] = []
     for (const text of args) if (!(await node.blocks.has(parseCid(text)))) Missing.push(text)
     await reply.once({ Missing })
+  }
+}
+
+/** `cluster/compare`, which Kubo does not have: responds with the result of `Pins.compare` for a root and its base. */
+export const clusterCompare: Command = {
+  args: { name: 'cid', min: 2, max: 2 },
+  async run({ node, args: [root = '', base = ''], reply, signal }) {
+    const state = { Progress: 0 }
+    using _progress = reportProgress(reply, state)
+    const onBlock = (): void => void state.Progress++
+    const result = await node.pins.compare(parseCid(root), parseCid(base), { signal, onBlock })
+    await reply.emit({ Added: result.addedBytes, Removed: result.removedBytes, Complete: result.isComplete })
   }
 }
 

@@ -22,6 +22,7 @@ import { assertMatches, digest, hashCode } from '../../dag/hashes.ts'
 import { KuboError, messageOf, skipMissing } from '../../errors.ts'
 import { Mutex } from '../../store/mutex.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
+import { reportProgress } from '../progress.ts'
 import { FAST_PROVIDE } from '../unsupported.ts'
 import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
@@ -149,10 +150,12 @@ export const dagExport: Command<ReadContext> = {
 export const dagStat: Command<ReadContext> = {
   args: { name: 'root', min: 1 },
   options: { progress: 'bool', p: '=progress' },
-  async run({ blocksOf, args, read, reply, encode }) {
+  async run({ blocksOf, args, options, read, reply, encode }) {
     const all = new FingerprintSet()
     using hold = new Hold(read.memory)
     const totals = { UniqueBlocks: 0, TotalSize: 0, redundant: 0 }
+    const state = { Progress: 0 }
+    using _progress = options.bool('progress') === true ? reportProgress(reply, state) : undefined
     const stats: { Cid: string; Size: number; NumBlocks: number }[] = []
     for (const path of args) {
       parsePath(path)
@@ -164,6 +167,7 @@ export const dagStat: Command<ReadContext> = {
         hold.resize(all.byteLength)
         stat.Size += size
         stat.NumBlocks++
+        state.Progress++
         totals.redundant += size
         if (!all.add(cid.bytes)) continue
         totals.UniqueBlocks++

@@ -1,7 +1,14 @@
 import type { Command } from '../context.ts'
 import { add } from './add.ts'
 import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
-import { clusterMembers, clusterMissing, clusterNetwork, clusterReceive, clusterSend } from './cluster.ts'
+import {
+  clusterCompare,
+  clusterMembers,
+  clusterMissing,
+  clusterNetwork,
+  clusterReceive,
+  clusterSend
+} from './cluster.ts'
 import { dagExport, dagGet, dagImport, dagPut, dagResolve, dagStat } from './dag.ts'
 import { cat, filesStat, get, ls } from './files.ts'
 import {
@@ -31,6 +38,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'block/rm': withNames(blockRm),
   'block/stat': withNames(withDenied(blockStat)),
   cat: withNames(cat),
+  'cluster/compare': clusterCompare,
   'cluster/members': clusterMembers,
   'cluster/missing': clusterMissing,
   'cluster/network': clusterNetwork,

@@ -3,11 +3,10 @@ import type { CID } from 'multiformats/cid'
 import { KuboError, messageOf } from '../../errors.ts'
 import { describePin } from '../../pins/pin-lookup.ts'
 import type { PinType } from '../../pins/pin-lookup.ts'
+import type { PinOptions } from '../../pins/pins.ts'
 import type { Command, RpcContext } from '../context.ts'
+import { PROGRESS_MS } from '../progress.ts'
 import { checkPinName } from './pin-name.ts'
-
-/** Milliseconds between two progress reports, as in Kubo. */
-const PROGRESS_MS = 500
 
 /** Progress reports without a new block until they explain the delay. */
 const STALL_REPORTS = 4
@@ -24,7 +23,7 @@ export const pinAdd: Command = {
       return
     }
     let blocks = 0
-    let bytes = 0
+    let bytes: number | undefined = 0
     let idleReports = 0
     const fetching = new Set<CID>()
     const report = (): void => {
@@ -33,9 +32,9 @@ export const pinAdd: Command = {
         .emit({ Progress: blocks, Bytes: bytes, Waiting: oldest && context.node.swarm?.explain(oldest) })
         .catch(() => {})
     }
-    const onBlock = (size: number): void => {
+    const onBlock = (size: number | undefined): void => {
       blocks++
-      bytes += size
+      bytes = size === undefined || bytes === undefined ? undefined : bytes + size
       idleReports = 0
     }
     const timer = setInterval(report, PROGRESS_MS)
@@ -133,7 +132,7 @@ interface ListedPin {
   Type: string
 }
 
-async function pinAll(context: RpcContext, onBlock: (size: number) => void, fetching?: Set<CID>): Promise<string[]> {
+async function pinAll(context: RpcContext, onBlock: PinOptions['onProgress'], fetching?: Set<CID>): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
   const pinned: string[] = []

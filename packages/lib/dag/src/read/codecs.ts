@@ -1,3 +1,4 @@
+import { nameFromBytes, nameToBytes } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
@@ -73,8 +74,10 @@ export function canLink(code: number): boolean {
 }
 
 export interface BlockLink {
-  /** Empty for other codecs than dag-pb. */
+  /** Empty for other codecs than dag-pb. Has replacement characters if it is not UTF-8. */
   name: string
+  /** Only if the name is not UTF-8. See `nameFromBytes`. */
+  exactName?: string
   cid: CID
   /** `Tsize` of a dag-pb link: the size of the DAG that it refers to, in bytes. Not verified; 0 for other codecs. */
   size: number
@@ -133,11 +136,28 @@ function* pbLinks(cid: CID, bytes: Uint8Array): Generator<BlockLink, void, undef
     if (dataAt !== undefined && (isData || dataAt > 0)) throw undecodable(cid, new Error('misplaced Data section'))
     if (isData) dataAt = at
     const end = fieldEnd(cid, bytes, at)
-    // A single field is a valid node by itself.
-    const { Links } = decodePb(cid, bytes.subarray(at, end))
-    for (const { Name, Hash, Tsize } of Links) yield { name: Name ?? '', cid: Hash, size: Tsize ?? 0 }
+    const link = decodeLink(cid, bytes.subarray(at, end))
+    if (link !== undefined) yield link
     at = end
   }
+}
+
+/** Decodes one field of a dag-pb block, which is a valid node by itself. @returns undefined for the data */
+function decodeLink(cid: CID, field: Uint8Array): BlockLink | undefined {
+  const [link] = decodePb(cid, field).Links
+  if (link === undefined) return undefined
+  const common = { cid: link.Hash, size: link.Tsize ?? 0 }
+  if (link.Name === undefined) return { name: '', ...common }
+  // The library drops a byte order mark, and replaces other bytes. It has checked that the name follows the hash.
+  const start = fieldEnd(cid, field, valueStart(field, 0))
+  const exactName = nameFromBytes(field.subarray(valueStart(field, start), fieldEnd(cid, field, start)))
+  return exactName.isWellFormed()
+    ? { name: exactName, ...common }
+    : { name: exactName.toWellFormed(), exactName, ...common }
+}
+
+function valueStart(bytes: Uint8Array, at: number): number {
+  return at + 1 + varint.decode(bytes, at + 1)[1]
 }
 
 /** Number of links of a dag-pb block, which are not decoded. @throws KuboError if the block is truncated */
@@ -163,13 +183,14 @@ export function pbData(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
  */
 export function pbLink(cid: CID, bytes: Uint8Array, name: string): CID | undefined {
   const block = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const field = Buffer.concat([Uint8Array.of(PB_LINK_NAME), varintOf(Buffer.byteLength(name)), Buffer.from(name)])
+  const encoded = nameToBytes(name)
+  const field = Buffer.concat([Uint8Array.of(PB_LINK_NAME), varintOf(encoded.length), encoded])
   let found = block.indexOf(field)
   for (let at = 0; found >= 0 && at < bytes.length;) {
     const end = fieldEnd(cid, bytes, at)
     if (found < end) {
-      const [link] = decodePb(cid, bytes.subarray(at, end)).Links
-      if (link?.Name === name) return link.Hash
+      const link = decodeLink(cid, bytes.subarray(at, end))
+      if (link !== undefined && (link.exactName ?? link.name) === name) return link.cid
       found = block.indexOf(field, end)
     }
     at = end

@@ -13,6 +13,16 @@ export type DirectoryEntry = BlockLink
 
 type Directory = UnixfsNode & { type: 'directory' }
 
+export interface ListOptions extends ReadOptions {
+  /** Called for each shard that cannot be read, whose entries are then omitted. If absent, the listing fails. */
+  onMissing?(error: unknown): void
+}
+
+/** Characters before the name in the links of a directory. They select the slot of a shard. */
+export function shardPrefixLength(fanout: number | undefined): number {
+  return fanout === undefined ? 0 : (fanout - 1).toString(16).length
+}
+
 /**
  * Entries of a directory, which may be sharded.
  *
@@ -21,7 +31,7 @@ type Directory = UnixfsNode & { type: 'directory' }
 export async function* listDirectory(
   blocks: BlockReader,
   directory: Directory,
-  options: ReadOptions = {}
+  options: ListOptions = {}
 ): AsyncGenerator<DirectoryEntry> {
   if (directory.fanout === undefined) return yield* listLinks(directory, options)
   const seen = new FingerprintSet()
@@ -47,7 +57,7 @@ export async function* listLinks(
 async function* listShard(
   blocks: BlockReader,
   { shard, depth, seen }: { shard: Directory; depth: number; seen: FingerprintSet },
-  options: ReadOptions
+  options: ListOptions
 ): AsyncGenerator<DirectoryEntry> {
   const malformed = (why: string): KuboError => new KuboError(`malformed directory: ${shard.cid.toString()} ${why}`)
   const { fanout } = shard
@@ -55,15 +65,23 @@ async function* listShard(
   if (depth > MAX_DEPTH) throw malformed(`is more than ${MAX_DEPTH} levels deep`)
   // Shards have disjoint names. Repeated ones could multiply the number of entries with each level.
   if (!seen.add(shard.cid.bytes)) throw malformed('appears twice')
-  const prefix = (fanout - 1).toString(16).length
+  const prefix = shardPrefixLength(fanout)
   let count = 0
   for await (const link of listLinks(shard, options)) {
     if (++count > fanout) throw malformed(`has more than ${fanout} links`)
     if (link.name.length > prefix) {
-      yield { ...link, name: link.name.slice(prefix) }
+      yield {
+        ...link,
+        name: link.name.slice(prefix),
+        ...(link.exactName && { exactName: link.exactName.slice(prefix) })
+      }
       continue
     }
-    const next = await unixfsNode(blocks, link.cid, options)
+    const next = await unixfsNode(blocks, link.cid, options).catch((error: unknown) => {
+      if (options.onMissing === undefined || options.signal?.aborted === true) throw error
+      return void options.onMissing(error)
+    })
+    if (next === undefined) continue
     if (next.type !== 'directory') throw malformed('has a link to something other than a shard')
     yield* listShard(blocks, { shard: next, depth: depth + 1, seen }, options)
   }

@@ -10,6 +10,7 @@
  */
 export * from './car.ts'
 export * from './codecs.ts'
+export * from './compare.ts'
 export * from './dag-counter.ts'
 export * from './directory.ts'
 export * from './errors.ts'

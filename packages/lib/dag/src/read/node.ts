@@ -1,3 +1,4 @@
+import { nameFromBytes } from '@ipfs-cluster/api'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader, ReadOptions } from './interface.ts'
@@ -20,7 +21,7 @@ export type UnixfsNode = {
 } & (
   | { type: 'file'; size: number; data: Uint8Array; /** Bytes of the file below each link. */ partSizes: number[] }
   | { type: 'directory'; /** Absent unless the directory is sharded. */ fanout?: number }
-  | { type: 'symlink'; target: string }
+  | { type: 'symlink'; target: string; /** See `nameFromBytes`. */ exactTarget: string }
 )
 
 /** Reads a UnixFS node. @throws KuboError if the block is not UnixFS */
@@ -46,8 +47,10 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
       return { ...common, type: 'directory' }
     case 'hamt-sharded-directory':
       return { ...common, type: 'directory', fanout: fanoutOf(unixfs) }
-    case 'symlink':
-      return { ...common, type: 'symlink', target: Buffer.from(unixfs.data ?? []).toString() }
+    case 'symlink': {
+      const exactTarget = nameFromBytes(unixfs.data ?? new Uint8Array())
+      return { ...common, type: 'symlink', target: exactTarget.toWellFormed(), exactTarget }
+    }
     default:
       return { ...common, type: 'file', ...fileContent(unixfs, pbLinkCount(cid, bytes)) }
   }

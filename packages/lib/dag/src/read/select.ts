@@ -4,6 +4,7 @@ import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB } from '../multicodec.ts'
 import { decoding, linksOf } from './codecs.ts'
 import type { BlockLink } from './codecs.ts'
+import { shardPrefixLength } from './directory.ts'
 import { KuboError } from './errors.ts'
 import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
@@ -56,7 +57,7 @@ interface Frame extends Links {
  */
 export async function* selectBlocks(
   blocks: BlockReader,
-  root: CID,
+  roots: CID | readonly CID[],
   { scope, range, duplicates }: Selection,
   options: ReadOptions = {}
 ): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
@@ -65,7 +66,7 @@ export async function* selectBlocks(
   const partial = new FingerprintSet()
   const stack = new LinkStack(blocks, complete, options)
   using hold = new Hold(options.memory)
-  stack.push({ cids: root.bytes, range })
+  stack.push({ cids: Buffer.concat([roots].flat().map(({ bytes }) => bytes)), range })
   for (let next = await stack.pop(); next !== undefined; next = await stack.pop()) {
     const { cid } = next
     using block = next.block
@@ -156,7 +157,7 @@ async function entityLinks(
   if (node?.type === 'file')
     return range === undefined ? [await pack(node.links[Symbol.iterator](), bytes.length)] : linksInRange(node, range)
   if (node?.type !== 'directory' || node.fanout === undefined) return []
-  const prefix = (node.fanout - 1).toString(16).length
+  const prefix = shardPrefixLength(node.fanout)
   return [
     await pack(
       Iterator.from(node.links).filter(({ name }) => name.length <= prefix),

@@ -1,3 +1,4 @@
+import { nameToBytes } from '@ipfs-cluster/api'
 import { varint } from 'multiformats'
 import { hamtBlocks } from './hamt.ts'
 import { withoutData } from './nodes.ts'
@@ -23,7 +24,7 @@ export function* directoryBlocks(
   return withoutData(node)
 }
 
-/** Sorts items by the UTF-8 bytes of their names, like the links of a node. */
+/** Sorts items by the bytes of their names, like the links of a node. */
 export function sortByName<T>(items: T[], nameOf: (item: T) => string): T[] {
   // Up to U+D7FF, UTF-16 code units sort like UTF-8. Only names with other characters are encoded.
   const compare = items.some((item) => ABOVE_D7FF.test(nameOf(item))) ? compareBytes : compareUnits
@@ -33,7 +34,7 @@ export function sortByName<T>(items: T[], nameOf: (item: T) => string): T[] {
 const ABOVE_D7FF = /[\ud800-\uffff]/
 
 function compareBytes(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b))
+  return Buffer.compare(nameToBytes(a), nameToBytes(b))
 }
 
 function compareUnits(a: string, b: string): number {
@@ -49,7 +50,7 @@ function needsHamt(links: readonly NamedNode[], profile: ImportProfile, metadata
 }
 
 function linksSize(links: readonly NamedNode[]): number {
-  return links.reduce((sum, { name, cid }) => sum + Buffer.byteLength(name) + cid.byteLength, 0)
+  return links.reduce((sum, { name, cid }) => sum + nameToBytes(name).length + cid.byteLength, 0)
 }
 
 /** Size of a directory as one dag-pb block. Encoding a large one only to measure it would block the event loop. */
@@ -57,6 +58,6 @@ function blockSize(links: readonly NamedNode[], metadataBytes: number): number {
   const integer = (value: number): number => 1 + varint.encodingLength(value)
   const bytes = (length: number): number => integer(length) + length
   const link = ({ name, cid, size }: NamedNode): number =>
-    bytes(bytes(cid.byteLength) + bytes(Buffer.byteLength(name)) + integer(size))
+    bytes(bytes(cid.byteLength) + bytes(nameToBytes(name).length) + integer(size))
   return links.reduce((sum, each) => sum + link(each), bytes(integer(1) + metadataBytes))
 }

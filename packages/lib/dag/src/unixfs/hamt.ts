@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, nameToBytes } from '@ipfs-cluster/api'
 import { murmur3128 } from '@multiformats/murmur3'
 import { withoutData } from './nodes.ts'
 import type { BuiltNode, NamedNode, NodeBuilder } from './nodes.ts'
@@ -66,7 +66,7 @@ export function slotName(slot: number, fanout: number): string {
 
 /** Hash that determines the slots of a name. */
 export function hashOf(name: string): bigint {
-  return Buffer.from(murmur3128.encode(Buffer.from(name)) as Uint8Array).readBigUInt64BE()
+  return Buffer.from(murmur3128.encode(nameToBytes(name)) as Uint8Array).readBigUInt64BE()
 }
 
 function withoutLeadingZeros(bytes: Uint8Array): Uint8Array {

@@ -1,5 +1,5 @@
-import { ClusterError } from '@ipfs-cluster/api'
-import { code as DAG_PB, createNode, decode, encode } from '@ipld/dag-pb'
+import { ClusterError, nameToBytes } from '@ipfs-cluster/api'
+import { code as DAG_PB, decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { encode as varintOf } from 'uint8-varint'
 import { CID } from 'multiformats/cid'
@@ -8,7 +8,6 @@ import * as Digest from 'multiformats/hashes/digest'
 import { identity } from 'multiformats/hashes/identity'
 import { MAX_BLOCK_BYTES, SMALL_LEAF_BYTES } from '../defaults.ts'
 import { blockOfParts, lengthOf } from '../block.ts'
-import type { PBLink } from '@ipld/dag-pb'
 import type { Block } from '../block.ts'
 import type { ImportProfile } from '../profile.ts'
 
@@ -63,38 +62,38 @@ export class NodeBuilder {
     const total = children.reduce((sum, { fileSize }) => sum + fileSize, 0)
     const blockSizes = children.flatMap(({ fileSize }) => [0x20, ...varintOf(fileSize)])
     const unixfs = Uint8Array.from([0x08, LEAF_TYPES.file, 0x18, ...varintOf(total)].concat(blockSizes))
-    const links = children.map(({ cid, size }): PBLink => ({ Hash: cid, Name: '', Tsize: size }))
-    return this.#node(unixfs, links, children)
+    return this.#node(unixfs, children)
   }
 
   /** A directory in a single node. The links must be sorted by the bytes of their names. */
   directory(links: readonly NamedNode[]): BuiltNode {
-    return this.#node(new UnixFS({ type: 'directory' }).marshal(), links.map(toLink), links)
+    return this.#node(new UnixFS({ type: 'directory' }).marshal(), links)
   }
 
   /** A node of a HAMT, a directory in several nodes. */
   shard(links: readonly NamedNode[], bitfield: Uint8Array, fanout: number, hashCode: number): BuiltNode {
     const options = { data: new Uint8Array(bitfield), fanout: BigInt(fanout), hashType: BigInt(hashCode) }
-    return this.#node(new UnixFS({ type: 'hamt-sharded-directory', ...options }).marshal(), links.map(toLink), links)
+    return this.#node(new UnixFS({ type: 'hamt-sharded-directory', ...options }).marshal(), links)
   }
 
   symlink(target: Uint8Array): BuiltNode {
-    return this.#node(new UnixFS({ type: 'symlink', data: new Uint8Array(target) }).marshal(), [], [])
+    return this.#node(new UnixFS({ type: 'symlink', data: new Uint8Array(target) }).marshal(), [])
   }
 
   /** Returns a dag-pb node with metadata from `encodeMetadata`. */
   withMetadata(node: BuiltNode, metadata: readonly number[]): BuiltNode {
     if (metadata.length === 0) return node
-    const { Data = new Uint8Array(), Links } = decode(node.data)
-    const data = encode({ Data: new Uint8Array(Buffer.concat([Data, Buffer.from(metadata)])), Links })
+    const { Data: unixfs = new Uint8Array() } = decode(node.data)
+    const links = node.data.subarray(0, node.data.length - lengthOf(field(PB_TAGS.data, [unixfs])))
+    const data = Buffer.concat([links, ...field(PB_TAGS.data, [unixfs, Uint8Array.from(metadata)])])
     const size = node.size - node.data.length + data.length
     return { cid: this.#cid(DAG_PB, [data]), data, size, fileSize: node.fileSize }
   }
 
-  #node(unixfs: Uint8Array, links: PBLink[], children: readonly DagNode[]): BuiltNode {
-    const data = encode(createNode(unixfs, links))
+  #node(unixfs: Uint8Array, children: readonly (DagNode & { name?: string })[]): BuiltNode {
+    const data = Buffer.concat([...children.flatMap(encodeLink), ...field(PB_TAGS.data, [unixfs])])
     if (data.length > MAX_BLOCK_BYTES) {
-      const problem = `a node with ${links.length} links exceeds the block size limit of 2 MiB`
+      const problem = `a node with ${children.length} links exceeds the block size limit of 2 MiB`
       throw new ClusterError('ERR_ADD_OPTION', `${problem}: lower max-file-links or max-directory-links`)
     }
     const size = children.reduce((sum, child) => sum + child.size, data.length)
@@ -121,8 +120,21 @@ export interface NamedNode extends DagNode {
   name: string
 }
 
-function toLink({ name, cid, size }: NamedNode): PBLink {
-  return { Hash: cid, Name: name, Tsize: size }
+/** Protobuf tags of a node and of its links, see https://ipld.io/specs/codecs/dag-pb/spec/#serial-format */
+const PB_TAGS = { data: 0x0a, link: 0x12, hash: 0x0a, name: 0x12, size: 0x18 }
+
+/** `@ipld/dag-pb` can encode only names in UTF-8. */
+function encodeLink({ cid, name = '', size }: DagNode & { name?: string }): Uint8Array[] {
+  const sizeField = Uint8Array.of(PB_TAGS.size, ...varintOf(size))
+  return field(PB_TAGS.link, [
+    ...field(PB_TAGS.hash, [cid.bytes]),
+    ...field(PB_TAGS.name, [nameToBytes(name)]),
+    sizeField
+  ])
+}
+
+function field(tag: number, parts: readonly Uint8Array[]): Uint8Array[] {
+  return [Uint8Array.of(tag, ...varintOf(lengthOf(parts))), ...parts]
 }
 
 /** UnixFS types of leaves. */

@@ -1,0 +1,55 @@
+import { base64url } from 'multiformats/bases/base64'
+import { nameFromBytes, nameToBytes } from '../content/names.ts'
+import { ClusterError } from '../errors.ts'
+import { getInteger, getText, invalidParameter } from './query.ts'
+import type { QueryParams } from './query.ts'
+
+/** See {@link CarSelection.scope}. */
+export const CAR_SCOPES = ['all', 'listing', 'path'] as const
+
+/** Most entries of a {@link CarSelection}. */
+export const MAX_CAR_ENTRIES = 256
+
+/** The blocks of a download as a CAR (docs/dev/spec/rest.md#verified-downloads). For its names, see `nameFromBytes`. */
+export interface CarSelection {
+  /** `all` blocks of each entry, its `listing` without the blocks of its own entries, or the blocks along its `path`. */
+  readonly scope: (typeof CAR_SCOPES)[number]
+  /** The steps of a path below that of the request. */
+  readonly below: readonly string[]
+  /** Names in that directory. Without any, the path is the only entry itself. */
+  readonly entries: readonly string[]
+  /** Omits the blocks of a file that end before this byte. */
+  readonly offset: number
+}
+
+/** The parameters of a selection, without those that have their defaults. */
+export function carSelectionToQuery({
+  scope = 'all',
+  below = [],
+  entries = [],
+  offset = 0
+}: Partial<CarSelection>): [string, string][] {
+  const encode = (names: readonly string[]): string => base64url.baseEncode(nameToBytes(names.join('/')))
+  const params = { scope, below: encode(below), entries: encode(entries), offset: offset === 0 ? '' : String(offset) }
+  return Object.entries(params).filter(([, value]) => value !== '')
+}
+
+/** @throws ClusterError `ERR_BAD_REQUEST` */
+export function carSelectionFromQuery(query: QueryParams): CarSelection {
+  const scope = CAR_SCOPES.find((each) => each === (getText(query, 'scope') || 'all'))
+  const [entries, offset] = [getNames(query, 'entries'), getInteger(query, 'offset', 0)]
+  if (scope === undefined) throw invalidParameter('scope')
+  if (offset < 0) throw invalidParameter('offset')
+  if (entries.length > MAX_CAR_ENTRIES)
+    throw new ClusterError('ERR_BAD_REQUEST', `too many entries. Request at most ${MAX_CAR_ENTRIES} at once`)
+  return { scope, below: getNames(query, 'below'), entries, offset }
+}
+
+function getNames(query: QueryParams, name: string): string[] {
+  const text = getText(query, name)
+  try {
+    return text === '' ? [] : nameFromBytes(base64url.baseDecode(text)).split('/')
+  } catch {
+    throw invalidParameter(name)
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * What this machine knows of an encrypted alias, so that a peer cannot turn its encryption off, add a recipient, or replay an
+ * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it select
+ * a record, because the peer can report anything.
+ */
+import { existsSync } from 'node:fs'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { messageOf } from '@ipfs-cluster/runtime'
+import { openDefaults, userFile, withUserFile } from '../user-defaults.ts'
+
+const FILE = 'aliases.json'
+
+/** A public key, and why it can decrypt a version. */
+export interface Recipient {
+  readonly key: string
+  /** `writer` for a key of the machine that wrote it, `named` for one from `--to`, and `user:NAME` for an owner or a member. */
+  readonly role: string
+}
+
+export interface AliasRecord {
+  readonly isEncrypted: boolean
+  /** The highest one of an index that this machine has written or authenticated; 0 for none. */
+  readonly counter: number
+  /** Those of that index. */
+  readonly recipients: readonly Recipient[]
+  /** The users that the alias was shared with on this machine. */
+  readonly shared: readonly string[]
+  /** The users whose share was canceled on this machine. */
+  readonly canceled: readonly string[]
+}
+
+const UNKNOWN: AliasRecord = { isEncrypted: false, counter: 0, recipients: [], shared: [], canceled: [] }
+
+export class LocalAlias {
+  readonly name: string
+  readonly #io: Io
+  /** Each peer of a failover has a copy of the record. */
+  readonly #keys: readonly string[]
+
+  /** @param hosts - the addresses of the peers */
+  constructor(io: Io, hosts: readonly string[], name: string) {
+    this.name = name
+    this.#io = io
+    this.#keys = hosts.map((host) => `${host} ${name}`)
+  }
+
+  /** Identifies the cluster and the alias. */
+  get id(): string {
+    return this.#keys.toSorted()[0] ?? this.name
+  }
+
+  /** @throws ExitError if the file is damaged, which must not look like a first use */
+  async read(): Promise<AliasRecord> {
+    const path = userFile(this.#io, FILE)
+    if (path === undefined || !existsSync(path)) return UNKNOWN
+    const saved = await withUserFile(path, openDefaults<unknown>)
+    const records = this.#keys.map((key) => saved.get(key) ?? UNKNOWN)
+    if (!records.every(isRecord))
+      throw new ExitError(`error : ${path} has an invalid record for ${this.name}. Correct or remove it.`)
+    const [newest = UNKNOWN] = records.toSorted(
+      (a, b) => b.counter - a.counter || Number(a === UNKNOWN) - Number(b === UNKNOWN)
+    )
+    return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
+  }
+
+  /** Only warns if the file cannot be written, because a container may have nothing but its key. */
+  async update(change: (record: AliasRecord) => Partial<AliasRecord>): Promise<void> {
+    const [path, before] = [userFile(this.#io, FILE), await this.read()]
+    const after = { ...before, ...change(before) }
+    if (path === undefined || JSON.stringify(after) === JSON.stringify(before)) return
+    try {
+      const records = Object.fromEntries(this.#keys.map((key) => [key, after]))
+      await withUserFile(path, async () => (await openDefaults<unknown>(path)).set(records))
+    } catch (error) {
+      this.#io.stderr.write(
+        `warning: cannot save the state of the alias: ${messageOf(error).replace(/^error : /, '')}\n`
+      )
+    }
+  }
+
+  /** Records an index that this machine has written or authenticated. */
+  onIndex({ counter, recipients }: Pick<AliasRecord, 'counter' | 'recipients'>): Promise<void> {
+    return this.update((record) => ({ isEncrypted: true, ...(counter > record.counter && { counter, recipients }) }))
+  }
+
+  /** Makes this machine encrypt further versions for a user, or no longer. */
+  share(user: string, isShared: boolean): Promise<void> {
+    const listed = (users: readonly string[], isListed: boolean): string[] => [
+      ...users.filter((each) => each !== user),
+      ...(isListed ? [user] : [])
+    ]
+    return this.update(({ shared, canceled }) => ({
+      shared: listed(shared, isShared),
+      canceled: listed(canceled, !isShared)
+    }))
+  }
+}
+
+function isRecord(value: unknown): value is AliasRecord {
+  const { isEncrypted, counter, recipients, shared, canceled } = (value ?? {}) as Partial<AliasRecord>
+  return (
+    typeof isEncrypted === 'boolean' &&
+    Number.isSafeInteger(counter) &&
+    [recipients, shared, canceled].every(Array.isArray)
+  )
+}

@@ -1,0 +1,53 @@
+import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
+import { arg, ExitError } from '@ipfs-cluster/cli-kit'
+import { aliasArg, readAliasName } from '../../alias/arguments.ts'
+import type { Difference } from '../../alias/diff.ts'
+import { CtlCommand } from '../../command.ts'
+import type { Printer } from '../../output/printer.ts'
+
+const MARKS = { added: '+', removed: '-', modified: 'M' }
+
+const differencePrinter: Printer<Difference> = {
+  json: ({ change, path }) => ({ change, path: escapeBytes(path) }),
+  text: ({ change, path }) => `${MARKS[change]} ${escapeControls(escapeBytes(path))}\n`
+}
+
+export class AliasDiffCommand extends CtlCommand {
+  static override summary = 'List the paths that differ between two versions'
+  static override description = `
+Prints each path that was added (+), removed (-) or modified (M). A new mode or
+time also modifies a file. By default, the command compares the current version
+with the one before it.
+`
+  static override usage = '<alias> [<from> [<to>]]'
+  static override args = {
+    alias: aliasArg,
+    from: arg({ description: 'number or ID of the earlier version' }),
+    to: arg({ description: 'number or ID of the later version. Defaults to the current one' })
+  }
+
+  async run(): Promise<number> {
+    const { args } = this.input(AliasDiffCommand)
+    const name = readAliasName(args.alias)
+    const [{ locate }, { differences }] = await Promise.all([
+      import('../../get/locate.ts'),
+      import('../../alias/diff.ts')
+    ])
+    return this.ask(async (client, output, hosts) => {
+      const from = args.from ?? previousOf(await client.aliases.get(name))
+      const open = (version: string | undefined): ReturnType<typeof locate> =>
+        locate(client, this.context, version === undefined ? `@${name}` : `@${name}@${version}`, {
+          hosts,
+          keyFile: this.context.globals['key-file']
+        })
+      await output.printEach(differencePrinter, differences(await open(from), await open(args.to)))
+    })
+  }
+}
+
+function previousOf({ name, versions }: Alias): string {
+  const previous = versions.find(({ state }) => state === 'previous')
+  if (previous === undefined) throw new ExitError(`error : the alias ${escapeControls(name)} has no previous version`)
+  return previous.version
+}

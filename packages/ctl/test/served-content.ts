@@ -1,0 +1,77 @@
+import { once } from 'node:events'
+import { createServer, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { nameToBytes } from '@ipfs-cluster/api'
+import { afterAll, afterEach, beforeAll, beforeEach } from '@jest/globals'
+import { ServedPeer } from '../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
+import { run } from './run.ts'
+
+/** Changes the body of a response. Undefined breaks the connection. */
+export type Tamper = (body: Buffer, url: string) => Buffer | undefined
+
+/** A real peer behind a relay that can be dishonest, and a new home directory for each test. */
+export class ServedContent {
+  readonly peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
+  home = ''
+  tamper: Tamper = (body) => body
+  /** Of the last command. */
+  traffic = { up: 0, down: 0, requests: [] as string[] }
+  readonly #relay = createServer((incoming, response) => {
+    const { url = '', method, headers } = incoming
+    this.traffic.requests.push(url)
+    const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
+      void buffer(reply).then((original) => {
+        const body = this.tamper(original, url)
+        const { 'content-length': _, ...others } = reply.headers
+        this.traffic.down += body?.length ?? 0
+        if (body === undefined) return response.destroy()
+        response.writeHead(reply.statusCode!, others).addTrailers(reply.trailers)
+        return response.end(body)
+      })
+    })
+    upstream.on('error', () => response.destroy())
+    response.on('close', () => response.writableFinished || upstream.destroy())
+    incoming.on('data', (chunk: Buffer) => (this.traffic.up += chunk.length)).pipe(upstream)
+  })
+
+  constructor() {
+    beforeAll(() => once(this.#relay.listen(0, '127.0.0.1'), 'listening'))
+    afterAll(() => void this.#relay.close().closeAllConnections())
+    beforeEach(async () => {
+      this.home = await temporaryDirectory()
+      this.tamper = (body) => body
+    })
+    afterEach(() => removeDirectory(this.home))
+  }
+
+  readonly at = (path: string): string => join(this.home, path)
+
+  /** Like {@link at}, for a name that is not UTF-8. */
+  readonly bytesAt = (path: string): Buffer => Buffer.from(nameToBytes(this.at(path)))
+
+  /** Runs a command as the administrator, unless `env` has a token. */
+  readonly ctl = (words: readonly string[], env: Record<string, string> = {}, stdin = ''): ReturnType<typeof run> => {
+    this.traffic = { up: 0, down: 0, requests: [] }
+    const host = `http://127.0.0.1:${(this.#relay.address() as AddressInfo).port}`
+    const credentials = 'CLUSTER_TOKEN' in env ? [] : ['--basic-auth', 'root:secret']
+    return run(['--host', host, '--force-http', ...credentials, ...words], { HOME: this.home, ...env }, { stdin })
+  }
+
+  /** @returns the output of a command that must succeed */
+  readonly outputOf: (...args: Parameters<ServedContent['ctl']>) => Promise<string> = async (...args) => {
+    const { status, stdout, stderr } = await this.ctl(...args)
+    if (status !== 0) throw new Error(`${args[0].join(' ')}: status ${status}: ${stdout}${stderr}`)
+    return stdout.trim()
+  }
+}
+
+/** Inverts the first byte of some bytes, wherever a response has them. */
+export function corrupting(bytes: Uint8Array | string): Tamper {
+  return (body) => {
+    const at = body.indexOf(bytes)
+    return at < 0 ? body : Buffer.from(body.with(at, body[at]! ^ 0xff))
+  }
+}

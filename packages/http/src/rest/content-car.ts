@@ -1,0 +1,219 @@
+/**
+ * The blocks below a path as a CAR, for clients that verify them (docs/dev/spec/rest.md#verified-downloads). The order is that
+ * in which a reader needs them, with duplicates, so that it keeps no block.
+ */
+import { blockKey, DAG_PB, encodeCarHeader, encodeSectionHeader, IDENTITY } from '@ipfs-cluster/dag'
+import type { ContentSource } from '@ipfs-cluster/core/ipfs'
+import {
+  decoding,
+  isPbLeaf,
+  KuboError,
+  linksOf,
+  listDirectory,
+  NoLinkError,
+  parseNode,
+  resolve,
+  selectBlocks,
+  shardPrefixLength,
+  unixfsNode
+} from '@ipfs-cluster/dag/read'
+import type { BlockLink, BlockReader, ContentPath, ReadOptions } from '@ipfs-cluster/dag/read'
+import type { CarSelection } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import { blockReader, OPENING_TIMEOUT } from '../routing/block-reader.ts'
+
+/** Bytes of small blocks that are sent together. */
+const CHUNK_BYTES = 64 << 10
+
+/** Bytes of the directories that one request keeps, to resolve its entries. */
+const CACHE_BYTES = 4 << 20
+
+/** Blocks that are read at once, from the IPFS node or from other peers. */
+const READ_AHEAD = 32
+
+interface SelectedBlock {
+  readonly cid: CID
+  readonly bytes: Uint8Array
+}
+
+interface Entry {
+  readonly cid: CID
+  /** From the root of the request. */
+  readonly path: string
+}
+
+/** Encodes a selection. If it fails, the blocks before the error are yielded first. */
+export async function* contentCar(
+  source: ContentSource,
+  path: ContentPath,
+  selection: CarSelection,
+  options: ReadOptions
+): AsyncGenerator<Uint8Array> {
+  const parts = [encodeCarHeader([path.root])]
+  let size = 0
+  try {
+    for await (const { cid, bytes } of new Selector(source, path, options).select(selection)) {
+      if (cid.multihash.code === IDENTITY) continue
+      parts.push(encodeSectionHeader(cid.bytes, bytes.length))
+      size += cid.byteLength + bytes.length
+      if (size < CHUNK_BYTES) {
+        parts.push(bytes)
+        continue
+      }
+      size = 0
+      yield Buffer.concat(parts.splice(0))
+      yield bytes
+    }
+  } catch (error) {
+    // Before the first block, the error becomes the status.
+    if (size > 0) yield Buffer.concat(parts)
+    throw error
+  }
+  if (parts.length > 0) yield Buffer.concat(parts)
+}
+
+class Selector {
+  readonly #source: ContentSource
+  readonly #path: ContentPath
+  readonly #options: ReadOptions
+  readonly #blocks: BlockReader
+  readonly #opening: BlockReader
+  readonly #cache = new Map<string, Uint8Array>()
+  #cachedBytes = 0
+
+  constructor(source: ContentSource, path: ContentPath, options: ReadOptions) {
+    this.#source = source
+    this.#path = path
+    this.#options = options
+    this.#blocks = blockReader(source)
+    this.#opening = blockReader(source, OPENING_TIMEOUT)
+  }
+
+  async *select({ scope, below, entries, offset }: CarSelection): AsyncGenerator<SelectedBlock> {
+    const segments = [...this.#path.segments, ...below]
+    const paths = entries.length === 0 ? [segments] : entries.map((entry) => [...segments, entry])
+    if (scope === 'path') {
+      for (const path of paths) yield* this.#along(path)
+      return
+    }
+    const found: Entry[] = []
+    const resolving = (async () => {
+      for (const path of paths) found.push(await this.#find(path))
+    })()
+    // The entries before the one that cannot be resolved are sent.
+    await resolving.catch(() => {})
+    if (scope === 'all') yield* this.#all(found, offset)
+    else for (const entry of found) yield* this.#listing(entry)
+    await resolving
+  }
+
+  /** The blocks that lead to a path. If it does not exist, they prove that. */
+  async *#along(segments: string[]): AsyncGenerator<SelectedBlock> {
+    const read: SelectedBlock[] = []
+    const blocks = recording(this.#cached, read)
+    try {
+      await resolve(blocks, { ...this.#path, segments }, this.#options)
+    } catch (error) {
+      if (!(error instanceof NoLinkError)) throw error
+    } finally {
+      yield* read
+    }
+  }
+
+  /** The first block of an entry, and the shards of a directory. A missing shard fails only after the others. */
+  async *#listing({ cid }: Entry): AsyncGenerator<SelectedBlock> {
+    const read: SelectedBlock[] = []
+    const blocks = recording(this.#opening, read)
+    const node = await unixfsNode(blocks, cid, this.#options)
+    yield* read.splice(0)
+    if (node.type !== 'directory' || node.fanout === undefined) return
+    const errors: unknown[] = []
+    const onMissing = (error: unknown): void => void (errors[0] ??= error)
+    for await (const _ of listDirectory(blocks, node, { ...this.#options, onMissing })) yield* read.splice(0)
+    yield* read
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async *#all(entries: readonly Entry[], offset: number): AsyncGenerator<SelectedBlock> {
+    const [only] = entries
+    const options = { ...this.#options, readAhead: READ_AHEAD }
+    const roots = entries.map(({ cid }) => cid)
+    if (offset > 0) {
+      const range = { from: offset, to: -1 }
+      yield* selectBlocks(this.#blocks, roots, { scope: 'entity', range, duplicates: true }, options)
+      return
+    }
+    const done = new AbortController()
+    try {
+      if (only !== undefined && entries.length === 1)
+        this.#source.readAhead?.(only.cid, AbortSignal.any([done.signal, options.signal ?? done.signal]))
+      yield* this.#checkPaths(entries, selectBlocks(this.#blocks, roots, { scope: 'all', duplicates: true }, options))
+    } finally {
+      done.abort()
+    }
+  }
+
+  /** Passes on the blocks of whole DAGs. A denylist can have any path in them. */
+  async *#checkPaths(entries: readonly Entry[], blocks: AsyncIterable<SelectedBlock>): AsyncGenerator<SelectedBlock> {
+    const remaining = entries.values()
+    const stack: { links: Iterator<BlockLink>; path: string; prefix: number }[] = []
+    let entry: Entry | undefined
+    for await (const block of blocks) {
+      let path: string | undefined
+      for (let top = stack.at(-1); top !== undefined && path === undefined; top = stack.at(-1)) {
+        const next = top.links.next()
+        const name = next.done === true ? undefined : next.value.name.slice(top.prefix)
+        if (name === undefined) stack.pop()
+        else path = joinPath(top.path, name)
+        if (name && entry && path) this.#check(entry, path)
+      }
+      if (path === undefined) entry = remaining.next().value
+      yield block
+      const { cid, bytes } = block
+      if (cid.code === DAG_PB && isPbLeaf(bytes)) continue
+      const node = await decoding(cid, bytes, parseNode, this.#options)
+      const prefix = node.type === 'directory' ? shardPrefixLength(node.fanout) : Infinity
+      stack.push({ links: linksOf(cid, bytes), path: path ?? '', prefix })
+    }
+  }
+
+  #check(entry: Entry, below: string): void {
+    this.#source.checkPath?.(entry.cid, below)
+    this.#source.checkPath?.(this.#path.root, joinPath(entry.path, below))
+  }
+
+  async #find(segments: string[]): Promise<Entry> {
+    const { cid, remainder } = await resolve(this.#cached, { ...this.#path, segments }, this.#options)
+    if (remainder.length > 0) throw new KuboError(`${remainder.join('/')} is a value in a block, not a file`)
+    return { cid, path: segments.join('/') }
+  }
+
+  readonly #cached: BlockReader = {
+    checkPath: (cid, path) => this.#source.checkPath?.(cid, path),
+    get: async (cid, options) => {
+      const cached = this.#cache.get(blockKey(cid))
+      if (cached !== undefined) return cached
+      const bytes = await this.#opening.get(cid, options)
+      if ((this.#cachedBytes += bytes.length) > CACHE_BYTES) return bytes
+      this.#options.memory?.charge(bytes.length)
+      this.#cache.set(blockKey(cid), bytes)
+      return bytes
+    }
+  }
+}
+
+/** Appends each block that is read to a list. */
+function recording(blocks: BlockReader, read: SelectedBlock[]): BlockReader {
+  return {
+    ...blocks,
+    async get(cid, options) {
+      const bytes = await blocks.get(cid, options)
+      read.push({ cid, bytes })
+      return bytes
+    }
+  }
+}
+
+function joinPath(parent: string, name: string): string {
+  return parent === '' || name === '' ? parent + name : `${parent}/${name}`
+}

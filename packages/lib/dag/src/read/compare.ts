@@ -1,0 +1,40 @@
+import type { CID } from 'multiformats/cid'
+import { FingerprintSet } from '../fingerprint-set.ts'
+import type { DagBlocks } from './interface.ts'
+import { walk } from './walk.ts'
+import type { WalkOptions } from './walk.ts'
+
+/** Bytes of the blocks that only one of two DAGs has. Both also count blocks that occur again in a shared subtree. */
+export interface DagDifference {
+  addedBytes: number
+  removedBytes: number
+}
+
+/**
+ * Compares a DAG with an earlier version, at a cost that depends on their difference. The earlier one can lack blocks.
+ *
+ * @throws if a block is missing that only the later one has
+ */
+export async function compareDags(
+  blocks: DagBlocks,
+  { root, base }: { root: CID; base: CID },
+  options: Omit<WalkOptions, 'base' | 'seen' | 'onMissing'> = {}
+): Promise<DagDifference> {
+  const difference = { addedBytes: 0, removedBytes: 0 }
+  const added = new FingerprintSet()
+  const onAdded = (cid: CID, size: number): void => {
+    added.add(cid.bytes)
+    difference.addedBytes += size
+    options.onBlock?.(cid, size)
+  }
+  const onRemoved = (cid: CID, size: number): void => {
+    // Both walks visit a subtree that has moved.
+    if (added.has(cid.bytes)) difference.addedBytes -= size
+    else difference.removedBytes += size
+    options.onBlock?.(cid, size)
+  }
+  await walk(blocks, root, { ...options, base, onBlock: onAdded })
+  const onMissing = (): void => options.signal?.throwIfAborted()
+  await walk(blocks, base, { ...options, base: root, onBlock: onRemoved, onMissing })
+  return difference
+}
