@@ -84,8 +84,8 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
 
   it('do not replace the unseen version of another writer', async () => {
     const [dave, erin] = [await addUser('dave'), await addUser('erin')]
-    const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --alias dave:team team'
-    await dave.run(`mkdir team; ${add}; $CTL alias share team erin --write; ${add}`)
+    const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --to dave --alias dave:team team'
+    await dave.run(`mkdir team; ${add}; $CTL alias share dave:team erin --write; ${add}`)
     await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
     await erin.run(`$CTL get -o team2 @dave:team; ${add}; ${add}`)
     await expect(dave.run(add)).rejects.toThrow('erin')
@@ -108,19 +108,19 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
 
     await bob.run('$CTL alias share docs carol --write')
     const { cid: before } = await bob.client.aliases.get('docs')
-    const cid = await carol.run(add('bob:docs --force'))
+    const cid = await carol.run(add('bob:docs --to bob --force'))
     await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
     for (const command of [add('bob:docs --keep 1'), '$CTL alias rm -f bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow(/Code: 403|only the owner/)
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
-    await expect(carol.run(add('bob:docs'))).rejects.toThrow('is encrypted')
+    await expect(carol.run(add('bob:docs --encrypt=false --force'))).rejects.toThrow(/is encrypted|plaintext/)
     // The default of the owner applies to an administrator too.
-    await shell(peer, add('bob:imported'), { CLUSTER_KEY_FILE: '' })
+    await shell(peer, add('bob:imported --to bob'), { CLUSTER_KEY_FILE: '' })
     expect(
       await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - --tar @imported | tar t')
-    ).toContain('manifest.age')
+    ).toContain('encrypted-index.age')
 
     await bob.run('$CTL alias share docs carol --cancel')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')

@@ -8,6 +8,9 @@ import { runProgram } from '../harness/process.ts'
 /** Appears in the name and the content of every file. */
 const MARKER = 'confidential-7f3a91'
 
+/** Creates `deep` in the directory `$D`, or else in `data`. Its paths are too long to read, even for root. */
+export const TOO_DEEP = '(cd ${D:-data}; mkdir -p deep/$(printf "%0200d/" $(seq 25)))'
+
 /** Creates the directory `data` in the home directory of the peer, with one large file and many small ones. */
 export function createData(peer: Peer, largeBytes: number, smallFiles: number): void {
   const data = join(peer.directory, 'data')

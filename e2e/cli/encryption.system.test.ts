@@ -4,7 +4,7 @@ import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
-import { createData, expectEncryptedData, shell } from './encryption.shared.ts'
+import { createData, expectEncryptedData, shell, TOO_DEEP } from './encryption.shared.ts'
 
 needs('linux', 'age', 'bash').describe('client-side encryption', () => {
   it('interoperates with age, in the executable and in the Node bundle', async () => {
@@ -30,8 +30,17 @@ needs('linux', 'age', 'bash').describe('client-side encryption', () => {
 
     // An error in the middle of the directory must not leave a pin of its first half.
     const pins = await shell(peer, '$CTL pin ls')
-    await expect(shell(peer, "touch data/$'latin-\\xe9'; $CTL add --encrypt -r data")).rejects.toThrow('exited with 4')
-    expect(await shell(peer, '$CTL pin ls')).toBe(pins)
+    await expect(shell(peer, `${TOO_DEEP}; $CTL add --encrypt -r data`)).rejects.toThrow('exited with 4')
+    expect(await shell(peer, 'rm -r data/deep; $CTL pin ls')).toBe(pins)
+  })
+
+  it('is restored by the script of the guide from several pages', async () => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
+    createData(peer, 1000, 10)
+    // A page has at most 2,000 rows.
+    await shell(peer, "$CTL key add; touch data/{1..2001}; echo odd > data/$'-caf\\xe9\\t\\\\n\\n'")
+    await expectEncryptedData(peer, await shell(peer, '$CTL add --encrypt -r -Q data'))
   })
 
   it('encrypts for another user, and detects a key that an administrator has replaced', async () => {

@@ -229,6 +229,10 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   for (const flag of ['--write', '--cancel']) await ctl(`alias share alice:secret bob ${flag}`)
   expect(await ctl('ls @alice:secret')).toContain('ignored')
   await ctl('get --output secret @alice:secret')
+  await ctl('get --output plain @alice:tree')
+  expect(await ctl('get --tar --output - @alice:tree')).not.toBe('')
+  await ctl('add -r --encrypt --ignore ignored --alias alice:secret --wait tree')
+  expect(await ctl('alias diff alice:secret')).toBe('- ignored\n')
 
   const watch = start(stack, CTL, ['status', '--watch'], withEnv())
   expect(await ctl(`pin add --wait ${cid}`)).toContain('PINNED')

@@ -4,12 +4,13 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
-import type { AddEntry } from '@ipfs-cluster/client'
 import { afterAll, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { IncrementalUpload } from '../../packages/ctl/src/add/incremental.ts'
+import type { LocalEntry } from '../../packages/ctl/src/add/interface.ts'
+import { PlainDag } from '../../packages/ctl/src/add/plain-dag.ts'
 import { needs } from '../../scripts/jest/needs.ts'
-import { shell } from '../cli/encryption.shared.ts'
+import { shell, TOO_DEEP } from '../cli/encryption.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { Link } from '../harness/link.ts'
 import { MIB, skipsStoredBlocks } from './incremental.shared.ts'
@@ -18,12 +19,12 @@ import { clientOf } from '../harness/client.ts'
 /** Has every kind of entry that a snapshot keeps. */
 const TREE = `
   mkdir -p home/.config home/empty home/shared && ln -s home link && cd home
-  head -c 5M /dev/urandom > large; echo secret > .config/token; echo '#!' > 'run me+%20'; : > nothing; echo plain > encrypted-manifest.age; echo x > $'a\\nb'
+  head -c 5M /dev/urandom > large; echo secret > .config/token; echo '#!' > 'run me+%20'; : > nothing; echo plain > encrypted-index.age; echo x > $'a\\nb'
   ln -s .config/token link; ln -s /nowhere dangling
   chmod 600 .config/token; chmod 777 shared; chmod 775 'run me+%20'; chmod 444 large; chmod 750 .
   touch -d @1577923200.999999999 large .config shared .; touch -d @-86400 nothing; cd ..`
 
-const name = fc.constantFrom('a', 'b', 'é +%2F', '.hidden')
+const name = fc.constantFrom('a', 'b', 'é +%2F', '.hidden', 'caf\udce9', '\ufeffa')
 const metadata = {
   mode: fc.option(fc.nat(0o7777), { nil: undefined }),
   mtimeNs: fc.option(fc.bigInt(-(10n ** 18n), 10n ** 19n), { nil: undefined })
@@ -44,7 +45,7 @@ const entries = fc
     { minLength: 1, maxLength: 12 }
   )
   .map((all) =>
-    all.map(({ entry, parents }, i): AddEntry => ({ ...entry, name: ['root', ...parents, `entry${i}`].join('/') }))
+    all.map(({ entry, parents }, i): LocalEntry => ({ ...entry, name: ['root', ...parents, `entry${i}`].join('/') }))
   )
 
 const options = fc.record(
@@ -88,15 +89,16 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
     let compared = 0
     const property = fc.asyncProperty(entries, options, async (all, chosen) => {
       const params: AddParams = { ...defaultAddParams(), ...chosen, local: true }
-      const source = { sample: () => [], sampleSize: 0, entries: async () => ReadableStream.from(all) }
+      const source = new PlainDag({ sample: [], wrap: params.wrap, entries: async () => ReadableStream.from(all) })
       const upload = await IncrementalUpload.plan(client, source, params)
-      const incremental = upload && (await Array.fromAsync(upload.run(() => {})))
+      const incremental =
+        'run' in upload ? await Array.fromAsync(upload.run({ onProgress() {}, warn() {} })) : undefined
       // Both refuse the same combinations of options.
       const multipart = await Array.fromAsync(client.add(all, params)).catch(() => undefined)
       const printed = (outputs: typeof multipart): unknown =>
         outputs?.map((each) => [each.name, String(each.cid), each.size])
       expect(printed(incremental)).toEqual(printed(multipart))
-      compared += Number(upload !== undefined)
+      compared += Number('run' in upload)
     })
     await fc.assert(property, { numRuns: 150 })
     expect(compared).toBeGreaterThan(50)
@@ -122,10 +124,9 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
   it.each(['', '--encrypt'])('restores what rsync compares after add --archive %s', async (flag) => {
     const script = `
       [ -e key.txt ] || { $CTL key add > /dev/null; ${TREE}; }
-      umask 0
-      $CTL get -o restored${flag} $($CTL add --archive -Q ${flag} link/)
+      $CTL get --archive -o restored${flag} $($CTL add --archive -Q ${flag} link/)
       rsync -nic -rlpt --omit-link-times --delete home/ restored${flag}/
-      $CTL get -o one${flag} $($CTL add --archive -Q ${flag} home)/large
+      $CTL get --archive -o one${flag} $($CTL add --archive -Q ${flag} home)/large
       rsync -nic -pt home/large one${flag}`
     expect(await run(script)).toBe('')
   })
@@ -136,10 +137,10 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
     expect(await run(`head -c 2M /dev/urandom > $D/file; mkfifo $D/pipe; ${add} 2>&1`, env)).toContain(
       'warning: skipping'
     )
-    await expect(run(`touch $D/$'latin-\\xe9'; ${add}`, env)).rejects.toThrow(/exited with 4:[^]*not valid UTF-8/)
+    await expect(run(`${TOO_DEEP}; ${add}`, env)).rejects.toThrow(/exited with 4:[^]*too long/)
     expect(await run('$CTL --enc json alias show $D | grep -c \'"state"\'', env)).toBe('1')
-    await run(`echo new > $D/new; ${add.replace('-r', "-r --ignore 'latin-*'")}`, env)
+    await run(`echo new > $D/new; ${add.replace('-r', '-r --ignore deep')}`, env)
     expect(await run('$CTL ls @$D@1', env)).toMatch(/^MODE.*\n-rw-r--r-- +2.1 MB .* file$/)
-    expect(await run('$CTL get -o - @$D/new', env)).toBe('new')
+    expect(await run('rm -r $D/deep; $CTL get -o - @$D/new', env)).toBe('new')
   })
 })

@@ -91,13 +91,16 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
   'how-to/snapshots': {
-    'Add content on a schedule with cron': () => machines.run('node1', 'mkdir /srv/reports; date > /srv/reports/today'),
+    'Create the recovery kit': () => installWorkstation('node4', 'erin'),
+    'Restore on an empty machine': async () => {
+      const kit = await machines.run('node4', 'tar -cz kit | base64')
+      await install('node4')
+      await machines.write('node4', 'kit.txt', kit)
+      await machines.run('node4', 'base64 -d kit.txt | tar -xz')
+    },
     'Set up the workstations': async () => {
-      for (const [machine, user] of Object.entries({ node4: 'bob', node5: 'carol' })) {
-        await install(machine)
-        await machines.write(machine, 'api.crt', await machines.run('node1', 'cat /etc/ipfs-cluster/api.crt'))
-        await machines.write(machine, 'my.token', await machines.run('node1', `cat ${user}.token`))
-      }
+      await installWorkstation('node4', 'bob')
+      await installWorkstation('node5', 'carol')
     },
     'Import a directory': () =>
       machines.run('node1', 'mkdir -p /srv/home/bob/notes; echo Buy milk > /srv/home/bob/notes/todo.txt'),
@@ -253,6 +256,12 @@ async function followSections(
 ): Promise<void> {
   for (const step of stepsIn(guide, sections))
     await machines.reader.follow({ ...step, machines: step.machines.map((name) => substitutes[name] ?? name) })
+}
+
+async function installWorkstation(machine: string, user: string): Promise<void> {
+  await install(machine)
+  await machines.write(machine, 'api.crt', await machines.run('node1', 'cat /etc/ipfs-cluster/api.crt'))
+  await machines.write(machine, 'my.token', await machines.run('node1', `cat ${user}.token`))
 }
 
 /** Installs the programs on a new machine, which replaces any that an earlier guide has left. */
