@@ -25,6 +25,7 @@ import { history, historyLoad, historyPins } from './scenarios/history.ts'
 import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
 import { neighbours } from './scenarios/neighbours.ts'
+import { nightly, oneFile } from './scenarios/nightly.ts'
 import { pins } from './scenarios/pins.ts'
 import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
@@ -56,6 +57,8 @@ const SCENARIOS: readonly Scenario[] = [
   gateway,
   content,
   snapshot,
+  nightly,
+  oneFile,
   replacement,
   codedAdds,
   repairs,

@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { Link } from '../../e2e/harness/link.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
-import { runProgram } from '../../e2e/harness/process.ts'
 import { root } from '../../scripts/lib/project.ts'
+import { hasRestic, runClient } from '../lib/client-run.ts'
+import type { ClientRun } from '../lib/client-run.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { Stack } from '../lib/stack.ts'
 import { untilPinned } from './content.ts'
@@ -32,7 +33,7 @@ export const snapshot: Scenario = {
       ['first encrypted add', 'second encrypted add'],
       ['--rmin', '3', '--rmax', '3', '--encrypt', '--alias', 'tree']
     )
-    if ((await runProgram('sh', ['-c', 'command -v restic'])).code === 0) await client.restic()
+    if (await hasRestic()) await client.restic()
     return client.figures
   }
 }
@@ -54,8 +55,8 @@ class Client {
     )
   }
 
-  ctl(...words: string[]): Promise<{ stdout: string; peak: number }> {
-    return this.#run(join(this.#context.bins, 'ipfs-cluster-ctl'), words)
+  ctl(...words: string[]): Promise<ClientRun> {
+    return runClient(this.#home, join(this.#context.bins, 'ipfs-cluster-ctl'), words)
   }
 
   /** Adds the tree to a new cluster, once for each name. */
@@ -77,11 +78,11 @@ class Client {
   }
 
   async restic(): Promise<void> {
-    await this.#run('restic', ['init'])
+    await runClient(this.#home, 'restic', ['init'])
     for (const name of ['first restic backup', 'second restic backup']) {
       this.#change()
       const [before, start] = [sizeOf(join(this.#home, 'restic')), performance.now()]
-      const { peak } = await this.#run('restic', [
+      const { peak } = await runClient(this.#home, 'restic', [
         'backup',
         '--limit-upload',
         String(Math.round(CLIENT_RATE / 1024)),
@@ -101,14 +102,6 @@ class Client {
       { name: `${name}: sent by the client`, value: sent / 1e6, unit: 'MB' },
       { name: `${name}: peak memory of the client`, value: peak, unit: 'MiB' }
     )
-  }
-
-  /** @returns the output of a program, and its peak memory in MiB */
-  async #run(program: string, words: readonly string[]): Promise<{ stdout: string; peak: number }> {
-    const env = { HOME: this.#home, RESTIC_PASSWORD: 'bench', RESTIC_REPOSITORY: join(this.#home, 'restic') }
-    const { code, stdout, stderr } = await runProgram('/usr/bin/time', ['-f', '%M', program, ...words], { env })
-    if (code !== 0) throw new Error(`${program} exited with ${code}: ${stdout}${stderr}`)
-    return { stdout, peak: Number(stderr.trim().split('\n').at(-1)) / 1024 }
   }
 }
 
