@@ -49,6 +49,7 @@ export class SnapshotWorkload {
   readonly #random: Random
   readonly #models = new Map([`${USER}:photos`, 'photos'].map((name) => [name, new SnapshotModel<Snapshot>(RULES)]))
   readonly #steps: (Step & Sent)[] = []
+  readonly #fromBackup = new Set<Run>()
   /** The last time at which an IPFS node has lost blocks. */
   #lostAt = -Infinity
 
@@ -62,8 +63,10 @@ export class SnapshotWorkload {
     world.events.on('backup:restored', ({ cid }) => {
       for (const model of this.#models.values()) {
         const run = model.runs.find((each) => cidToText(each.cid) === cid)
-        if (run !== undefined) model.restored.add(run)
-        model.hasRestoredBackup ||= run !== undefined
+        if (run === undefined) continue
+        model.restored.add(run)
+        model.hasRestoredBackup = true
+        this.#fromBackup.add(run)
       }
     })
   }
@@ -212,13 +215,17 @@ export class SnapshotWorkload {
     const undo: Step & Sent = { origin, startedAt: scheduler.now }
     this.#steps.push(undo)
     await scheduler.sleep(this.#random.below(UNDO_DELAY))
-    // It can return the versions of any removal of the alias.
-    for (const run of model.runs) model.restored.add(run)
-    const { cid } = this.#random.pick(removes)
+    // It can return the versions of any removal of the alias, also of one that happens while it waits for a peer.
+    const markRestored = (): void => model.runs.forEach((each) => model.restored.add(each))
+    markRestored()
+    const run = this.#random.pick(removes)
+    const { cid } = run
     await this.#send(undo, `restore ${cidToText(cid)} from the trash`, alias, async ({ trash }, abort) => {
       const { warning = '' } = await trash.restore(cid, abort)
-      if (!warning.includes('purged')) removal.undo = undo
+      // A version that a backup has returned is no longer in the trash, and brings no other one back.
+      if (!warning.includes('purged') && !this.#fromBackup.has(run)) removal.undo = undo
     })
+    markRestored()
   }
 
   async #send(
