@@ -85,30 +85,6 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
     await until(async () => (await holdersOf(cid)).join() === '0')
   })
 
-  it('gives a pin the most replicas that an owner asks for, until that owner leaves', async () => {
-    const cid = await addRandomFile(at(2), join(at(2).directory, 'owned'), ['--replication', '1', '--wait'])
-    await ctl(at(2), `alias set two ${cid} --replication 2 --wait`)
-    expect(await holdersOf(cid)).toHaveLength(2)
-    await ctl(at(2), `alias set three ${cid} --replication 3 --wait`)
-    expect(await holdersOf(cid)).toHaveLength(3)
-    expect((await at(2).ctl('pin', 'add', '--replication', '1', '--wait', cid)).stderr).toContain('keeps more replicas')
-    expect(await read(at(2), `/allocations/${cid}`)).toContain('"replication_factor_min":3')
-    for (const [alias, remaining] of Object.entries({ three: 2, two: 1 })) {
-      await ctl(at(2), `alias rm --force ${alias}`)
-      await until(async () => (await holdersOf(cid)).length === remaining)
-    }
-  })
-
-  it('warns an owner whose rules contradict those of another', async () => {
-    const cid = await addInEurope('first', 1)
-    await ctl(at(2), 'policy add second --rmin 1 --require region=us')
-    const { stderr } = await at(2).ctl('alias', 'set', 'elsewhere', cid, '--policy', 'second', '--wait')
-    expect(stderr).toContain('cannot be combined')
-    expect(stderr).not.toContain('first')
-    await ctl(at(2), `pin rm --no-status ${cid}`)
-    await until(async () => (await holdersOf(cid)).join() === '0')
-  })
-
   it('finishes a replacement without the peer that accepted it, but not for a copy or a re-pin', async () => {
     const store = async (text: string): Promise<string> => {
       const body = new FormData()
@@ -141,5 +117,30 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
     for (const cid of [successor, repinned, copy]) await until(() => isPinnedAt(rpcOf(at(0)), cid))
     await at(2).start()
     await untilTagged(clusterOf())
+  })
+
+  // These come last: once a cluster has owners, removals also need a majority of the peers that are not Go peers.
+  it('gives a pin the most replicas that an owner asks for, until that owner leaves', async () => {
+    const cid = await addRandomFile(at(2), join(at(2).directory, 'owned'), ['--replication', '1', '--wait'])
+    await ctl(at(2), `alias set two ${cid} --replication 2 --wait`)
+    expect(await holdersOf(cid)).toHaveLength(2)
+    await ctl(at(2), `alias set three ${cid} --replication 3 --wait`)
+    expect(await holdersOf(cid)).toHaveLength(3)
+    expect((await at(2).ctl('pin', 'add', '--replication', '1', '--wait', cid)).stderr).toContain('keeps more replicas')
+    expect(await read(at(2), `/allocations/${cid}`)).toContain('"replication_factor_min":3')
+    for (const [alias, remaining] of Object.entries({ three: 2, two: 1 })) {
+      await ctl(at(2), `alias rm --force ${alias}`)
+      await until(async () => (await holdersOf(cid)).length === remaining)
+    }
+  })
+
+  it('warns an owner whose rules contradict those of another', async () => {
+    const cid = await addInEurope('first', 1)
+    await ctl(at(2), 'policy add second --rmin 1 --require region=us')
+    const { stderr } = await at(2).ctl('alias', 'set', 'elsewhere', cid, '--policy', 'second', '--wait')
+    expect(stderr).toContain('cannot be combined')
+    expect(stderr).not.toContain('first')
+    await ctl(at(2), `pin rm --no-status ${cid}`)
+    await until(async () => (await holdersOf(cid)).join() === '0')
   })
 }
