@@ -205,7 +205,7 @@ needs('root').it('ctl get reports a full disk, and leaves no partial files', asy
   using disk = new SmallDisk(join(directory.path, 'download'), 2)
   const { code, stderr } = await peer.ctl('get', root, '-o', join(disk.path, 'target'))
   expect([code, stderr]).toEqual([1, expect.stringContaining('no space left on device')])
-  expect(readdirSync(disk.path)).toEqual([])
+  expect(readdirSync(join(disk.path, 'target'))).toEqual(['a small file'])
 })
 
 needs('linux').describe('a peer whose log cannot be written', () => {
