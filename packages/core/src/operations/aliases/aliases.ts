@@ -489,26 +489,22 @@ export class Aliases {
     await this.#pruning.cancelLowering(name, retention)
     const repeats = repeatedBy(history, content.cid)
     const version = { repeats: repeats?.id, tagFor, related: rules }
-    try {
-      const { pin } = await requests.put(
-        alias.owner,
-        content.cid,
-        (previous) => (winner && previous) ?? labelsOfVersion(options),
-        {
-          ...put,
-          bytes: content.bytes,
-          margin: content.margin,
-          isReplacement: history.newest !== undefined,
-          version
-        }
-      )
-      if (repeats?.alias.follow !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
-      const notice = winner && !repeats ? lateNotice(winner, lowered !== undefined) : undefined
-      return [notice, loweringNotice(history, due), pin.warning].filter(Boolean).join('; ') || undefined
-    } catch (error) {
-      if (table.history(name).newest === undefined) await records.change(table.rules.clear(name))
-      throw error
-    }
+    // After a failure, the rules stay, because a peer beyond a partition can have versions that rely on them.
+    const { pin } = await requests.put(
+      alias.owner,
+      content.cid,
+      (previous) => (winner && previous) ?? labelsOfVersion(options),
+      {
+        ...put,
+        bytes: content.bytes,
+        margin: content.margin,
+        isReplacement: history.newest !== undefined,
+        version
+      }
+    )
+    if (repeats?.alias.follow !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
+    const notice = winner && !repeats ? lateNotice(winner, lowered !== undefined) : undefined
+    return [notice, loweringNotice(history, due), pin.warning].filter(Boolean).join('; ') || undefined
   }
 
   /** A new alias writes all of its rules, which replace those of a removed one. */

@@ -57,10 +57,6 @@ export class StoredRules {
     return changed.flatMap((rule) => this.#changes(alias, rule, Number(rules[rule])))
   }
 
-  clear(alias: string): Change[] {
-    return RULES.filter((rule) => this.#value(alias, rule) > 0).flatMap((rule) => this.#changes(alias, rule, 0))
-  }
-
   #value(alias: string, rule: Rule): number {
     return Math.max(0, ...(this.#values.get(`${alias}:${rule}`) ?? []))
   }
