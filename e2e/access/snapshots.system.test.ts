@@ -112,7 +112,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('Code: 409')
-    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm -f bob:docs', '$CTL alias share bob:docs ann'])
+    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm --force bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow(/Code: 403|only the owner/)
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs --encrypt=false --force'))).rejects.toThrow(/is encrypted|plaintext/)
@@ -124,7 +124,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
 
     await bob.run('$CTL alias share docs carol --cancel')
     await expect(carol.run(`$CTL ls ${cid}`)).rejects.toThrow('not one of your pins')
-    await bob.run(`$CTL alias share docs carol; $CTL alias rm -f docs; ${add('docs')}`)
+    await bob.run(`$CTL alias share docs carol; $CTL alias rm --force docs; ${add('docs')}`)
     expect(await carol.client.aliases.list()).toEqual([])
   })
 })

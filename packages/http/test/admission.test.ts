@@ -73,7 +73,6 @@ const REQUESTS: Record<Api, Row[]> = {
     ['DELETE /rebalance', 'stop-rebalance'],
     ['PUT /aliases/www', 'set-alias', { target: NEW }],
     ['POST /aliases/www/rollback', 'roll-back-alias'],
-    ['POST /aliases/www/runs', 'set-alias'],
     ['PATCH /aliases/www', 'change-alias', { keep: 2 }],
     ['DELETE /aliases/www', 'remove-alias'],
     ['DELETE /aliases/www/versions/1', 'remove-version'],
@@ -207,6 +206,8 @@ it.each(APIS)('has a request for each route of %s that can change something', (a
   const covered = REQUESTS[api].map(([request]) => router.find(...(request.split(' ') as [string, string]))?.route.name)
   // These require a provider. access/oidc.test.ts checks that their changes pass the admission step.
   covered.push('tokenExchange', 'oidcAuthorize', 'oidcRedeem', 'oidcDeviceAuthorize', 'oidcDeviceRedeem')
+  // It stores nothing. The upload that follows is admitted.
+  covered.push('aliasRun')
   const missing = routes.filter(({ method, name }) => method !== 'GET' && !covered.includes(name.replace(/Slash$/, '')))
   // Kubo's API also reads with POST.
   expect(missing.map(({ path }) => path).filter((path) => !/^\/api\/v0\/(pin\/ls|repo\/stat)/.test(path))).toEqual([])

@@ -19,8 +19,7 @@ import { FingerprintSet, importProfile } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { BlockBatches } from './block-batches.ts'
-import type { BlockQuery, ChangedFile, IncrementalSource } from './interface.ts'
-import type { UploadListeners } from './upload.ts'
+import type { BlockQuery, ChangedFile, IncrementalSource, UploadListeners } from './interface.ts'
 
 /**
  * An attempt omits the blocks of this many holders. It fails if no single holder ends up with all blocks: they had different

@@ -3,6 +3,7 @@ import type { AddEntry } from '@ipfs-cluster/client'
 import type { BlockTarget, ImportProfile } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import type { CachedLink, UploadCache } from '../cache/upload-cache.ts'
+import type { TransferProgress } from '../transfer-line.ts'
 
 /** An entry of the file system. Its size in bytes and its owner are set only together with its mode and its time. */
 export type LocalEntry = AddEntry & {
@@ -56,6 +57,11 @@ export interface BuildContext {
   readonly signal: AbortSignal
   /** Called before each entry. @param skipped - bytes that need not be built */
   readonly onEntry: (name: string, skipped?: number) => void
+}
+
+export interface UploadListeners {
+  readonly onProgress: (progress: TransferProgress) => void
+  readonly warn: (text: string) => void
 }
 
 export interface ChangedFile {

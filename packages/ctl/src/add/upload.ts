@@ -1,14 +1,8 @@
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import type { TransferProgress } from '../transfer-line.ts'
 import type { IncrementalUpload, Refusal } from './incremental.ts'
-import type { ChangedFile, UploadSource } from './interface.ts'
-
-export interface UploadListeners {
-  readonly onProgress: (progress: TransferProgress) => void
-  readonly warn: (text: string) => void
-}
+import type { ChangedFile, UploadListeners, UploadSource } from './interface.ts'
 
 /** Uploads content incrementally if that is possible, and otherwise as a multipart body. Both yield the same outputs. */
 export async function* upload(

@@ -127,7 +127,7 @@ it('confines a deploy token to the aliases and the quota of its user', async () 
     'quota exceeded'
   )
   expect([await read('site'), await read(`${ci.name}:site`)]).toEqual(['a', 'own'])
-  for (const command of ['alias show ', 'alias rm -f ', 'alias rollback ', 'get -o - @'])
+  for (const command of ['alias show ', 'alias rm --force ', 'alias rollback ', 'get -o - @'])
     expect(await ctl(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(failure(2, 'only its own aliases'))
   expect((await other.rest('GET /aliases')).lines).toEqual([[]])
   const uploader = await served.user({}, { scope: 'add-only' })

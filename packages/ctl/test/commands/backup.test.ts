@@ -97,8 +97,8 @@ describe('a restore into the same cluster', () => {
   it('brings back a removed alias with its versions, and merges into a live one without switching it', async () => {
     const [, current] = [await deploy('removed'), await deploy('removed'), await deploy('live')]
     const file = await backUp()
-    await ctl('alias rm -f removed')
-    await ctl('alias rm -f live')
+    await ctl('alias rm --force removed')
+    await ctl('alias rm --force live')
     const redeployed = await deploy('live')
 
     await ctl(`backup restore ${file}`)

@@ -9,6 +9,11 @@ it('keeps the order of standard output and standard error, so that a progress li
     stdout.write('2')
     stderr.write('3')
     stdout.writeBytes(Buffer.from('4'))`
-  const args = ['-c', '"$0" --no-warnings --input-type=module -e "$1" 2>&1', process.execPath, script]
+  const args = [
+    '-c',
+    '"$0" --no-warnings -C @ipfs-cluster/source --input-type=module -e "$1" 2>&1',
+    process.execPath,
+    script
+  ]
   expect(execFileSync('sh', args, { encoding: 'utf8' })).toBe('1234')
 })

@@ -21,7 +21,7 @@ alias with its history. Shares do not return.
   static override args = {
     alias: arg({ required: true, description: 'NAME or USER:NAME, with @VERSION for one version' })
   }
-  static override flags = { force: bool({ char: 'f', summary: 'remove a whole alias without a confirmation' }) }
+  static override flags = { force: bool({ summary: 'remove a whole alias without a confirmation' }) }
 
   async run(): Promise<number> {
     const { args, flags } = this.input(AliasRmCommand)
