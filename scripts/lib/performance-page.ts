@@ -6,6 +6,7 @@ import { root } from './project.ts'
 const RESULTS = 'bench/results/go.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
 const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
+const NIGHTLY_RESULTS = ['bench/results/nightly.json', 'bench/results/nightly-large.json']
 
 /** A row of the file that `npm run bench -- --json` writes. */
 interface Row {
@@ -108,10 +109,12 @@ function contentTable(): string {
   ].join('\n')
 }
 
-const snapshot = JSON.parse(readFileSync(join(root, SNAPSHOT_RESULTS), 'utf8')) as { rows: Row[] }
+const snapshotRows = [SNAPSHOT_RESULTS, ...NIGHTLY_RESULTS].flatMap(
+  (path) => (JSON.parse(readFileSync(join(root, path), 'utf8')) as { rows: Row[] }).rows
+)
 
 function snapshotFigure(name: string, side: 'ours' | 'theirs' = 'ours'): string {
-  const row = snapshot.rows.find(({ ours }) => ours.name === name)
+  const row = snapshotRows.find(({ ours }) => ours.name === name)
   return `${format(row?.[side]?.value ?? NaN)} ${row?.ours.unit ?? ''}`
 }
 
@@ -128,6 +131,17 @@ function snapshotTable(): string {
     line('Go and Kubo', 'add', 'theirs'),
     line('restic, to one local repository', 'restic backup')
   ].join('\n')
+}
+
+function nightlyTable(): string {
+  const lines = snapshotRows.flatMap(({ ours }) => {
+    const [, run, files, mode] = /^((\d+) files, (\w+)): first run$/.exec(ours.name) ?? []
+    const figures = ['first run', 'one changed', 'peak memory'].map((name) => snapshotFigure(`${run}: ${name}`))
+    return run === undefined ? [] : `| ${[format(Number(files)), mode, ...figures].join(' | ')} |`
+  })
+  return ['| Files | Snapshot | First run | One file changed | Peak memory |', '|--:|---|--:|--:|--:|', ...lines].join(
+    '\n'
+  )
 }
 
 export function performancePage(): string {
@@ -177,8 +191,14 @@ changed. The figures are from a single run.
 
 ${snapshotTable()}
 
-restic compresses, keeps one replica, and skips files by their size and time. \`ipfs-cluster-ctl\` reads and hashes every file, and the
-holders check the whole tree.
+restic compresses and keeps one replica. Without an alias, \`ipfs-cluster-ctl\` has no cache, and reads every file.
+
+A nightly job adds a home directory of small files to an alias, with three replicas over loopback:
+
+${nightlyTable()}
+
+A first run is slower than restic's, because each file is a block on three nodes, and an age file of its own if it is encrypted.
+Reading one file of an encrypted directory of a million fetches ${snapshotFigure('get of one file among 1000000: fetched')}.
 
 ## Targets
 
@@ -199,6 +219,8 @@ npm run bench -- --against DIR --json ${CONTENT_RESULTS} \\
   --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
   --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms content
 npm run bench -- --against DIR --json ${SNAPSHOT_RESULTS} snapshot
+npm run bench -- --json ${NIGHTLY_RESULTS[0]} nightly one-file
+npm run bench -- --large --json ${NIGHTLY_RESULTS[1]} nightly
 npm run docs
 \`\`\`
 
