@@ -1,5 +1,5 @@
 /**
- * What this machine knows of an encrypted alias, so that a peer cannot turn its encryption off, add a recipient, or replay an
+ * The local record of an encrypted alias, so that a peer cannot turn its encryption off, add a recipient, or replay an
  * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it select
  * a record, because the peer can report anything.
  */

@@ -1,5 +1,5 @@
 /**
- * What the retention of an alias promises, from the requests of its clients alone. It shares no code with the peers. The order
+ * The guarantees of the retention of an alias, from the requests of its clients alone. It shares no code with the peers. The order
  * of concurrent runs and the effect of failed requests are unknown, so a version can be neither promised nor displaced. The
  * random histories in `e2e` use it too.
  */

@@ -44,7 +44,7 @@ interface Measured extends SizeRecord {
 }
 
 /**
- * What versions add to the quota of their owner. The *base* of a version is the live one that was created before it. A version
+ * The quota costs of versions for their owner. The *base* of a version is the live one that was created before it. A version
  * costs the bytes that its base lacks, or its full size if they were not measured (`consensus/records/shared-bytes.ts`).
  */
 export class VersionCosts {
