@@ -16,7 +16,8 @@ export async function settledPins(
   options: AbortOptions = {}
 ): Promise<string[]> {
   if (cluster.waitingFor() !== undefined) return []
-  const { pins, erasure } = await cluster.members.safety(options)
+  const { pins, erasure, outdated } = await cluster.members.safety(options)
+  if (outdated !== undefined) return []
   if (pins.reduced + pins.underReplicated + pins.unavailable + pins.uncertain > 0) return []
   if (erasure === undefined || erasure.reduced + erasure.critical + erasure.lost + erasure.unknown > 0) return []
   const cids: string[] = []

@@ -491,6 +491,7 @@ export class FakeCluster implements Cluster {
           repoSize: 100n,
           storageMax: 10_000_000_000n,
           schedulingState: '',
+          role: 'writer',
           trust: 'trusted',
           distrusts: [],
           problems: {}

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { emptyPin, parseCid, Pin, Time } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { loadFacts } from '@ipfs-cluster/config'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import type { Outcome } from '../../lib/cli-kit/test-suites/replay/differences.ts'
@@ -191,11 +192,7 @@ describe('state import on a peer without allocations', () => {
   }
 
   async function statesIn(name: string): Promise<string[]> {
-    const datastore = levelDatastore({ location: join(root, name, 'leveldb') })
-    await datastore.open()
-    const keys = (await Array.fromAsync(datastore.keys({ prefix: '/ts/scheduling/' }))).flat()
-    await datastore.close()
-    return keys.map((key) => key.slice('/ts/scheduling/'.length))
+    return Object.keys((await loadFacts(join(root, name, 'facts.json'))).scheduling)
   }
 
   it('marks their peers as lost, unless the command line sets allocations', async () => {

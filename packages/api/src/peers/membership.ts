@@ -1,4 +1,4 @@
-import { absentable, boolean, list, record, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, choice, list, record, text, unsigned } from '../json/codec.ts'
 import { peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -16,7 +16,36 @@ export const AssignedTags = struct('AssignedTags', {
   tags: field('tags', record(text))
 })
 
-/** The settings that all peers of a cluster share. Apart from tags, they can only be added. */
+/**
+ * - `maintenance`: the peer may be offline without a reallocation of its pins;
+ * - `cordon`: it keeps its pins, and gets no new ones;
+ * - `drain`: its pins are moved to other peers, so that it can be removed;
+ * - `left`: it has been removed, so nobody misses it; without effect once it is back online;
+ * - `lost`: an imported pinset names it, but it has not been online since: its pins are reallocated if it does not return;
+ * - `none`: the state was cleared; kept for a while, so that a peer that was offline does not restore an old state.
+ */
+export type SchedulingKind = (typeof SCHEDULING_KINDS)[number]
+const SCHEDULING_KINDS = ['none', 'maintenance', 'cordon', 'drain', 'left', 'lost'] as const
+
+/** The scheduling state of a peer, as the peers share it. */
+export interface SchedulingFact extends Infer<typeof SchedulingFact> {}
+
+export const SchedulingFact = struct('SchedulingFact', {
+  /** The highest version wins. */
+  version: field('version', unsigned),
+  /** Kind of the state. */
+  kind: field('kind', choice('a scheduling state', SCHEDULING_KINDS)),
+  /** Unix milliseconds at which it was set, by the clock of the peer that set it. */
+  at: field('at', unsigned),
+  /** Unix milliseconds at which it ends; 0 if it does not. */
+  until: optional('until', unsigned),
+  /** Drain: pins may be reduced to their minimum number of replicas if there are too few other peers. */
+  toMinimum: optional('to_minimum', boolean),
+  /** Drain: number of pins on the peer when it began. */
+  pins: optional('pins', absentable(unsigned))
+})
+
+/** The settings that all peers of a cluster share. Apart from tags and scheduling states, they can only be added. */
 export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
 
 export const ClusterFacts = struct('ClusterFacts', {
@@ -33,7 +62,9 @@ export const ClusterFacts = struct('ClusterFacts', {
   /** True if peers with a public embedded IPFS node get no content. */
   isPrivate: optional('private', boolean),
   /** Tags by peer ID. */
-  tags: optional('tags', record(AssignedTags))
+  tags: optional('tags', record(AssignedTags)),
+  /** Scheduling states by peer ID. */
+  scheduling: optional('scheduling', record(SchedulingFact))
 })
 
 /** The request for an invitation. */

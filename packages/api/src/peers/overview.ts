@@ -114,6 +114,8 @@ export const PeerOverview = struct('PeerOverview', {
   schedulingState: optional('scheduling_state', text),
   /** Last known tags of the peer, such as its `region`. Omitted if it has none. */
   tags: optional('tags', absentable(record(text))),
+  /** Role in the last valid ping of the peer. `go` is the Go release, which does not reveal whether it is a follower. */
+  role: field('role', word('writer', 'follower', 'go', 'unknown')),
   /**
    * Whether the reporting peer trusts this one. A `follower` is not meant to change the pinset. An `untrusted` peer is, but
    * its changes are ignored.

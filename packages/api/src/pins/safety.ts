@@ -32,6 +32,8 @@ export const Safety = struct('Safety', {
    * another peer failure.
    */
   underReplicated: field('under_replicated', integer),
+  /** Why the pinset of this peer may be incomplete, so that all counts are unreliable. Omitted if it is up to date. */
+  outdated: optional('outdated', absentable(text)),
   /** Reasons why new pins would fail without the peers in `without`. Omitted if there are none. */
   blockedWrites: optional('blocked_writes', absentable(list(text))),
   /** Number of pins in each replication state. */

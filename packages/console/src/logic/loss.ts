@@ -19,7 +19,8 @@ export function lossOf(now: Safety, without: Safety): Loss {
     blockedWrites: without.blockedWrites ?? []
   })
   if (lost > 0) return effect('bad', `${counted(lost, 'pin')} would be unavailable`)
-  if (without.possiblyUnavailable > 0 || without.erasure === undefined) return effect('unknown', 'unknown')
+  if (without.possiblyUnavailable > 0 || without.erasure === undefined || without.outdated !== undefined)
+    return effect('unknown', 'unknown')
   if (weakened > 0) {
     const pins = counted(weakened, now.underReplicated > 0 ? 'more pin' : 'pin')
     return effect('warn', `${pins} would be under-replicated`)

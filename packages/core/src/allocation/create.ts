@@ -18,7 +18,7 @@ export interface AllocationDependencies {
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
-  known: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>; down(): readonly { id: PeerId }[] }
+  peerTable: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>; down(): readonly { id: PeerId }[] }
 }
 
 /** What this directory needs to know about the members, and about their content. */
@@ -43,15 +43,18 @@ export interface AllocationParts {
 }
 
 export function createAllocation(
-  { records, metrics, allocator: ranking, reservesSpace, known }: AllocationDependencies,
+  { records, metrics, allocator: ranking, reservesSpace, peerTable }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
   const { nameOf, isTrusted, isExposed } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
   const policies = new Policies(records, () => {
-    const down = new Set(known.down().map(({ id }) => id))
+    const down = new Set(peerTable.down().map(({ id }) => id))
     return new Map(
-      Array.from(known.tags(), ([peer, tags]) => [peer, { tags, isTrusted: isTrusted(peer), isDown: down.has(peer) }])
+      Array.from(peerTable.tags(), ([peer, tags]) => [
+        peer,
+        { tags, isTrusted: isTrusted(peer), isDown: down.has(peer) }
+      ])
     )
   })
   const space = new SpaceGuard(

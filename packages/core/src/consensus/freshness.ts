@@ -48,6 +48,11 @@ export class Freshness implements Startable {
     return stale && `this peer may lack changes to the ${stale}`
   }
 
+  /** True if the pinset is stale, and waiting does not help: some changes cannot be merged. */
+  get isStalled(): boolean {
+    return this.#components.consensus.progress?.state === 'incomplete'
+  }
+
   #isComplete(store: Store): boolean {
     const { consensus, records } = this.#components
     if (store === 'records') return records.pollFault() === undefined && records.isComplete

@@ -1,10 +1,8 @@
-import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { Consensus, Freshness } from '../consensus/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
-import type { KnownMembers } from '../members/known-members.ts'
 import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import { aliasController, aliasLookupController, removedVersionController } from './aliases.ts'
@@ -31,8 +29,6 @@ export interface ControllersDependencies extends Omit<OperationsDependencies, 'a
   consensus: Consensus
   freshness: Freshness
   tracker: Pick<PinTracker, 'recoverAll'>
-  known: Pick<KnownMembers, 'has' | 'roles' | 'isForgotten' | 'tags'>
-  clocks: () => ReadonlyMap<PeerId, unknown>
   blockWriter: ProvisionalPins
   capacity: Pick<Capacity, 'reclaimsTrash'>
 }
@@ -62,7 +58,15 @@ export function createControllers(
   init: ControllersInit
 ): ControllersParts {
   const { logger, events, datastore, ipfs, consensus, writer, freshness, records } = dependencies
-  const { metrics, tracker, known, schedulingStates, blockWriter: provisionalPins, extensionRpc } = dependencies
+  const {
+    metrics,
+    tracker,
+    facts,
+    peerTable,
+    schedulingStates,
+    blockWriter: provisionalPins,
+    extensionRpc
+  } = dependencies
   const { policies, space, allocator } = allocation
   const { holdings, finder, replicas } = content
   const { ownership, statuses, trust, removalGate } = members
@@ -91,7 +95,7 @@ export function createControllers(
   runtime.add(pinRequestController({ ...operations, state, records, writer, events, removalGate }))
   runtime.add(releaseController({ ...operations, state, records, writer, events, removalGate }))
   runtime.add(unusedShardsController({ state, childPins, confirmations, removalGate }, releaseAfter))
-  runtime.add(orphanedShardsController({ peerId, state, ownership, known, childPins, removalGate }))
+  runtime.add(orphanedShardsController({ peerId, state, ownership, peerTable, childPins, removalGate }))
   runtime.add(recentShardsController(pinning.recentShards))
   runtime.add(provisionalPins)
   runtime.add(trashController({ ...dependencies, log }))
@@ -106,8 +110,9 @@ export function createControllers(
   // Registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
   const repair = new Repair(
     {
-      ...memberCalls({ peers, consensus, metrics, known, trust, finder }),
-      clocks: dependencies.clocks,
+      ...memberCalls({ peers, consensus, metrics, trust, finder }),
+      peerTable,
+      facts,
       logger,
       runtime,
       consensus,
@@ -124,7 +129,7 @@ export function createControllers(
     init
   )
   const senders: Senders = {
-    connected: () => schedulingStates.subscribers().filter((peer) => peer !== peerId && peers.isTrusted(peer)),
+    connected: () => peerTable.connectedWith('webhooks').map(({ id }) => id),
     live: () => ownership.writers(),
     remote: (peer) => remoteWebhookPeer(extensionRpc, peer)
   }

@@ -9,7 +9,7 @@ import { API_NAMES, BUCKET_FAULTS, HISTORY_FAULTS, isGoPeer } from './index.ts'
 import * as checks from './peer-checks.ts'
 
 /** The part of a {@link PeerOverview} that the peer reports itself. */
-export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState' | 'trust'>
+export type ReportedPeer = Omit<PeerOverview, 'allocated' | 'schedulingState' | 'role' | 'trust'>
 
 /** A peer that reported nothing. */
 export function emptyReport(peer: Pick<ReportedPeer, 'id' | 'peername' | 'state'>): ReportedPeer {
@@ -136,7 +136,7 @@ export function withStalled(replies: readonly MemberReply[]): MemberReply[] {
 }
 
 /** Adds the problem `api` to a Go peer, whose APIs bypass the roles and quotas of users. */
-export function flagGoApis(peer: ReportedPeer): ReportedPeer {
+export function flagGoApis(peer: PeerOverview): PeerOverview {
   return isGoPeer(peer) ? { ...peer, problems: { ...peer.problems, api: Time.ZERO } } : peer
 }
 

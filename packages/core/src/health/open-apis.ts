@@ -11,9 +11,9 @@ export interface OpenApi {
   readonly isExposed: boolean
 }
 
-/** False if the version is unknown. */
-export function isGoPeer({ version }: Pick<PeerOverview, 'version'>): boolean {
-  return version !== '' && !version.includes('+ts.')
+/** True for a Go peer that responds. */
+export function isGoPeer({ role, state }: Pick<PeerOverview, 'role' | 'state'>): boolean {
+  return role === 'go' && state === 'up'
 }
 
 /** Names each open API of the peers that fail the `api` check. */

@@ -9,10 +9,10 @@ import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
 import type { ClusterRepair } from '../controllers/placement/index.ts'
 import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
-import type { DownMember } from '../members/known-members.ts'
 import type { Member } from '../members/member.ts'
-import { livePeers, pingOf } from '../members/metrics.ts'
+import { pingOf } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
+import type { DownMember, PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
 import { nextSteps } from './index.ts'
@@ -38,19 +38,19 @@ import type { WriteFailure } from './interface.ts'
 
 export interface OverviewComponents {
   peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'progress' | 'isTrusted'>
+  consensus: Pick<Consensus, 'peers' | 'quorum' | 'state' | 'isTrusted'>
+  freshness?: SafetyComponents['freshness']
   metrics: ClusterMetrics
   schedulingStates: Pick<SchedulingStates, 'get' | 'list'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
-  peers: Pick<PeerDirectory, 'trustOf' | 'isSupplementary' | 'peername'>
+  peers: Pick<PeerDirectory, 'isSupplementary' | 'peername'>
   facts: Pick<Facts, 'current'>
   findWriteFailures: (options: WriteTrialOptions) => Promise<WriteFailure[]>
   records: { readonly hasUsers: boolean }
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
-  /** Former members. */
-  down: readonly DownMember[]
+  peerTable: Pick<PeerTable, 'get' | 'up' | 'down'>
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport'>
   repair: Pick<ClusterRepair, 'progress'>
@@ -81,7 +81,7 @@ export async function readState(
   { clusterName, isRepinning, isFollower }: OverviewInit,
   { isLocal = false, ...options }: StateOptions = {}
 ): Promise<ClusterState> {
-  const { peerId, consensus, metrics, schedulingStates, down } = components
+  const { peerId, consensus, metrics, schedulingStates, peerTable } = components
   const members = await consensus.peers(options)
   const [{ pins, erasure }, replicas, policies, writeFailures, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
@@ -94,7 +94,7 @@ export async function readState(
   for (const [peer, shards] of components.erasure.shardsPerPeer())
     allocated.set(peer, (replicas.get(peer) ?? 0) + shards)
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
-  const { trustOf } = components.peers
+  const trustOf = (peer: PeerId): string => peerTable.get(peer).trust
   const isKnownWriter = (peer: PeerId): boolean => (peer === peerId ? !isFollower : trustOf(peer) === 'untrusted')
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isKnownWriter })
   // A share is one of the pins for every peer.
@@ -106,19 +106,20 @@ export async function readState(
   // Raft lists its members. With CRDT, a peer can be trusted without ever having started.
   const expected = consensus.quorum === undefined && facts.requiresInvitation ? facts.trusted : []
   const lastReplicas = await countLastReplicas(components, allocated, options)
-  const all = [...online, ...downPeers(down, members, allocated, expected)]
-    .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
+  const all = [...online, ...downPeers(peerTable.down(), members, allocated, expected)]
     .map((peer) => ({
       ...peer,
       peername: peer.peername || components.peers.peername(peer.id),
       allocated: allocated.get(peer.id) ?? 0,
       ...(lastReplicas.has(peer.id) && { retained: Math.max(peer.retained ?? 0, lastReplicas.get(peer.id) ?? 0) }),
       problems: components.health.known(peer.problems),
+      role: peerTable.get(peer.id).role,
       trust: trustOf(peer.id),
       distrusts: peer.distrusts.filter(deservesTrust),
       share: shares.get(peer.id),
       schedulingState: schedulingStates.get(peer.id)?.kind ?? ''
     }))
+    .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .sort(byName)
   const isOptional = (peer: PeerOverview): boolean =>
     (peer.trust === 'follower' || (peer.trust === 'untrusted' && facts.requiresInvitation)) &&
@@ -224,11 +225,11 @@ async function queryMembers(
 }
 
 async function knownReplies(
-  { peerId, metrics, member }: OverviewComponents,
+  { peerId, peerTable, member }: OverviewComponents,
   members: readonly PeerId[],
   options: AbortOptions
 ): Promise<MemberReply[]> {
-  const online = new Set(livePeers(metrics, peerId))
+  const online = new Set(peerTable.up())
   const own = await ownReply(peerId, member(peerId), options)
   return members.map((peer) => (peer === peerId ? own : presumedReply(peer, online.has(peer))))
 }

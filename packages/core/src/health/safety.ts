@@ -1,6 +1,6 @@
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import type { Consensus } from '../consensus/interface.ts'
+import type { Freshness } from '../consensus/index.ts'
 import { countReplicas } from '../content/replicas/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
@@ -10,7 +10,7 @@ import type { PinState } from '../state/index.ts'
 export interface SafetyComponents {
   peerId: PeerId
   state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored' | 'count'>
-  consensus?: Pick<Consensus, 'progress'>
+  freshness?: Pick<Freshness, 'isStalled'>
   holdings: Pick<ClusterHoldings, 'latest'>
   erasure: Pick<ClusterErasure, 'counts' | 'refresh'>
   owners?: Pick<Owners, 'countUnpinned'>
@@ -33,11 +33,11 @@ export interface SafetyOptions extends AbortOptions {
 
 /** Counts the pins and erasure-coded pins by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
-  { peerId, state, consensus, holdings, erasure, owners }: SafetyComponents,
-  { without = [], isCached = false, ...options }: SafetyOptions = {}
+  { peerId, state, freshness, holdings, erasure, owners }: SafetyComponents,
+  { without = [], isCached = false, outdated, ...options }: SafetyOptions & Pick<Safety, 'outdated'> = {}
 ): Promise<Safety> {
   const reported = isCached ? holdings.latest() : await erasure.refresh(options)
-  const isBehind = consensus?.progress?.state === 'incomplete'
+  const isBehind = outdated !== undefined || freshness?.isStalled === true
   const holders = isBehind ? reported.forOutdatedPinset(peerId, await state.count()) : reported
   const [replicas, coded] = await Promise.all([
     countReplicas(state, holders, { ...options, without, isBehind }),
@@ -53,6 +53,7 @@ export async function assessSafety(
     alreadyUnavailable: replicas.alreadyUnavailable + unpinned + (coded?.alreadyUnavailable ?? 0),
     possiblyUnavailable: replicas.possiblyUnavailable + (coded?.possiblyUnavailable ?? 0),
     underReplicated: pins.underReplicated + (coded?.codedPins.critical ?? 0),
+    ...(outdated !== undefined && { outdated }),
     pins,
     erasure: coded?.codedPins
   }

@@ -4,18 +4,13 @@ import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import { ADVERTISED_APIS_TTL, OVERVIEW_TIMEOUT } from './defaults.ts'
-import type { KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
-import { livePeers } from './metrics.ts'
-import type { ClusterMetrics } from './metrics.ts'
-import type { SchedulingStates } from './scheduling-states.ts'
+import type { PeerRow } from './peer-row.ts'
+import type { PeerTable } from './peer-table.ts'
 
 export interface AdvertisedApisComponents {
-  peerId: PeerId
-  consensus: Pick<Consensus, 'peers' | 'isTrusted'>
-  metrics: Pick<ClusterMetrics, 'latest'>
-  schedulingStates: Pick<SchedulingStates, 'get'>
-  known?: Pick<KnownMembers, 'tags'> | undefined
+  consensus: Pick<Consensus, 'peers'>
+  peerTable: Pick<PeerTable, 'members' | 'tags'>
   member: (peer: PeerId) => Pick<Member, 'report'>
 }
 
@@ -32,22 +27,16 @@ export class AdvertisedApis {
   }
 
   async list(options: AbortOptions = {}): Promise<PeerApi[]> {
-    const { peerId, consensus, metrics, known } = this.#components
+    const { consensus, peerTable } = this.#components
     const members = new Set(await consensus.peers(options))
-    const peers = livePeers(metrics, peerId).filter((peer) => members.has(peer) && this.#isEligible(peer))
+    const peers = peerTable.members().flatMap((row) => (members.has(row.id) && isEligible(row) ? row.id : []))
     if (performance.now() >= this.#expiresAt) this.#query = this.#refresh(peers)
     await abortable(this.#query, options)
-    const tags = known?.tags()
+    const tags = peerTable.tags()
     return peers.sort().flatMap((id) => {
       const url = this.#urls.get(id)
-      return url !== undefined && isApiUrl(url) ? { id, url, tags: { ...tags?.get(id) } } : []
+      return url !== undefined && isApiUrl(url) ? { id, url, tags: { ...tags.get(id) } } : []
     })
-  }
-
-  #isEligible(peer: PeerId): boolean {
-    const { peerId, consensus, schedulingStates } = this.#components
-    const state = schedulingStates.get(peer)?.kind
-    return (peer === peerId || consensus.isTrusted(peer)) && state !== 'maintenance' && state !== 'drain'
   }
 
   async #refresh(peers: readonly PeerId[]): Promise<void> {
@@ -65,4 +54,8 @@ export class AdvertisedApis {
       return this.#urls.get(peer)
     }
   }
+}
+
+function isEligible({ liveness, trust, scheduling }: PeerRow): boolean {
+  return liveness === 'up' && trust === 'trusted' && scheduling !== 'maintenance' && scheduling !== 'drain'
 }

@@ -10,24 +10,22 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import { reportedShares } from '../tracker/volunteer/index.ts'
 import { MEMBER_TIMEOUT } from './defaults.ts'
 import type { PeerDirectory } from './directory.ts'
-import type { KnownMembers } from './known-members.ts'
 import type { Member } from './member.ts'
 import { pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
-import type { SchedulingStates } from './scheduling-states.ts'
+import type { PeerTable } from './peer-table.ts'
 import { Bridges } from './bridges.ts'
 import type { BridgesComponents } from './bridges.ts'
 
 export interface ContentPeersComponents extends Omit<BridgesComponents, 'peers'> {
   ipfs: Pick<IpfsConnector, 'getBlock' | 'swarmPeers'>
   metrics: ClusterMetrics
-  known: Pick<KnownMembers, 'down'>
-  schedulingStates: Pick<SchedulingStates, 'kindOf'>
+  peerTable: Pick<PeerTable, 'get' | 'down'>
 }
 
 /** Gives the `content` directory its access to the members of the cluster. */
 export function contentPeers(
-  { ipfs, metrics, known, schedulingStates, extensionRpc }: ContentPeersComponents,
+  { ipfs, metrics, peerTable, extensionRpc }: ContentPeersComponents,
   peers: PeerDirectory
 ): ContentPeers {
   const { member } = peers
@@ -35,7 +33,7 @@ export function contentPeers(
   return {
     ...peers,
     fetchThroughBridge: (cid, options) => bridges.fetch(cid, options),
-    isMaintained: (peer) => schedulingStates.kindOf(peer) === 'maintenance',
+    isMaintained: (peer) => peerTable.get(peer).scheduling === 'maintenance',
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
       try {
         return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
@@ -54,7 +52,7 @@ export function contentPeers(
     everyPeer: () => {
       // A volunteer stores only a share of these pins, and followers come and go.
       const volunteers = reportedShares(metrics)
-      const all = [...peers.livePeers(), ...known.down().map(({ id }) => id)]
+      const all = [...peers.livePeers(), ...peerTable.down().map(({ id }) => id)]
       return all.filter((id) => id === peers.peerId || (!volunteers.has(id) && peers.trustOf(id) === 'trusted'))
     }
   }

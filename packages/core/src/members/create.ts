@@ -11,21 +11,19 @@ import { Ownership } from './ownership.ts'
 import type { RemovalGateComponents } from './removal-gate.ts'
 import { RemovalGate } from './removal-gate.ts'
 import { RemovalWatch } from './removal-watch.ts'
-import type { SchedulingStates } from './scheduling-states.ts'
 import { Statuses } from './status/statuses.ts'
 import { TrustWatch } from './trust/trust-watch.ts'
 import { Exclusion } from './trust/exclusion.ts'
 import type { Facts } from './trust/facts.ts'
-import type { KnownMembers } from './known-members.ts'
+import type { PeerTable } from './peer-table.ts'
 
 export interface MembersDependencies extends Omit<RemovalGateComponents, 'log' | 'peers'> {
   logger: ComponentLogger
   events: EventBus<ClusterEvents>
   consensus: Consensus
   facts: Facts
-  known: RemovalGateComponents['known'] & Pick<KnownMembers, 'down'>
+  peerTable: PeerTable
   metrics: ClusterMetrics
-  schedulingStates: SchedulingStates
 }
 
 /** Watches and queries the other peers, and divides work among them. */
@@ -43,23 +41,20 @@ export function createMembers(
   { peers, content }: { peers: PeerDirectory; content: ContentParts },
   init: { followerMode?: boolean; peerWatchInterval?: number; monitorPingInterval?: number }
 ): MembersParts {
-  const { logger, events, consensus, metrics, schedulingStates, facts, known } = dependencies
+  const { logger, events, consensus, metrics, facts, peerTable } = dependencies
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
-  const { peerId, member, livePeers, label, onCutOff, limits } = peers
+  const { peerId, member, label, onCutOff, limits } = peers
   const { holdings, erasure } = content
   const log = logger.forComponent('cluster')
-  const isFollower = (peer: PeerId): boolean => peers.trustOf(peer) === 'follower'
-  const down = (): PeerId[] => known.down().map(({ id }) => id)
+  const isFollower = (peer: PeerId): boolean => peerTable.get(peer).trust === 'follower'
+  const down = (): PeerId[] => peerTable.down().map(({ id }) => id)
   const trust = new TrustWatch({ log, peerId, consensus, member, label, isFollower, down }, { interval, followerMode })
   return {
     trust,
     exclusion: new Exclusion({ facts, peers, trust }),
     removal: new RemovalWatch({ log, peerId, consensus, events }, interval),
     removalGate: new RemovalGate({ ...dependencies, log, peers }, { interval, isFollower: followerMode }),
-    ownership: new Ownership(
-      { peerId, consensus, schedulingStates, holdings, livePeers },
-      pingTtl(init.monitorPingInterval)
-    ),
+    ownership: new Ownership({ peerId, consensus, peerTable, holdings }, pingTtl(init.monitorPingInterval)),
     statuses: new Statuses(
       { log, peerId, state: consensus.state, metrics, consensus, erasure, member, onCutOff },
       { followerMode, limits }

@@ -85,23 +85,8 @@ export { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 /** Maximum number of scheduling states, including cleared ones. */
 export const MAX_SCHEDULING_STATES = 1000
 
-/** Time for which cleared scheduling states are kept. */
-export const CLEARED_STATE_TTL = 30 * 24 * 60 * 60 * 1000
-
-/** Scheduling states per message. */
-export const STATES_PER_MESSAGE = 100
-
-/** Minimum time between two messages with all scheduling states. Peers that join together receive the same message. */
-export const PUBLISH_DELAY = 200
-
-/**
- * Maximum time by which a state may be ahead of the local clock. The latest state wins, so one from the far future
- * could never be cleared.
- */
+/** Maximum time by which the removal of a peer may be ahead of the local clock. */
 export const MAX_CLOCK_LEAD = 10 * 60_000
-
-/** Maximum number of warnings per minute about scheduling states of other peers. */
-export const MAX_WARNINGS = 20
 
 /** See `cluster.peer_watch_interval`. */
 export const DEFAULT_PEER_WATCH_INTERVAL = 5000

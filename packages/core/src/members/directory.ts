@@ -7,11 +7,11 @@ import type { Consensus } from '../consensus/index.ts'
 import { reportedShares } from '../tracker/volunteer/index.ts'
 import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
-import type { KnownMembers } from './known-members.ts'
 import type { ClusterNetwork, Member } from './member.ts'
-import { isExposed, livePeers, pingOf } from './metrics.ts'
+import { isExposed, pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
-import type { SchedulingStates } from './scheduling-states.ts'
+import type { PeerTrust } from './peer-row.ts'
+import type { PeerTable } from './peer-table.ts'
 import { limitUntrusted } from './untrusted-member.ts'
 import type { Facts } from './trust/facts.ts'
 
@@ -33,7 +33,7 @@ export interface PeerDirectory {
   readonly trustOf: (peer: PeerId) => PeerTrust
   /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
   readonly isExposed: (peer: PeerId) => boolean
-  /** False for Go peers and followers, which cannot rebuild shards. */
+  /** True for a trusted peer that can rebuild shards. */
   readonly canRebuild: (peer: PeerId) => boolean
   /** Last known name of a peer, even if it is down or revoked; empty if it has none. */
   readonly peername: (peer: PeerId) => string
@@ -46,25 +46,21 @@ export interface PeerDirectory {
   readonly onCutOff: (peer: PeerId, reason: string) => void
 }
 
-/** See `PeerOverview.trust`. */
-export type PeerTrust = 'trusted' | 'follower' | 'untrusted' | 'revoked'
-
 export interface DirectoryComponents {
   peerId: PeerId
   logger: ComponentLogger
   network: ClusterNetwork
-  consensus: Pick<Consensus, 'state' | 'isTrusted' | 'quorum'>
+  consensus: Pick<Consensus, 'state' | 'isTrusted'>
   metrics: ClusterMetrics
-  facts: Pick<Facts, 'current' | 'isRevoked'>
-  known: Pick<KnownMembers, 'peername' | 'roleOf'>
-  schedulingStates: Pick<SchedulingStates, 'subscribers'>
+  facts: Pick<Facts, 'current'>
+  peerTable: Pick<PeerTable, 'get' | 'up' | 'peername'>
 }
 
 /** @param local - returns this peer, which is created last */
 export function peerDirectory(
-  { peerId, logger, network, consensus, metrics, facts, known, schedulingStates }: DirectoryComponents,
+  { peerId, logger, network, consensus, metrics, facts, peerTable }: DirectoryComponents,
   local: () => Member,
-  init: { pinOnlyOnUntrustedPeers?: boolean | undefined; followerMode?: boolean }
+  init: { pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): PeerDirectory {
   const warnOnce = peerWarnings(logger.forComponent('cluster'))
   const onCutOff = (peer: PeerId, reason: string): void =>
@@ -72,28 +68,20 @@ export function peerDirectory(
   const limits = init.pinOnlyOnUntrustedPeers === true ? RELIED_ON_LIMITS : UNTRUSTED_LIMITS
   const remote = limitUntrusted({ network, consensus, onCutOff }, limits)
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
-  const trustOf = (peer: PeerId): PeerTrust => {
-    if (facts.isRevoked(peer)) return 'revoked'
-    if (peer === peerId) return init.followerMode === true ? 'follower' : 'trusted'
-    // Followers and Go peers do not subscribe. Nothing reveals whether an untrusted Go peer is meant to write.
-    if (schedulingStates.subscribers().includes(peer)) return isTrusted(peer) ? 'trusted' : 'untrusted'
-    const isFollower = isTrusted(peer) ? known.roleOf(peer) === 'follower' : consensus.quorum === undefined
-    return isFollower ? 'follower' : isTrusted(peer) ? 'trusted' : 'untrusted'
-  }
   const isTrustedToStore = storageTrust(isTrusted, init)
-  const peername = (peer: PeerId): string => pingOf(metrics, peer).peername || known.peername(peer)
+  const peername = (peer: PeerId): string => pingOf(metrics, peer).peername || peerTable.peername(peer)
   return {
     peerId,
-    trustOf,
+    trustOf: (peer) => peerTable.get(peer).trust,
     isExposed: (peer) => isExposed({ metrics, facts }, peer),
     member: (peer) => (peer === peerId ? local() : remote(peer)),
-    livePeers: () => livePeers(metrics, peerId),
+    livePeers: () => peerTable.up(),
     volunteers: () => [...reportedShares(metrics).keys()],
     isTrusted,
     isTrustedToStore,
     supplementary: () => facts.current.followers.filter((peer) => !isTrustedToStore(peer)),
     isSupplementary: (peer, pin) => facts.current.followers.includes(peer) && !isTrustedToStore(peer, pin),
-    canRebuild: (peer) => peer === peerId || schedulingStates.subscribers().includes(peer),
+    canRebuild: (peer) => peerTable.get(peer).features.includes('rebuild-shards'),
     peername,
     nameOf: (peer) => plainLine(peername(peer)) || peer,
     label: (peer) => (peername(peer) === '' ? peer : `${plainLine(peername(peer))} (${peer})`),

@@ -113,8 +113,7 @@ export interface ClusterNetwork {
   /** Known addresses of other peers, each ending in `/p2p/<id>`. */
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
   bandwidthByProtocol(): Record<string, Bandwidth>
-  /** True if a peer is known to have only the RPC methods of the Go release. */
-  isGoPeer?(peer: PeerId): Promise<boolean>
+  isConnected(peer: PeerId): boolean
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
 }
@@ -124,6 +123,7 @@ export const NO_NETWORK: ClusterNetwork = {
   member: () => UNREACHABLE,
   addresses: () => [],
   addressesOf: () => [],
+  isConnected: () => false,
   bandwidthByProtocol: () => ({})
 }
 

@@ -18,6 +18,28 @@ const NODE_NETWORKS = ['public', 'private', 'swarm-key'] as const
 /** Who can fetch the content of an embedded IPFS node: anyone, the nodes of the cluster, or those with its `swarm.key`. */
 export type NodeNetwork = (typeof NODE_NETWORKS)[number]
 
+/** `go` is a peer that declares no role. Nothing reveals whether a Go peer is a follower. */
+export type PeerRole = (typeof ROLES)[number]
+const ROLES = ['writer', 'follower', 'go', 'unknown'] as const
+
+/** The features of a writer. With `safe-release`, a peer keeps moved content until the new replicas are confirmed. */
+export const FEATURES = ['rebuild-shards', 'safe-release', 'trash', 'webhooks'] as const
+export type Feature = (typeof FEATURES)[number]
+
+/** What a peer declares of itself. */
+export interface Declaration {
+  readonly role: PeerRole
+  readonly features: readonly Feature[]
+}
+
+/** Reads a declaration from JSON. A role from a later version is `unknown`, and unknown features are dropped. */
+export function readDeclaration({ role = 'go', features }: Record<string, unknown>): Declaration {
+  return {
+    role: ROLES.find((each) => each === role) ?? 'unknown',
+    features: FEATURES.filter((each) => Array.isArray(features) && features.includes(each))
+  }
+}
+
 /** Value of the metric `ping`. */
 export interface PingValue {
   peername: string
@@ -25,6 +47,8 @@ export interface PingValue {
   ipfsAddresses: Multiaddr[]
   /** Only peers with an embedded IPFS node report it. Go peers ignore it. */
   ipfsNetwork?: NodeNetwork | undefined
+  /** Undefined if the value is malformed. */
+  declaration?: Declaration | undefined
 }
 
 /** Several times as many as a node with many interfaces and relays has. */
@@ -33,12 +57,13 @@ const MAX_PING_ADDRESSES = 128
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
 /** Encodes a ping, without empty fields (docs/dev/spec/wire.md#5-metrics). */
-export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork }: PingValue): string {
+export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork, declaration }: PingValue): string {
   return JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
     ...(ipfsId !== '' && { ipfs_id: ipfsId }),
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
-    ipfs_network: ipfsNetwork
+    ipfs_network: ipfsNetwork,
+    ...declaration
   })
 }
 
@@ -48,13 +73,15 @@ export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork }: Pin
  */
 export function parsePing(text: string): PingValue {
   try {
-    const value = JSON.parse(text) as Record<string, unknown> | null
-    const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses } = value ?? {}
+    const value = JSON.parse(text) as Record<string, unknown>
+    if (!text.startsWith('{')) return UNKNOWN
+    const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses } = value
     return {
       peername: typeof peername === 'string' ? clip(peername) : '',
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
-      ipfsNetwork: NODE_NETWORKS.find((each) => each === value?.['ipfs_network'])
+      ipfsNetwork: NODE_NETWORKS.find((each) => each === value['ipfs_network']),
+      declaration: readDeclaration(value)
     }
   } catch {
     return UNKNOWN
@@ -75,7 +102,11 @@ const decoded = new WeakMap<Metric, PingValue>()
 /** The latest ping of a peer; its fields are empty if there is none. */
 export function pingOf(metrics: ClusterMetrics, peer: PeerId): PingValue {
   const metric = metrics.latest('ping').find((each) => each.peer === peer)
-  if (metric === undefined) return UNKNOWN
+  return metric === undefined ? UNKNOWN : valueOfPing(metric)
+}
+
+/** Like {@link parsePing}, with a cache. */
+export function valueOfPing(metric: Metric): PingValue {
   const ping = decoded.get(metric) ?? parsePing(metric.value)
   decoded.set(metric, ping)
   return ping
@@ -87,11 +118,6 @@ export function isExposed(
   peer: PeerId
 ): boolean {
   return facts.current.isPrivate && pingOf(metrics, peer).ipfsNetwork === 'public'
-}
-
-/** Peers that are online according to their pings, this one first. */
-export function livePeers(metrics: Pick<ClusterMetrics, 'latest'>, self: PeerId): PeerId[] {
-  return [self, ...metrics.latest('ping').flatMap(({ peer }) => (peer === self ? [] : [peer]))]
 }
 
 /** Hides alerts about peers that were drained and removed on purpose. */

@@ -4,7 +4,7 @@ import { blake2b } from '@noble/hashes/blake2.js'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
-import type { SchedulingStates } from './scheduling-states.ts'
+import type { PeerTable } from './peer-table.ts'
 
 /** Every ranking needs the hashes of all candidates. */
 const peerHashes = new BoundedCache<PeerId, Uint8Array>(4096)
@@ -14,12 +14,9 @@ const LAST_RANK = 5
 
 export interface OwnershipComponents {
   peerId: PeerId
-  consensus: Pick<Consensus, 'isTrusted' | 'leader'>
-  /** Go peers and followers do not subscribe to the scheduling states. */
-  schedulingStates: Pick<SchedulingStates, 'subscribers'>
+  consensus: Pick<Consensus, 'leader'>
+  peerTable: Pick<PeerTable, 'writers'>
   holdings: Pick<ClusterHoldings, 'mergeFailedAt' | 'nodeDownFor'>
-  /** Members with a valid ping, including this peer. */
-  livePeers: () => readonly PeerId[]
 }
 
 /**
@@ -38,12 +35,9 @@ export class Ownership {
     this.#nodeTimeout = nodeTimeout
   }
 
-  /** The trusted peers of this implementation that are up, including this one. Sorted. */
+  /** See {@link PeerTable.writers}. */
   writers(): PeerId[] {
-    const { peerId, consensus, schedulingStates, livePeers } = this.#components
-    const subscribers = new Set(schedulingStates.subscribers())
-    const others = livePeers().filter((peer) => peer !== peerId && subscribers.has(peer) && consensus.isTrusted(peer))
-    return [peerId, ...others].sort()
+    return this.#components.peerTable.writers()
   }
 
   /** The writers that can merge changes and have an IPFS node. If there are none, each peer works alone. */

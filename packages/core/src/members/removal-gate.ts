@@ -11,7 +11,6 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Consensus } from '../consensus/index.ts'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import { isRefusal } from '@ipfs-cluster/gorpc'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { GroupCommit, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AdmissionCheck } from '../access/admission/index.ts'
@@ -20,10 +19,11 @@ import type { Records } from '../consensus/records/index.ts'
 import { JOINED, Ledger } from '../state/ledger.ts'
 import type { LedgerStore } from '../state/ledger.ts'
 import type { PeerDirectory } from './directory.ts'
-import type { KnownMembers, MemberRole } from './known-members.ts'
 import type { Requirement, Round, Vote } from './majority.ts'
 import { findObstacle, majorityTime } from './majority.ts'
 import type { ClusterNetwork } from './member.ts'
+import type { PeerRow } from './peer-row.ts'
+import type { PeerTable } from './peer-table.ts'
 import { EXTENSIONS } from './rpc/extensions.ts'
 import type { SyncMessage } from './rpc/sync-message.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
@@ -43,14 +43,14 @@ const POLL_INTERVAL = 20
 
 export interface RemovalGateComponents {
   log: Logger
-  peers: Pick<PeerDirectory, 'peerId' | 'livePeers' | 'isTrusted' | 'nameOf'>
-  consensus: Pick<Consensus, 'heads' | 'syncFrom' | 'quorum' | 'peers'>
+  peers: Pick<PeerDirectory, 'peerId' | 'isTrusted' | 'nameOf'>
+  consensus: Pick<Consensus, 'heads' | 'syncFrom' | 'quorum'>
   records: Pick<Records, 'heads' | 'syncFrom' | 'tracksRequests'>
   freshness: Pick<Freshness, 'whyStale'>
   disk: { hasUnverifiedTables(): boolean; isDamaged(): boolean }
-  known: Pick<KnownMembers, 'roles' | 'setRole' | 'countAbsence'>
-  schedulingStates: Pick<SchedulingStates, 'subscribers' | 'hasLeft'>
-  network: Pick<ClusterNetwork, 'isGoPeer' | 'isIsolated'>
+  peerTable: Pick<PeerTable, 'get' | 'members' | 'update' | 'countAbsence'>
+  schedulingStates: Pick<SchedulingStates, 'hasLeft'>
+  network: Pick<ClusterNetwork, 'isConnected' | 'isIsolated'>
   /** Undefined if the peer has no connections. */
   extensionRpc: Pick<RpcClient, 'call'> | undefined
   datastore: LedgerStore
@@ -142,9 +142,13 @@ export class RemovalGate implements Startable {
     return this.#checkJoin(this.#last.votes)
   }
 
-  /** Syncs, and resolves to the reason why the pinset may lack changes, unless they are from a recent partition. */
+  /**
+   * Resolves to the reason why the pinset may lack changes, unless they are from a recent partition. It extends
+   * {@link Freshness} by the contact with other members, for answers that depend on the whole pinset.
+   */
   async whyOutdated(options?: AbortOptions): Promise<string | undefined> {
-    await this.sync(options)
+    if (this.#init.isFollower) return this.#whyStale(false)
+    if (!this.#hasJoined || !this.#hasSynced) await this.sync(options)
     const reason = (await this.#checkJoin(this.#last.votes)) ?? (await this.#whyStale(false))
     return reason ?? (this.#hasSynced ? undefined : 'this peer has reached no other member since its start')
   }
@@ -156,7 +160,9 @@ export class RemovalGate implements Startable {
 
   /** True if removals can wait for that peer. */
   async expects(peer: PeerId): Promise<boolean> {
-    return (await this.#members()).has(peer) || (await this.#components.configuredPeers()).includes(peer)
+    return (
+      this.#components.peerTable.get(peer).vote !== 'none' || (await this.#components.configuredPeers()).includes(peer)
+    )
   }
 
   /** Refuses an expiry that only the clock of this peer has not reached, because the others would remove the pin at once. */
@@ -176,55 +182,45 @@ export class RemovalGate implements Startable {
 
   /** Handles the round of another peer. */
   async answer(message: SyncMessage, from: PeerId): Promise<SyncMessage> {
-    const hasMerged =
-      !this.#init.isFollower && (await this.#merge(message, from)) && (await this.#whyStale(false)) === undefined
+    const hasMerged = (await this.#merge(message, from)) && (await this.#whyStale(false)) === undefined
     return { ...this.#describe(), hasMerged }
   }
 
-  /** Learns the roles of new members before they leave, and measures the absence of the others. */
+  /** Syncs until this peer has joined, and measures the absence of members. */
   async #watch(options: AbortOptions): Promise<void> {
-    const { known, peers, schedulingStates } = this.#components
-    const [live, subscribers] = [new Set(peers.livePeers()), schedulingStates.subscribers()]
-    const isSettled = (await this.#members())
-      .entries()
-      .every(
-        ([peer, role]) =>
-          this.#hasJoined &&
-          this.#hasSynced &&
-          live.has(peer) &&
-          role === (subscribers.includes(peer) ? 'writer' : 'go')
-      )
+    const isSettled = this.#voters().every(({ liveness }) => this.#hasJoined && this.#hasSynced && liveness === 'up')
     if (isSettled && this.obstacle === undefined && this.#components.clocks().size === 0) return
     await this.sync(options)
-    if (findObstacle(this.#last, {}) === undefined) known.countAbsence(this.#init.interval)
+    if (findObstacle(this.#last, {}) === undefined) this.#components.peerTable.countAbsence(this.#init.interval)
   }
 
-  /** The other members that can write. Followers and Go peers do not subscribe to the scheduling states. */
-  async #members(): Promise<Map<PeerId, MemberRole | undefined>> {
-    const { consensus, known, peers, schedulingStates } = this.#components
-    const [roles, subscribers] = [known.roles(), schedulingStates.subscribers()]
-    const all =
-      consensus.quorum === undefined ? [...roles.keys(), ...peers.livePeers(), ...subscribers] : await consensus.peers()
-    const canWrite = (peer: PeerId): boolean => roles.get(peer) !== 'follower' || subscribers.includes(peer)
-    return new Map(all.filter((peer) => this.#isOther(peer) && canWrite(peer)).map((peer) => [peer, roles.get(peer)]))
+  /** The other members that count toward the majority. */
+  #voters(): PeerRow[] {
+    const { peers, peerTable } = this.#components
+    return peerTable.members().filter(({ id, vote }) => id !== peers.peerId && vote !== 'none')
   }
 
   async #runRound(): Promise<Round> {
-    const { consensus, known, peers, records, schedulingStates } = this.#components
+    const { consensus, peerTable, peers, records } = this.#components
+    // A member must be on disk before it has voted, or this peer would be its own majority after a crash.
+    await peerTable.update()
     const own = this.#describe()
-    const reachable = new Set([...peers.livePeers(), ...schedulingStates.subscribers()])
-    const asked = [...(await this.#members()).keys()].filter((peer) => reachable.has(peer))
-    const replies = new Map(await Promise.all(asked.map(async (peer) => [peer, await this.#ask(peer, own)] as const)))
-    const [members, remembered] = [await this.#members(), known.roles()]
+    const replies = new Map(
+      await Promise.all(this.#voters().map(async (row) => [row.id, await this.#ask(row, own)] as const))
+    )
     // A peer with a new or restored disk can lack some members.
     const reported = consensus.quorum === undefined ? replies.values().flatMap((reply) => reply?.writers ?? []) : []
-    for (const peer of reported)
-      if (this.#isOther(peer) && !remembered.has(peer) && !schedulingStates.hasLeft(peer, 0))
-        members.set(peer, 'writer')
+    const members = new Set([
+      ...this.#voters().map(({ id }) => id),
+      ...reported.filter((peer) => this.#isAwaited(peer))
+    ])
     const votes: Vote[] = [{ name: peers.nameOf(peers.peerId), isGoPeer: false, time: own.time, hasMerged: true }]
-    for (const [peer, role] of members) {
+    for (const peer of members) {
       const { time, hasMerged = false } = replies.get(peer) ?? {}
-      votes.push({ name: peers.nameOf(peer), isGoPeer: role === 'go', time, hasMerged })
+      const { role, vote } = peerTable.get(peer)
+      // A reply shows that a stored role is outdated.
+      const isGoPeer = role === 'go' && (vote === 'presumed' || time === undefined)
+      votes.push({ name: peers.nameOf(peer), isGoPeer, time, hasMerged })
     }
     this.#hasSynced ||= members.size === 0 || replies.values().some((reply) => reply !== undefined)
     const usesRecords = records.tracksRequests || replies.values().some((reply) => (reply?.records.length ?? 0) > 0)
@@ -232,38 +228,29 @@ export class RemovalGate implements Startable {
   }
 
   /** @returns undefined unless the heads of the member are merged */
-  async #ask(peer: PeerId, own: SyncMessage): Promise<SyncMessage | undefined> {
-    const { log, known, network, extensionRpc, schedulingStates } = this.#components
-    const isSubscriber = schedulingStates.subscribers().includes(peer)
+  async #ask({ id, vote, liveness }: PeerRow, own: SyncMessage): Promise<SyncMessage | undefined> {
+    const { log, network, peers, extensionRpc } = this.#components
+    if (!peers.isTrusted(id) || (liveness !== 'up' && !network.isConnected(id))) return undefined
+    // `Freshness` covers the heads that a Go peer has announced.
+    if (vote === 'presumed') return { ...own, hasMerged: true }
     try {
-      if (!isSubscriber && (await network.isGoPeer?.(peer)) === true) {
-        await known.setRole(peer, 'go')
-        // Its valid ping shows that its clock is not behind, and `Freshness` covers the heads that it has announced.
-        return { ...own, hasMerged: true }
-      }
       const reply = await withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) =>
-        extensionRpc?.call(peer, EXTENSIONS.Cluster.Sync, own, { signal })
+        extensionRpc?.call(id, EXTENSIONS.Cluster.Sync, own, { signal })
       )
-      if (reply !== undefined) await known.setRole(peer, reply.isFollower ? 'follower' : 'writer')
-      return reply?.isFollower === false && (await this.#merge(reply, peer)) ? reply : undefined
+      return reply !== undefined && (await this.#merge(reply, id)) ? reply : undefined
     } catch (err) {
-      if (isRefusal(err) && !isSubscriber && known.roles().get(peer) === undefined)
-        await known.setRole(peer, 'follower')
-      log.debug(`could not sync with ${peer}: ${messageOf(err)}`)
+      log.debug(`could not sync with ${id}: ${messageOf(err)}`)
       return undefined
     }
   }
 
   #describe(): SyncMessage {
-    const { consensus, known, records } = this.#components
+    const { consensus, records } = this.#components
     return {
       time: Date.now(),
       pinset: [...(consensus.heads ?? [])],
       records: records.tracksRequests ? [...records.heads] : [],
-      writers: [...known.roles()]
-        .filter(([peer, role]) => role === 'writer' && this.#isOther(peer))
-        .map(([peer]) => peer),
-      isFollower: this.#init.isFollower,
+      writers: this.#voters().flatMap(({ id, role }) => (role === 'writer' ? id : [])),
       hasMerged: false
     }
   }
@@ -291,14 +278,14 @@ export class RemovalGate implements Startable {
 
   /** An empty datastore remembers no members, which must not make this peer its own majority. */
   async #checkJoin(votes: readonly Vote[]): Promise<string | undefined> {
-    const { consensus, known, network, peers, schedulingStates } = this.#components
+    const { consensus, network, peers } = this.#components
     this.#hasJoined ||= (await this.#ledger.get(JOINED)) !== undefined
     if (this.#hasJoined) return undefined
     if (votes.filter(({ time }) => time !== undefined).length < 2) {
       const configured = consensus.quorum === undefined ? await this.#components.configuredPeers() : []
-      const others = [...(await this.#members()).keys(), ...configured].filter((peer) => this.#isOther(peer))
-      const roles = known.roles()
-      const awaited = others.find((peer) => roles.get(peer) !== 'follower' && !schedulingStates.hasLeft(peer, 0))
+      const named = [...this.#voters().map(({ id }) => id), ...configured]
+      const others = named.filter((peer) => peer !== peers.peerId && peers.isTrusted(peer))
+      const awaited = named.find((peer) => this.#isAwaited(peer))
       if (awaited !== undefined) return `the first sync with ${peers.nameOf(awaited)} is pending`
       if (others.length === 0)
         return network.isIsolated?.() === true ? 'no peer of peer_addresses was reached yet' : undefined
@@ -309,8 +296,9 @@ export class RemovalGate implements Startable {
     return undefined
   }
 
-  #isOther(peer: PeerId): boolean {
-    const { peers } = this.#components
-    return peer !== peers.peerId && peers.isTrusted(peer)
+  /** True for another peer that can write, and was not removed. It need not be a known member. */
+  #isAwaited(peer: PeerId): boolean {
+    const { peers, peerTable, schedulingStates } = this.#components
+    return peer !== peers.peerId && peerTable.get(peer).trust === 'trusted' && !schedulingStates.hasLeft(peer, 0)
   }
 }

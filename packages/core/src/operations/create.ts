@@ -10,7 +10,7 @@ import type { IpfsConnector } from '../ipfs/index.ts'
 import type { MembersParts } from '../members/create.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
-import type { KnownMembers } from '../members/known-members.ts'
+import type { PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { LedgerStore } from '../state/index.ts'
 import type { LocalTrash } from '../tracker/trash/local-trash.ts'
@@ -46,7 +46,7 @@ export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'ad
   writer: PinWriter
   records: Records
   schedulingStates: SchedulingStates
-  known: Pick<KnownMembers, 'has' | 'roles'>
+  peerTable: PeerTable
   localTrash: LocalTrash
   /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
   extensionRpc: RpcClient | undefined
@@ -89,13 +89,14 @@ export function createOperations(
   parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
   init: Partial<PinningInit> & { unpinAfter?: number | undefined; invitations?: InvitationsInit | undefined }
 ): OperationsParts {
-  const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, blockWriter } = dependencies
+  const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, peerTable, blockWriter } =
+    dependencies
   const {
     peers,
     allocation: { policies, space, allocator },
     access: { users, denials },
     content: { finder, content, holdings },
-    members: { statuses, removalGate, ownership },
+    members: { statuses, removalGate },
     recordSize
   } = parts
   const { peerId, isTrustedToStore } = peers
@@ -126,7 +127,10 @@ export function createOperations(
       childPins,
       placements,
       allocator: space.reserving(allocator),
-      goPeers: () => peers.livePeers().filter((peer) => peers.isTrusted(peer) && !peers.canRebuild(peer)),
+      goPeers: () =>
+        peers
+          .livePeers()
+          .filter((peer) => peers.isTrusted(peer) && !peerTable.get(peer).features.includes('safe-release')),
       untilPinned: (pins, options) => untilPinned((cid, each) => statuses.status(cid, each), pins, options)
     },
     { followerMode, disableRepinning, replicationFactorMin, replicationFactorMax }
@@ -175,12 +179,12 @@ export function createOperations(
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
   const { unpinAfter = DEFAULT_GRACE_PERIOD } = init
   const removals = new Removals({ ...stores, policies, replacements, owners }, unpinAfter)
-  const trashPeers = new TrashPeers({ ...dependencies, log, peers, ownership })
+  const trashPeers = new TrashPeers({ ...dependencies, log, peers })
   const trash = new Trash(
     { ...stores, ipfs, trashPeers, denials, table, aliases, owners, removals },
     unpinAfter + dependencies.localTrash.retention
   )
-  const isMember = (peer: PeerId): boolean => dependencies.known.has(peer) || peers.livePeers().includes(peer)
+  const isMember = (peer: PeerId): boolean => peerTable.get(peer).liveness !== 'gone'
   const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, aliases, isMember })
   return {
     confirmations,

@@ -17,6 +17,7 @@ import type { Facts } from '../members/trust/facts.ts'
 import { CODE_BYTES, formatInvitation } from '../members/trust/invitation-token.ts'
 import { isReachable } from '../members/ipfs-identity.ts'
 import type { ClusterNetwork } from '../members/member.ts'
+import type { PeerTable } from '../members/peer-table.ts'
 import type { JoinReply } from '../members/rpc/join-messages.ts'
 import { splitPeer } from '../network/index.ts'
 import { Ledger } from '../state/ledger.ts'
@@ -39,8 +40,9 @@ export interface InvitationsComponents {
   facts: Facts
   consensus: Pick<Consensus, 'isTrusted' | 'quorum' | 'peers'>
   records: Pick<Records, 'has'>
-  network: Pick<ClusterNetwork, 'addresses' | 'addressesOf' | 'isGoPeer'>
-  peers: Pick<PeerDirectory, 'peerId' | 'livePeers' | 'isTrusted' | 'nameOf'>
+  network: Pick<ClusterNetwork, 'addresses' | 'addressesOf'>
+  peerTable: Pick<PeerTable, 'members'>
+  peers: Pick<PeerDirectory, 'peerId' | 'isTrusted' | 'nameOf'>
 }
 
 /** What this peer passes on to an invited one. */
@@ -104,7 +106,7 @@ export class Invitations {
         ? `ipfs-cluster-follow ${clusterName.replaceAll(/[^\w-]/g, '_')} init ${token}`
         : `ipfs-cluster-service init --join ${token}`,
       expires: Time.fromDate(new Date(expires)).truncate(),
-      notes: await this.#notes(follower)
+      notes: this.#notes(follower)
     }
   }
 
@@ -154,12 +156,11 @@ export class Invitations {
     return [...members].flatMap((peer) => bestOf(network.addressesOf([peer])))
   }
 
-  async #notes(isFollower: boolean): Promise<string[]> {
-    const { consensus, network, peers } = this.#components
+  #notes(isFollower: boolean): string[] {
+    const { consensus, peerTable, peers } = this.#components
     const needsList = !isFollower && consensus.quorum === undefined && !consensus.isTrusted(EVERYBODY)
-    const names: string[] = []
-    for (const peer of needsList ? peers.livePeers().slice(1).filter(peers.isTrusted) : [])
-      if ((await network.isGoPeer?.(peer)) === true) names.push(peers.nameOf(peer))
+    const goPeers = peerTable.members().filter(({ role, trust }) => role === 'go' && trust === 'trusted')
+    const names = needsList ? goPeers.map(({ id }) => peers.nameOf(id)) : []
     const go = `On ${names.join(', ')} (Go release), add the ID of the new peer to trusted_peers, and restart.`
     const key = 'Copy swarm.key to the IPFS repository of the new peer before you start it.'
     return [...(names.length > 0 ? [go] : []), ...(this.#init?.hasSwarmKey === true ? [key] : [])]

@@ -239,10 +239,12 @@ function membersView({ members, sizes, facts, pinning }: UseCases, { call, strea
 }
 
 function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, { call }: Gate): Cluster['repair'] {
+  const { drains } = repair
   return {
-    ...reads(repair, 'schedulingStates', 'progress', 'rebalanceProgress'),
+    schedulingStates: () => drains.schedulingStates(),
+    ...reads(repair, 'progress', 'rebalanceProgress'),
     async drainProgress(peer, options) {
-      const progress = await repair.drainProgress(peer, options)
+      const progress = await drains.progress(peer, options)
       if (progress.left === 0) return progress
       const pins = state.list({
         ...options,
@@ -252,10 +254,10 @@ function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, 
     },
     planRebalance: (options) => repair.planRebalance(options),
     setMaintenance: (peer, options) =>
-      call({ kind: 'maintenance', peer }, options, () => repair.setMaintenance(peer, options)),
-    cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => repair.cordon(peer, options)),
-    drain: (peer, options) => call({ kind: 'drain', peer }, options, () => repair.drain(peer, options)),
-    uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => repair.uncordon(peer, options)),
+      call({ kind: 'maintenance', peer }, options, () => drains.setMaintenance(peer, options)),
+    cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => drains.cordon(peer)),
+    drain: (peer, options) => call({ kind: 'drain', peer }, options, () => drains.drain(peer, options)),
+    uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => drains.uncordon(peer, options)),
     startRebalance: (plan, options) =>
       call({ kind: 'start-rebalance' }, options, () => {
         pinning.checkWritable()

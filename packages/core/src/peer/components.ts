@@ -13,7 +13,7 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { Disk } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
-import type { KnownMembers } from '../members/known-members.ts'
+import type { PeerTable } from '../members/peer-table.ts'
 import type { ClusterNetwork } from '../members/member.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
@@ -44,10 +44,7 @@ export interface PeerComponents {
   metrics: ClusterMetrics
   network: ClusterNetwork
   schedulingStates: SchedulingStates
-  known: Pick<
-    KnownMembers,
-    'has' | 'down' | 'isForgotten' | 'tags' | 'roles' | 'roleOf' | 'setRole' | 'countAbsence' | 'peername'
-  >
+  peerTable: PeerTable
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash

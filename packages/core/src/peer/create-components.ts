@@ -22,11 +22,11 @@ import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import { IpfsIdentity } from '../members/ipfs-identity.ts'
 import { IpfsSwarm } from '../members/ipfs-swarm.ts'
-import { KnownMembers } from '../members/known-members.ts'
+import { PeerTable } from '../members/peer-table.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import type { Member } from '../members/member.ts'
-import { formatPing } from '../members/metrics.ts'
-import type { PingValue } from '../members/metrics.ts'
+import { FEATURES, formatPing } from '../members/metrics.ts'
+import type { Declaration, PingValue } from '../members/metrics.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import type { Connections } from '../members/rpc/connections.ts'
 import { SchedulingStates } from '../members/scheduling-states.ts'
@@ -72,10 +72,9 @@ interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWrite
   share: Share | undefined
 }
 
-interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'clocks' | 'configuredPeers'> {
+interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'peerTable' | 'clocks' | 'configuredPeers'> {
   metrics: Monitor
   allocator: StartupAllocator
-  known: KnownMembers
   swarm: IpfsSwarm
 }
 
@@ -88,7 +87,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
       'overrides.network needs the private key of the peer: pass it in the "connections" option'
     )
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
-  const isMember = (peer: PeerId): boolean => later.monitoring().known.isMember(peer)
+  const isMember = (peer: PeerId): boolean => later.monitoring().peerTable.isMember(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
   const connections =
     init.connections &&
@@ -216,7 +215,7 @@ export function createTracking(
     events,
     consensus,
     freshness,
-    isDown: (peer, since) => later.monitoring().known.isDown(peer, since),
+    isDown: (peer, since) => later.monitoring().peerTable.isDown(peer, since),
     localTrash,
     release: track
   })
@@ -227,7 +226,7 @@ export function createTracking(
 export function createMonitoring(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { connections, datastore, consensus, facts, setup: { peerset } }: Stores,
+  { connections, network, datastore, consensus, facts, setup: { peerset } }: Stores,
   { ipfs, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
@@ -241,6 +240,9 @@ export function createMonitoring(
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
   }
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
+  const declaration: Declaration = followerMode
+    ? { role: 'follower', features: [] }
+    : { role: 'writer', features: FEATURES }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
@@ -248,7 +250,8 @@ export function createMonitoring(
     isTrusted,
     isRevoked: (peer) => peer !== peerId && facts.isRevoked(peer),
     pubsub: connections?.network.pubsub,
-    ping: (options) => readPing({ peername, ipfsNetwork: init.ipfsNetwork }, identity, pingInterval / 2, options),
+    ping: (options) =>
+      readPing({ peername, ipfsNetwork: init.ipfsNetwork, declaration }, identity, pingInterval / 2, options),
     informers: [
       ...informersOf(init.informers, { ipfs: { ...reads(ipfs, 'pins'), repoStat }, tracker, share, assignedTags }),
       ...(share ? [shareInformer(share, pingTtl(pingInterval))] : []),
@@ -261,13 +264,13 @@ export function createMonitoring(
   metrics.on('alert', (alert) => events.emit('alert', alert))
   const ranking = (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted })
   const allocator = new StartupAllocator(ranking, () => knowsOthers(init))
-  const topic = followerMode ? undefined : connections?.schedulingTopic
-  const schedulingStates = new SchedulingStates({ logger, datastore, isTrusted, topic })
+  const schedulingStates = new SchedulingStates(facts)
   // A Raft peer trusts no other peer until it has joined.
-  if (init.raft !== undefined) events.on('ready', () => void schedulingStates.requestAll())
-  const known = new KnownMembers(
-    { log, metrics, schedulingStates, datastore, facts, isTrusted, peerset },
-    { interval, pingTtl: pingTtl(pingInterval), isFollower: followerMode }
+  events.on('ready', () => facts.refresh())
+  const isConnected = (peer: PeerId): boolean => network.isConnected(peer)
+  const peerTable = new PeerTable(
+    { log, peerId, metrics, schedulingStates, datastore, facts, isTrusted, isConnected, peerset },
+    { interval, pingTtl: pingTtl(pingInterval), declaration }
   )
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
   const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
@@ -285,7 +288,7 @@ export function createMonitoring(
     metrics,
     allocator,
     schedulingStates,
-    known,
+    peerTable,
     swarm,
     clocks: () => metrics.clockWarnings(),
     configuredPeers: async () => [...(await namedPeers(init)), ...facts.listedPeers]
@@ -378,7 +381,7 @@ function defaultConsensus(
  * @param timeout - milliseconds to wait for the IPFS node
  */
 async function readPing(
-  labels: Pick<PingValue, 'peername' | 'ipfsNetwork'>,
+  labels: Pick<PingValue, 'peername' | 'ipfsNetwork' | 'declaration'>,
   identity: IpfsIdentity,
   timeout: number,
   options: AbortOptions

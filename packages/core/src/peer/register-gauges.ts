@@ -196,7 +196,9 @@ function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void 
 
 /** Number of members by scheduling state. Members without one are counted as up or down. */
 function membersByState({ metrics, members, repair }: UseCases): Record<string, number> {
-  const schedulingStates = new Map<PeerId, string>(repair.schedulingStates().map(({ peer, kind }) => [peer, kind]))
+  const schedulingStates = new Map<PeerId, string>(
+    repair.drains.schedulingStates().map(({ peer, kind }) => [peer, kind])
+  )
   const counts: Record<string, number> = { up: 0, down: 0 }
   const count = (peer: PeerId, state: string): void => {
     const shown = schedulingStates.get(peer) ?? state

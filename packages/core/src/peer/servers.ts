@@ -36,7 +36,8 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
   const { network, rpcNetwork, rpc } = connections
   const { consensus } = useCases
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
-  const closed = init.followerMode === true ? [SERVICES.Cluster.RepoGCLocal, EXTENSIONS.Cluster.CollectGarbage] : []
+  const forWriters = [SERVICES.Cluster.RepoGCLocal, EXTENSIONS.Cluster.CollectGarbage, EXTENSIONS.Cluster.Sync]
+  const closed = init.followerMode === true ? forWriters : []
   const server = rpcServer({ closed })({
     logger,
     tracer,
@@ -83,6 +84,6 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     },
     beforeStop: () => joining.abort()
   }
-  // A peer that serves only the RPC of the Go release counts as a Go peer.
+  // In this order, so that no caller falls back to the protocol of the Go release.
   return [extensionServer, server, join]
 }

@@ -19,8 +19,6 @@ const LEDGERS = {
   'last-missing': { sync: false },
   /** The known members, so that missing ones are noticed. */
   members: { sync: true },
-  /** Peers that are cordoned, drained, under maintenance or lost. */
-  scheduling: { sync: true },
   /** The progress of the periodic verification. */
   scrub: { sync: false },
   /** The running time by which the trash ages. */

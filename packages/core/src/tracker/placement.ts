@@ -16,14 +16,46 @@ export function exclusionOf(pin: Pin, share: PinShare | undefined): string | und
   return isPinnedEverywhere(pin) ? share?.exclusion(cidToText(pin.cid)) : undefined
 }
 
+/** Where the content of a pin belongs. `excluded` is outside the share of a volunteer, and `shards` are pins of their own. */
+type Placement = 'here' | 'elsewhere' | 'excluded' | 'shards'
+
+export function placementOf(pin: Pin, peer: PeerId, share?: PinShare): Placement {
+  if (pin.type === 'meta-pin') return 'shards'
+  if (isRemotePin(pin, peer)) return 'elsewhere'
+  return exclusionOf(pin, share) === undefined ? 'here' : 'excluded'
+}
+
+/**
+ * The tie of a pin to this peer before a change. `kept` stays allocated to it, and `shared` is the same on a volunteer. `held`
+ * has a pending unpin or uploaded blocks.
+ */
+export type Tie = 'new' | 'kept' | 'shared' | 'held'
+
+/**
+ * The step of the tracker for a changed pin.
+ *
+ * - `pin-or-defer`: a later scan finds a missing pin. It does not protect uploaded blocks in time, delete the record of an
+ *   unpin, or update the ledger of a volunteer, so these need `pin`.
+ * - `release`: unpins after other peers have confirmed their replicas. `release-if-room` skips that if the backlog is full.
+ * - `cancel`: only replaces a pending operation, because a volunteer can exclude millions of pins.
+ */
+export const TRACKING = {
+  here: { new: 'pin-or-defer', kept: 'pin-or-defer', shared: 'pin', held: 'pin' },
+  elsewhere: { new: 'release-if-room', kept: 'release', shared: 'release', held: 'release' },
+  excluded: { new: 'cancel', kept: 'release', shared: 'release', held: 'release' },
+  // The pin may have been stored here as a whole.
+  shards: { new: 'none', kept: 'none', shared: 'none', held: 'release' }
+} as const satisfies Record<Placement, Record<Tie, string>>
+
 /**
  * The operation that the pinset requires of that peer; undefined for a sharded pin, whose shards are pins of their
  * own.
  */
 export function operationFor(pin: Pin | undefined, peer: PeerId, share?: PinShare): OperationKind | undefined {
   if (pin === undefined) return 'unpin'
-  if (pin.type === 'meta-pin') return undefined
-  return isRemotePin(pin, peer) || exclusionOf(pin, share) !== undefined ? 'remote' : 'pin'
+  return ({ here: 'pin', elsewhere: 'remote', excluded: 'remote', shards: undefined } as const)[
+    placementOf(pin, peer, share)
+  ]
 }
 
 /**

@@ -34,7 +34,8 @@ import { sortKeys } from './listing/key-order.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
-import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor } from './placement.ts'
+import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, placementOf, TRACKING } from './placement.ts'
+import type { Tie } from './placement.ts'
 import { Backlog } from './queue/backlog.ts'
 import { Requeue } from './queue/requeue.ts'
 import { SettledCounts } from './listing/settled-counts.ts'
@@ -173,33 +174,31 @@ export class StatelessTracker implements PinTracker {
 
   track(pin: Pin, mayBeHeld = false): void {
     const { peerId, share } = this.#components
-    const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(pin.cid))
-    const isRemoved = this.#retryStore?.acknowledge(pin.cid) === true
-    // A pin that is sharded now may have been pinned here as a whole.
-    const kind = operationFor(pin, peerId, share) ?? (isRemoved || mayBeHeld ? 'remote' : undefined)
-    if (kind !== 'pin' || this.#hasReceivedPins) this.#settledCounts.onChange()
+    const key = keyOfCid(pin.cid)
+    const tie = this.#takeTie(pin, mayBeHeld)
+    const placement = placementOf(pin, peerId, share)
+    const step = TRACKING[placement][tie]
+    if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
     this.#hasReceivedPins = false
-    const isKnown = mayBeHeld || isRemoved || isKept
     // Only the retry store reveals whether a pin was allocated to this peer before.
-    const isForeign = !isKnown && this.#retryStore !== undefined && isRemotePin(pin, peerId)
+    const isForeign = step === 'release-if-room' && this.#retryStore !== undefined
     if (isForeign && this.#exceedsBacklog('remote', pin)) return
     // The snapshot of a requeue stays open while a peer joins, and would collect the pins of all other peers.
-    if (kind !== 'pin' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(keyOfCid(pin.cid))
-    // A later scan only finds missing pins. It does not protect uploaded blocks in time, delete the record of an unpin, or
-    // update the ledger of a volunteer.
-    const canWait = !mayBeHeld && !isRemoved && !(isKept && share !== undefined)
-    if (kind === 'pin' && canWait && this.#exceedsBacklog(kind, pin)) {
+    if (placement !== 'here' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(key)
+    if (step === 'none' || (step === 'cancel' && this.#runner.operations.get(key) === undefined)) return
+    if (step === 'pin-or-defer' && this.#exceedsBacklog('pin', pin)) {
       this.#settledCounts.onDeferred()
-      this.#requeue.schedule()
-      return
+      return this.#requeue.schedule()
     }
-    // A volunteer has nothing to release for a new pin outside its share, and there may be millions of them.
-    const isIgnored =
-      kind === 'remote' &&
-      !isKnown &&
-      !isRemotePin(pin, peerId) &&
-      this.#runner.operations.get(keyOfCid(pin.cid)) === undefined
-    if (kind !== undefined && !isIgnored) this.#runner.request(kind, pin.cid, pin.timestamp.seconds, isKnown)
+    this.#runner.request(placement === 'here' ? 'pin' : 'remote', pin.cid, pin.timestamp.seconds, tie !== 'new')
+  }
+
+  /** Consumes what {@link outbox} has recorded of a change. */
+  #takeTie({ cid }: Pin, mayBeHeld: boolean): Tie {
+    const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(cid))
+    if (this.#retryStore?.acknowledge(cid) === true || mayBeHeld) return 'held'
+    if (!isKept) return 'new'
+    return this.#components.share === undefined ? 'kept' : 'shared'
   }
 
   /** An existing operation is always replaced, because it could be an unpin. */

@@ -1,12 +1,9 @@
 import { cidToText, defaultPinOptions, Time } from '@ipfs-cluster/api'
-import { nullLogger } from '@ipfs-cluster/runtime'
 import { afterEach, expect, it } from '@jest/globals'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import { MAX_PARALLEL_CHANGES } from '../../src/operations/pin/defaults.ts'
-import { scratchDatastore } from '../helpers/datastore.ts'
+import { declaredPing, WRITER } from '../helpers/members.ts'
 import { TestPeer } from '../peer/fakes.ts'
-import { pingFrom } from '../peer/ping.ts'
 import { OTHER_PEER, testCid, testPin } from '../tracker/fakes.ts'
 
 let peer: TestPeer
@@ -21,11 +18,9 @@ async function start(init: ConstructorParameters<typeof TestPeer>[0] = {}): Prom
 
 /** The other peer is up for as long as it is in `consensus.members`. */
 async function startWithOtherPeer(): Promise<void> {
-  const states = new SchedulingStates({ datastore: scratchDatastore(), logger: nullLogger, isTrusted: () => true })
   await start({
-    schedulingStates: Object.assign(states, { subscribers: () => [OTHER_PEER] }),
     metrics: {
-      latest: (name) => (name === 'ping' ? peer.consensus.members.map(pingFrom) : []),
+      latest: (name) => (name === 'ping' ? peer.consensus.members.map((id) => declaredPing(id, WRITER)) : []),
       names: () => ['ping'],
       alerts: () => []
     }

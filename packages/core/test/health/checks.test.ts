@@ -23,6 +23,7 @@ function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOvervie
     ipfsError: '',
     allocated: 5,
     schedulingState: '',
+    role: 'go',
     trust: 'trusted',
     distrusts: [],
     inProgress: 0,
@@ -324,7 +325,7 @@ describe('healthChecks', () => {
   it('names each open API, and the Go peers', () => {
     const problems = { api: since }
     const ours = (name: string, ...openApis: string[]): PeerOverview =>
-      peer(name, { version: '1.1.6+ts.0.1.0', problems, openApis })
+      peer(name, { role: 'writer', problems, openApis })
     const peers = [
       ours('a', 'ipfsproxy'),
       ours('b', 'restapi', 'pinsvcapi'),
@@ -341,7 +342,7 @@ describe('healthChecks', () => {
   })
 
   it('accepts mixed Go and TypeScript peers, and peers that are down on purpose', () => {
-    const ours = peer('node3', { version: '1.1.6+ts.0.1.0' })
+    const ours = peer('node3', { role: 'writer' })
     const away = ['drain', 'maintenance'].map((schedulingState) =>
       peer(schedulingState, { state: 'down', schedulingState })
     )

@@ -6,6 +6,7 @@ import type { OverviewComponents } from '../../src/health/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
+import { declaredPing, testPeerTable } from '../helpers/members.ts'
 import { healthyHolders } from '../peer/holders.ts'
 import { pingFrom } from '../peer/ping.ts'
 import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
@@ -49,15 +50,20 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
         return report
       }
     }),
-    down: [
-      { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
-      { id: PEER_A, peername: 'a', lastSeen: 1 }
-    ],
+    peerTable: Object.assign(
+      testPeerTable(() => members.map((peer) => declaredPing(peer, undefined))),
+      {
+        down: () => [
+          { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
+          { id: PEER_A, peername: 'a', lastSeen: 1 }
+        ]
+      }
+    ),
     erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
     holdings: { latest: () => holders, lastReport: () => ({ missing: new Set(), retained: new Set() }) },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },
     records: { hasUsers: false },
-    peers: { trustOf: () => 'trusted', isSupplementary: () => false, peername: (peer) => (peer === PEER_A ? 'a' : '') },
+    peers: { isSupplementary: () => false, peername: (peer) => (peer === PEER_A ? 'a' : '') },
     facts: { current: ClusterFacts.zero() },
     findWriteFailures: async () => [],
     aliases: { describe: async () => [] },

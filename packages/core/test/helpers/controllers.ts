@@ -13,6 +13,7 @@ import { Ownership } from '../../src/members/ownership.ts'
 import type { OwnershipComponents } from '../../src/members/ownership.ts'
 import type { RemovalGate } from '../../src/members/removal-gate.ts'
 import { FakeState, PEER } from '../tracker/fakes.ts'
+import { declaredPing, testPeerTable, WRITER } from './members.ts'
 
 /** Ownership among healthy, trusted peers. An IPFS node may be down for 20 ms. */
 export function testOwnership(
@@ -21,8 +22,8 @@ export function testOwnership(
   components: Partial<OwnershipComponents> = {}
 ): Ownership {
   const holdings = { mergeFailedAt: () => undefined, nodeDownFor: () => 0 }
-  const defaults = { consensus: { isTrusted: () => true }, schedulingStates: { subscribers: livePeers }, holdings }
-  return new Ownership({ peerId, livePeers, ...defaults, ...components }, 20)
+  const peerTable = testPeerTable(() => livePeers().map((peer) => declaredPing(peer, WRITER)), { peerId })
+  return new Ownership({ peerId, peerTable, consensus: {}, holdings, ...components }, 20)
 }
 
 /** Started. Stores that are not given are up to date. */

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { AdvertisedApis } from '../../src/members/advertised-apis.ts'
+import { testPeerTable } from '../helpers/members.ts'
 import { ADVERTISED_APIS_TTL } from '../../src/members/defaults.ts'
 import { pingFrom } from '../peer/ping.ts'
 
@@ -18,15 +19,17 @@ beforeEach(() => {
   queried = []
   isFailing = false
   const members = ['a', 'down', ...live.filter((peer) => peer !== 'removed')]
-  apis = new AdvertisedApis({
+  const peerTable = testPeerTable(() => live.map(pingFrom), {
     peerId: 'a',
-    consensus: { peers: async () => members, isTrusted: (peer) => !untrusted.includes(peer) },
-    metrics: { latest: () => live.map(pingFrom) },
+    isTrusted: (peer) => !untrusted.includes(peer),
     schedulingStates: {
-      get: (peer) =>
-        peer === 'drain' || peer === 'maintenance' ? { peer, kind: peer, at: 1, until: 0, toMinimum: false } : undefined
-    },
-    known: { tags: () => new Map([['b', { region: 'eu' }]]) },
+      kindOf: (peer) => (peer === 'drain' || peer === 'maintenance' ? peer : 'none'),
+      hasLeft: () => false
+    }
+  })
+  apis = new AdvertisedApis({
+    consensus: { peers: async () => members },
+    peerTable: { members: () => peerTable.members(), tags: () => new Map([['b', { region: 'eu' }]]) },
     member: (peer) => ({
       report: async () => {
         queried.push(peer)

@@ -32,7 +32,7 @@ describe('isReachable', () => {
 describe('a ping', () => {
   it('omits empty fields', () => {
     expect(formatPing({ peername: '', ipfsId: '', ipfsAddresses: [] })).toBe('{}')
-    expect(parsePing('{"peer_name":"a"}')).toEqual({ peername: 'a', ipfsId: '', ipfsAddresses: [] })
+    expect(parsePing('{"peer_name":"a"}')).toMatchObject({ peername: 'a', ipfsId: '', ipfsAddresses: [] })
   })
 
   it.each([
@@ -43,6 +43,14 @@ describe('a ping', () => {
     '{"peer_name":5,"ipfs_id":{},"ipfs_addresses":"x"}',
     '{"ipfs_id":"x","ipfs_addresses":["garbage","/ip4/x"]}'
   ])('tolerates malformed values: %j', (text) => {
-    expect(parsePing(text)).toEqual({ peername: '', ipfsId: '', ipfsAddresses: [] })
+    expect(parsePing(text)).toMatchObject({ peername: '', ipfsId: '', ipfsAddresses: [] })
   })
+
+  it.each([
+    ['{}', { role: 'go', features: [] }],
+    ['{"role":"writer","features":["trash","later"]}', { role: 'writer', features: ['trash'] }],
+    ['{"role":"later","features":5}', { role: 'unknown', features: [] }],
+    ['', undefined],
+    ['[]', undefined]
+  ])('%j declares %j', (text, declaration) => expect(parsePing(text).declaration).toEqual(declaration))
 })

@@ -2,6 +2,7 @@ import { parseCid } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import type { OwnershipComponents } from '../../src/members/ownership.ts'
 import { testOwnership } from '../helpers/controllers.ts'
+import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '../helpers/members.ts'
 import { readVector } from '../helpers/vectors.ts'
 import { OTHER_PEER, PEER, testCid } from '../tracker/fakes.ts'
 
@@ -30,7 +31,7 @@ describe('Ownership', () => {
     const chosenBy = (leader?: string): Set<boolean> =>
       new Set(
         Array.from({ length: 20 }, (_, n) =>
-          testOwnership(PEER, () => others, { consensus: { isTrusted: () => true, leader } }).isOwner(testCid(n))
+          testOwnership(PEER, () => others, { consensus: { leader } }).isOwner(testCid(n))
         )
       )
     expect(chosenBy()).toEqual(new Set([true, false]))
@@ -40,15 +41,23 @@ describe('Ownership', () => {
 
   it('ranks preferred peers before the leader', () => {
     const ownership = testOwnership(PEER, () => [OTHER_PEER], {
-      consensus: { isTrusted: () => true, leader: OTHER_PEER }
+      consensus: { leader: OTHER_PEER }
     })
     for (const cid of CIDS) expect([ownership.rank(cid), ownership.rank(cid, [PEER])]).toEqual([1, 0])
   })
 
   it.each<[string, Partial<OwnershipComponents>]>([
-    ['is down', { livePeers: () => [PEER] }],
-    ['is untrusted', { consensus: { isTrusted: () => false } }],
-    ['is a Go peer or a follower', { schedulingStates: { subscribers: () => [] } }],
+    ['is down', { peerTable: testPeerTable(() => []) }],
+    [
+      'is untrusted',
+      { peerTable: testPeerTable(() => [declaredPing(OTHER_PEER, WRITER)], { isTrusted: () => false }) }
+    ],
+    [
+      'is disconnected',
+      { peerTable: testPeerTable(() => [declaredPing(OTHER_PEER, WRITER)], { isConnected: () => false }) }
+    ],
+    ['is a Go peer', { peerTable: testPeerTable(() => [declaredPing(OTHER_PEER, undefined)]) }],
+    ['is a follower', { peerTable: testPeerTable(() => [declaredPing(OTHER_PEER, FOLLOWER)]) }],
     ['cannot merge', { holdings: { mergeFailedAt: (peer) => (peer === PEER ? undefined : 1), nodeDownFor: () => 0 } }],
     ['has no IPFS node, like this one', { holdings: { mergeFailedAt: () => undefined, nodeDownFor: () => 20 } }]
   ])('leaves nothing to a peer that %s', (_, components) => {

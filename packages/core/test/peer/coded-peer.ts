@@ -2,7 +2,6 @@ import { cidToText, ClusterError, defaultAddParams, PinTypeBits } from '@ipfs-cl
 import type { AddedOutput, AddParams, Metric, PeerId, Pin, Redundancy } from '@ipfs-cluster/api'
 import { adder } from '@ipfs-cluster/core/adder'
 import { blockKey } from '@ipfs-cluster/dag'
-import { nullLogger } from '@ipfs-cluster/runtime'
 import { base58btc } from 'multiformats/bases/base58'
 import type { CID } from 'multiformats/cid'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
@@ -10,12 +9,11 @@ import type { AddEntry } from '../../src/content/import/interface.ts'
 import type { Block } from '../../src/ipfs/interface.ts'
 import { NO_NETWORK } from '../../src/members/member.ts'
 import type { Member } from '../../src/members/member.ts'
-import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import type { ClusterInit } from '../../src/peer/index.ts'
 import { isChildPin } from '../../src/state/child-pin-metadata.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { toAsync } from '../content/import/support.ts'
-import { scratchDatastore } from '../helpers/datastore.ts'
+import { WRITER } from '../helpers/members.ts'
 import { PEER } from '../tracker/fakes.ts'
 import { TestPeer } from './fakes.ts'
 
@@ -42,18 +40,7 @@ export class CodedPeer extends TestPeer {
     super({
       adder: adder(),
       init: { stateSyncInterval: 20, repair: { releaseAfter: 20 }, ...init },
-      schedulingStates: Object.assign(
-        new SchedulingStates({ datastore: scratchDatastore(), logger: nullLogger, isTrusted: () => true }),
-        {
-          subscribers: () => HOLDERS
-        }
-      ),
-      known: {
-        down: () => [],
-
-        tags: () => new Map(),
-        isForgotten: (peer) => peer === FORGOTTEN
-      },
+      peerTable: { isForgotten: (peer) => peer === FORGOTTEN },
       metrics: { latest, names: () => ['ping', 'freespace', 'tag:group'], alerts: () => [] },
       network: { member: (peer) => this.#member(peer) }
     })
@@ -156,7 +143,7 @@ const FACTORS = { replicationFactorMin: 2, replicationFactorMax: 3 }
 
 function metricOf(name: string, peer: PeerId): Metric {
   const now = BigInt(Date.now()) * 1_000_000n
-  const value = name === 'freespace' ? '1000000' : name === 'ping' ? '{}' : 'default'
+  const value = name === 'freespace' ? '1000000' : name === 'ping' ? JSON.stringify(WRITER) : 'default'
   const weight = name === 'freespace' ? 1_000_000n : 0n
   const expire = now + 60_000_000_000n
   return { name, peer, value, expire, valid: true, weight, partitionable: name === 'tag:group', receivedAt: now }

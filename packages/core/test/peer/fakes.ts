@@ -1,4 +1,5 @@
 import { openGate } from '../helpers/controllers.ts'
+import { FOLLOWER, testPeerTable, WRITER } from '../helpers/members.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
@@ -19,9 +20,9 @@ import { ProvisionalPins } from '../../src/controllers/retention/provisional-pin
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
 import { formatPing } from '../../src/members/metrics.ts'
+import type { PeerTable } from '../../src/members/peer-table.ts'
 import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import { clusterFor } from '../../src/peer/cluster.ts'
-import type { PeerComponents } from '../../src/peer/components.ts'
 import { NO_NETWORK } from '../../src/peer/index.ts'
 import type { Cluster, ClusterEvents, ClusterInit, ClusterMetrics, ClusterNetwork } from '../../src/peer/index.ts'
 import { Lifecycle } from '../../src/peer/lifecycle.ts'
@@ -195,8 +196,7 @@ export interface TestPeerOptions {
   network?: Partial<ClusterNetwork>
   metrics?: ClusterMetrics
   adder?: (components: AdderComponents) => Adder
-  known?: Partial<PeerComponents['known']>
-  schedulingStates?: PeerComponents['schedulingStates']
+  peerTable?: Partial<PeerTable>
 }
 
 /** A peer with a simulated consensus and IPFS node. Its other components are real. */
@@ -258,13 +258,19 @@ export class TestPeer {
       isDown: () => false,
       release: (pin) => tracker.track(pin, true)
     })
+    const facts = new Facts(
+      { ...shared, log: logger.forComponent('cluster'), connections: undefined },
+      { trustedPeers: [], interval: 1000, isFollower: init.followerMode === true }
+    )
+    const peerTable = testPeerTable(
+      () => metrics.latest('ping'),
+      { facts, isTrusted: (peer) => peer === PEER || shared.consensus.isTrusted(peer) },
+      init.followerMode === true ? FOLLOWER : WRITER
+    )
     const components = {
       ...shared,
       records,
-      facts: new Facts(
-        { ...shared, log: logger.forComponent('cluster'), connections: undefined },
-        { trustedPeers: [], interval: 1000, isFollower: init.followerMode === true }
-      ),
+      facts,
       logger,
       writer: new PinWriter(consensus),
       swarm: { hasUnconnectedMembers: false },
@@ -279,19 +285,8 @@ export class TestPeer {
       adder,
       blockWriter,
       workers: new WorkerRegistry(),
-      known: {
-        down: () => [],
-        has: () => false,
-        roles: () => new Map(),
-        roleOf: () => undefined,
-        peername: () => '',
-        setRole: async () => {},
-        countAbsence: () => {},
-        tags: () => new Map(),
-        isForgotten: () => false,
-        ...options.known
-      },
-      schedulingStates: options.schedulingStates ?? new SchedulingStates({ datastore, logger, isTrusted: () => true }),
+      peerTable: Object.assign(peerTable, options.peerTable),
+      schedulingStates: new SchedulingStates(facts),
       metrics,
       network: { ...NO_NETWORK, ...options.network }
     }

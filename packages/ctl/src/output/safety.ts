@@ -31,10 +31,9 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
 
 /** True if content is unavailable, or may be. With lost peers, content that is unavailable already does not count. */
 export function isUnsafe(safety: Safety): boolean {
-  const { without, unavailable, alreadyUnavailable, possiblyUnavailable, erasure } = safety
-  return (
-    unavailable - (without.length === 0 ? 0 : alreadyUnavailable) + possiblyUnavailable > 0 || erasure === undefined
-  )
+  const { without, unavailable, alreadyUnavailable, possiblyUnavailable, erasure, outdated } = safety
+  if (erasure === undefined || outdated !== undefined) return true
+  return unavailable - (without.length === 0 ? 0 : alreadyUnavailable) + possiblyUnavailable > 0
 }
 
 /** The new pins that the cluster would refuse without the lost peers. */
@@ -58,6 +57,8 @@ function verdicts(safety: Safety): string[] {
     isLoss && unavailable > already && `Not safe: ${countOf(unavailable - already)} would become unavailable.`,
     possibly > 0 &&
       `Unknown: up to ${countOf(possibly)} may ${isLoss ? 'become' : 'be'} unavailable. To find unreachable or busy peers, run "ipfs-cluster-ctl overview".`,
+    safety.outdated !== undefined &&
+      `Unknown: the pinset may be incomplete, because ${safety.outdated}. Use another peer, or start the peers that are down.`,
     erasure === undefined && 'Unknown: this peer has not checked the erasure-coded pins yet.',
     isLoss && !isUnsafe(safety) && 'Safe: no readable content would become unavailable.',
     isLoss && already > 0 && `Already unavailable: ${countOf(already)}.`

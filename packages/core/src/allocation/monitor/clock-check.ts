@@ -68,6 +68,11 @@ export class ClockCheck {
     return new Map(current.flatMap(([peer, { warning }]) => (warning === undefined ? [] : [[peer, warning]])))
   }
 
+  /** The peers that have sent a suspicious ping within the lifetime of a ping. */
+  suspects(now: bigint): PeerId[] {
+    return [...this.#suspects].flatMap(([peer, { seenAt }]) => (now - seenAt <= this.#ttl ? peer : []))
+  }
+
   #suspect(peer: PeerId, now: bigint): Suspicion | undefined {
     const known = this.#suspects.get(peer)
     if (known !== undefined || this.#suspects.size >= MAX_PEERS / (this.#isTrusted(peer) ? 1 : 2)) return known

@@ -9,10 +9,16 @@ export interface MonitorEvents {
   alert: Alert
 }
 
+/** A stored metric. */
+export interface ReceivedMetric extends Metric {
+  /** Set on a ping that stands in for one that the peer has not sent. See {@link Monitor.assumeAlive}. */
+  readonly isAssumed?: boolean
+}
+
 /** Publishes the metrics of this peer, collects those of the other members, and detects expired ones. */
 export interface Monitor extends Startable, EventSource<MonitorEvents> {
   /** The newest valid metric of each peer, sorted by peer ID. */
-  latest(name: string): Metric[]
+  latest(name: string): ReceivedMetric[]
   /** Like {@link latest}, including the peers that are revoked or not in the peerset. */
   latestOfAll(name: string): Metric[]
   names(): string[]
@@ -22,6 +28,8 @@ export interface Monitor extends Startable, EventSource<MonitorEvents> {
   alerts(): Alert[]
   /** Peers whose clocks are wrong, each with a sentence about it. */
   clockWarnings(): ReadonlyMap<PeerId, string>
+  /** Peers whose current ping suggests clock skew, even if that is not certain yet. */
+  clockSuspects(): PeerId[]
   /** Adds an alert about a peer that no metric has caused. */
   raiseAlert(peer: PeerId, name: string, value: string): void
   /** Counts a peer as a member until its first ping, because we have just reached it. */

@@ -28,7 +28,7 @@ import {
   pingTtl
 } from './defaults.ts'
 import { FailureDetector } from './failure-detector.ts'
-import type { Monitor, MonitorComponents, MonitorEvents, MonitorInit } from './interface.ts'
+import type { Monitor, MonitorComponents, MonitorEvents, MonitorInit, ReceivedMetric } from './interface.ts'
 import { decodeMetric, encodeMetric, METRICS_TOPIC } from './metric-message.ts'
 import { isUsable, MetricStore } from './metric-store.ts'
 import { metricPublisher } from './metric-publisher.ts'
@@ -110,7 +110,7 @@ export class MetricsMonitor implements Monitor {
     this.#unsent = []
   }
 
-  latest(name: string): Metric[] {
+  latest(name: string): ReceivedMetric[] {
     const peerset = this.#components.peerset?.()
     return this.latestOfAll(name).filter(
       ({ peer }) => peerset?.includes(peer) !== false && this.#components.isRevoked?.(peer) !== true
@@ -137,6 +137,10 @@ export class MetricsMonitor implements Monitor {
     return this.#clocks.warnings(now())
   }
 
+  clockSuspects(): PeerId[] {
+    return this.#clocks.suspects(now())
+  }
+
   raiseAlert(peer: PeerId, name: string, value: string): void {
     this.#addAlert(this.#metric(peer, { name, value }, 0))
   }
@@ -144,7 +148,8 @@ export class MetricsMonitor implements Monitor {
   assumeAlive(peer: PeerId): void {
     // Keeps the last value, whose peer name is needed for alerts.
     const { value = '' } = this.history(PING, peer)[0] ?? {}
-    this.#addMetric(this.#metric(peer, { name: PING, value }, this.#pingTtl))
+    const hasPing = this.latest(PING).some((each) => each.peer === peer && each.isAssumed !== true)
+    this.#addMetric({ ...this.#metric(peer, { name: PING, value }, this.#pingTtl), isAssumed: !hasPing })
   }
 
   measureNow(): void {
@@ -188,7 +193,7 @@ export class MetricsMonitor implements Monitor {
     }
   }
 
-  #addMetric(metric: Metric): void {
+  #addMetric(metric: ReceivedMetric): void {
     if (!this.#store.add(metric, now())) {
       this.#warnOnce(
         metric.peer,

@@ -1,9 +1,9 @@
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/runtime'
+import { loadFacts, saveFacts } from '@ipfs-cluster/config'
+import { replacementOf } from '../../members/scheduling-states.ts'
+import { hasEnded } from '../../members/trust/merge-facts.ts'
 import { MAX_LOST, MAX_IMPORTED_PEERS, LOST_STATE_TTL } from './defaults.ts'
-import { SchedulingStates } from '../../members/scheduling-states.ts'
 
 /** Adds the peers of an imported pin, up to {@link MAX_IMPORTED_PEERS}. */
 export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Array[]): void {
@@ -11,16 +11,15 @@ export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Arra
 }
 
 /**
- * Marks peers of an imported pinset as lost, in the datastore of a stopped peer. When the cluster runs, the pins of
+ * Marks peers of an imported pinset as lost, in the facts file of a stopped peer. When the cluster runs, the pins of
  * those that do not come online are reallocated. Existing scheduling states are kept.
  */
-export async function markLost(peers: Iterable<PeerId>, datastore: Datastore): Promise<void> {
-  const schedulingStates = new SchedulingStates({ logger: nullLogger, isTrusted: () => true, datastore })
-  await schedulingStates.afterStart()
-  const until = Date.now() + LOST_STATE_TTL
+export async function markLost(peers: Iterable<PeerId>, path: string): Promise<void> {
+  const facts = await loadFacts(path)
+  const lost = { kind: 'lost', until: Date.now() + LOST_STATE_TTL, toMinimum: false } as const
   for (const peer of [...peers].slice(0, MAX_LOST)) {
-    if (schedulingStates.kindOf(peer) === 'none')
-      await schedulingStates.set({ peer, kind: 'lost', until, toMinimum: false })
+    const previous = facts.scheduling[peer]
+    if (previous === undefined || hasEnded(previous, Date.now())) facts.scheduling[peer] = replacementOf(previous, lost)
   }
-  await schedulingStates.stop()
+  await saveFacts(path, facts)
 }

@@ -19,8 +19,9 @@ import type { Consensus } from '../../consensus/interface.ts'
 import type { ClusterHoldings } from '../../content/replicas/index.ts'
 import type { ShardNeighbours } from '../../content/shards/index.ts'
 import type { Ownership } from '../../members/ownership.ts'
-import type { SchedulingState } from '../../members/scheduling-state.ts'
-import type { SchedulingStates } from '../../members/scheduling-states.ts'
+import type { PeerTable } from '../../members/peer-table.ts'
+import type { SchedulingState, SchedulingStates } from '../../members/scheduling-states.ts'
+import type { Facts } from '../../members/trust/facts.ts'
 import type { ControllerRuntime } from '../runtime/index.ts'
 import type { RebalancePlan } from './rebalance-planner.ts'
 
@@ -80,8 +81,8 @@ export interface RepairInit {
 }
 
 export interface RepairComponents extends MemberCalls {
-  /** The peers whose clocks differ from that of this one. @default none */
-  clocks?: () => ReadonlyMap<PeerId, unknown>
+  peerTable: Pick<PeerTable, 'get' | 'writers'>
+  facts: Pick<Facts, 'events'>
   logger: ComponentLogger
   consensus: Pick<Consensus, 'state' | 'peers' | 'isTrusted' | 'isRevoked' | 'leader' | 'fault' | 'quorum'>
   writer: PinWriter
@@ -112,8 +113,6 @@ export interface MemberCalls extends TagSource {
   label: (peer: PeerId) => string
   /** Members that are online. */
   livePeers(options?: AbortOptions): Promise<readonly PeerId[]>
-  /** True for a member that this peer remembers, even if it is down. */
-  isKnownMember(peer: PeerId): boolean
   /** The IDs of all members. */
   ids(options?: AbortOptions): AsyncIterable<Id>
   /** Members that refuse calls of this peer, and so may not receive its changes either. */

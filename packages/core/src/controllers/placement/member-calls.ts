@@ -7,7 +7,6 @@ import type { Consensus } from '../../consensus/index.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
 import { MEMBER_TIMEOUT, OVERVIEW_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
-import type { KnownMembers } from '../../members/known-members.ts'
 import type { Member } from '../../members/member.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
 import type { TrustWatch } from '../../members/trust/trust-watch.ts'
@@ -17,13 +16,12 @@ export interface MemberSources {
   peers: PeerDirectory
   consensus: Pick<Consensus, 'peers'>
   metrics: ClusterMetrics
-  known: Pick<KnownMembers, 'tags'>
   trust: Pick<TrustWatch, 'refusing'>
   finder: Pick<ShardFinder, 'neighbours'>
 }
 
 /** Connects the placement of pins with the members of the cluster. */
-export function memberCalls({ peers, consensus, metrics, known, trust, finder }: MemberSources): MemberCalls {
+export function memberCalls({ peers, consensus, metrics, trust, finder }: MemberSources): MemberCalls {
   const { peerId, member, canRebuild, isTrustedToStore, isSupplementary } = peers
   return {
     peerId,
@@ -36,10 +34,9 @@ export function memberCalls({ peers, consensus, metrics, known, trust, finder }:
     names: () => metrics.names(),
     label: peers.label,
     livePeers: async (options) => {
-      const live = new Set(metrics.latest('ping').map(({ peer }) => peer))
-      return (await consensus.peers(options)).filter((peer) => peer === peerId || live.has(peer))
+      const live = new Set(peers.livePeers())
+      return (await consensus.peers(options)).filter((peer) => live.has(peer))
     },
-    isKnownMember: (peer) => known.tags().has(peer),
     ids: (options) => member(peerId).peers(options),
     repoStat: (peer, options) => member(peer).repoStat(options),
     hasContent: (peer, cid, options) => hasContent(member(peer), cid, options),

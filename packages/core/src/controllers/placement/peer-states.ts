@@ -1,5 +1,5 @@
-import type { PeerId } from '@ipfs-cluster/api'
-import type { SchedulingKind } from '../../members/scheduling-state.ts'
+import type { PeerId, SchedulingKind } from '@ipfs-cluster/api'
+import type { PeerRow } from '../../members/peer-row.ts'
 import type { PeerState } from './plan.ts'
 
 /**
@@ -26,25 +26,24 @@ interface OfflinePeer {
   wasOnline: boolean
 }
 
-/** Tracks which peers are online, and how long the others have been offline. The caller provides the time. */
+type Row = Pick<PeerRow, 'scheduling' | 'liveness'>
+
+/** Applies the grace periods of repair to the peer table. The caller provides the time. */
 export class PeerStates {
   readonly #init: PeerStatesInit
-  readonly #kindOf: (peer: PeerId) => SchedulingKind
+  readonly #readRow: (peer: PeerId) => Row
+  /** A scan needs the rows for every pin. */
+  readonly #rows = new Map<PeerId, Row>()
   readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
   readonly #offline = new Map<PeerId, OfflinePeer>()
-  #skewed: ReadonlySet<PeerId> = new Set()
   #hasSeenOthers = false
   #startedAt: number | undefined
 
-  constructor(
-    init: PeerStatesInit,
-    kindOf: (peer: PeerId) => SchedulingKind,
-    isTrusted: (peer: PeerId) => boolean = () => true
-  ) {
+  constructor(init: PeerStatesInit, readRow: (peer: PeerId) => Row, isTrusted: (peer: PeerId) => boolean = () => true) {
     this.#isTrusted = isTrusted
     this.#init = init
-    this.#kindOf = kindOf
+    this.#readRow = readRow
   }
 
   /**
@@ -60,16 +59,14 @@ export class PeerStates {
     for (const peer of before) if (!this.#online.has(peer)) this.#addOffline(peer, now, true)
     const returned = [...this.#offline.keys()].filter((peer) => this.#online.has(peer))
     for (const peer of returned) this.#offline.delete(peer)
+    this.reread()
+    for (const [peer, entry] of this.#offline) if (this.#isSkewed(peer)) entry.since = now
     return returned
   }
 
-  /**
-   * Sets the peers that send pings, but with clock skew. They look offline, yet never count as down: if the clock of this
-   * peer is the wrong one, it would move all their replicas to itself.
-   */
-  setSkewed(peers: Iterable<PeerId>, now: number): void {
-    this.#skewed = new Set(peers)
-    for (const [peer, entry] of this.#offline) if (this.#isSkewed(peer)) entry.since = now
+  /** Applies changes of the peer table before the next {@link update}. */
+  reread(): void {
+    this.#rows.clear()
   }
 
   /** True while peers that are up may not have sent their first ping to this one. */
@@ -77,9 +74,19 @@ export class PeerStates {
     return now - (this.#startedAt ?? now) < this.#init.lostAfter
   }
 
-  /** A drain proceeds in any case. */
+  /**
+   * A peer with clock skew never counts as down, unless it is drained: if the clock of this peer is the wrong one, it would
+   * move all replicas to itself.
+   */
   #isSkewed(peer: PeerId): boolean {
-    return this.#skewed.has(peer) && this.#kindOf(peer) !== 'drain'
+    const { liveness, scheduling } = this.#row(peer)
+    return liveness === 'skewed' && scheduling !== 'drain'
+  }
+
+  #row(peer: PeerId): Row {
+    const row = this.#rows.get(peer) ?? this.#readRow(peer)
+    if (this.#rows.size < MAX_PEERS) this.#rows.set(peer, row)
+    return row
   }
 
   /**
@@ -88,7 +95,7 @@ export class PeerStates {
    * @param forShards - applies the grace period of erasure-coded shards
    */
   get(peer: PeerId, now: number, forShards = false): PeerState {
-    const kind = this.#kindOf(peer)
+    const kind = this.#row(peer).scheduling
     if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
     if (kind === 'maintenance' || this.#isSkewed(peer)) return 'expected'
     if (!this.#isDown(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
@@ -127,7 +134,7 @@ export class PeerStates {
   /** Milliseconds until each offline peer counts as down. Omits peers that are down, or that no timer applies to. */
   remainingGrace(now: number): [PeerId, number][] {
     return [...this.#offline].flatMap(([peer, entry]): [PeerId, number][] => {
-      const remaining = entry.since + this.#gracePeriod(entry, this.#kindOf(peer)) - now
+      const remaining = entry.since + this.#gracePeriod(entry, this.#row(peer).scheduling) - now
       return remaining > 0 && this.get(peer, now + remaining + 1) !== 'expected' ? [[peer, remaining]] : []
     })
   }

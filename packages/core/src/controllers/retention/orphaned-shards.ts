@@ -13,7 +13,7 @@
  */
 import { controlKey } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import type { KnownMembers } from '../../members/known-members.ts'
+import type { PeerTable } from '../../members/peer-table.ts'
 import type { Ownership } from '../../members/ownership.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { ChildPins } from '../../operations/pin/sharded/child-pins.ts'
@@ -32,7 +32,7 @@ export interface OrphanedShardsComponents {
   peerId: PeerId
   state: Pick<PinState, 'get'>
   ownership: Pick<Ownership, 'isOwner'>
-  known: Pick<KnownMembers, 'isForgotten'>
+  peerTable: Pick<PeerTable, 'isForgotten'>
   childPins: Pick<ChildPins, 'isActive' | 'collect'>
   removalGate: Pick<RemovalGate, 'allows'>
 }
@@ -41,14 +41,14 @@ export function orphanedShardsController({
   peerId,
   state,
   ownership,
-  known,
+  peerTable,
   childPins,
   removalGate
 }: OrphanedShardsComponents): Controller {
   function isOrphan(pin: Pin): boolean {
     const peer = leaseHolderOf(pin)
     if (peer === peerId) return !childPins.isActive(pin.cid)
-    return peer !== undefined && ownership.isOwner(pin.cid) && known.isForgotten(peer, pin.timestamp)
+    return peer !== undefined && ownership.isOwner(pin.cid) && peerTable.isForgotten(peer, pin.timestamp)
   }
 
   return {

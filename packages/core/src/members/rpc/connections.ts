@@ -1,14 +1,13 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { EXTENSION_PROTOCOL, persistentNetwork, RPC_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
+import { EXTENSION_PROTOCOL, persistentNetwork, rpcClient } from '@ipfs-cluster/gorpc'
 import type { RpcClient, RpcClientInit, RpcNetwork } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Tracer } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import { network } from '../../network/index.ts'
-import type { Network, NetworkComponents, NetworkInit, Topic } from '../../network/index.ts'
+import type { Network, NetworkComponents, NetworkInit } from '../../network/index.ts'
 import { measuredClient } from '../../network/rpc/measured-calls.ts'
 import { MAX_UNTRUSTED_REPLY, MAX_UNTRUSTED_STREAM } from '../defaults.ts'
 import type { ClusterNetwork } from '../member.ts'
-import { schedulingTopic } from '../scheduling-states.ts'
 import { offersExtensions } from './offers-extensions.ts'
 import { RemoteMember } from './remote-member.ts'
 import type { Extensions } from './remote-member.ts'
@@ -35,8 +34,6 @@ export interface ConnectionsComponents {
 /** Connections to the other peers. */
 export interface Connections {
   readonly network: Network
-  /** Topic for the scheduling states of peers. */
-  readonly schedulingTopic: Topic
   /** The network for RPC clients and servers. */
   readonly rpcNetwork: RpcNetwork
   readonly rpc: RpcClient
@@ -75,7 +72,6 @@ export function openConnections(
   const suspects = new Set<PeerId>()
   return {
     network: net,
-    schedulingTopic: net.pubsub.topic(schedulingTopic(init.clusterName)),
     rpcNetwork,
     rpc,
     extensions,
@@ -86,10 +82,7 @@ export function openConnections(
           : new RemoteMember(limited.rpc, peer, limited.extensions, suspects),
       addresses: () => net.addresses(),
       addressesOf: (peers) => net.addressesOf(peers),
-      async isGoPeer(peer) {
-        const protocols = await net.protocolsOf(peer)
-        return protocols.includes(RPC_PROTOCOL) && !protocols.includes(EXTENSION_PROTOCOL)
-      },
+      isConnected: (peer) => net.connectionId(peer) !== undefined,
       isIsolated: () => net.isIsolated?.() === true,
       bandwidthByProtocol: () => net.bandwidthByProtocol()
     }

@@ -13,7 +13,7 @@ interface Components {
 }
 
 /**
- * Tells a peer of this implementation from a Go peer, whose replies say less: it retains nothing, for example.
+ * Selects the protocol for a call. A stored role could be outdated, and the replies of the Go protocol say less.
  *
  * A starting peer serves RPC before identify has announced that, so a missing announcement is no evidence, and the peer
  * is asked instead. It serves the extensions before and after the RPC of the Go release.

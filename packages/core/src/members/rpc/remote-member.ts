@@ -31,7 +31,7 @@ export interface Extensions {
    *
    * @throws ClusterError if that is unknown, and the peer cannot be asked
    */
-  offeredBy(peer: PeerId, options: AbortOptions): Promise<boolean>
+  readonly offeredBy: (peer: PeerId, options: AbortOptions) => Promise<boolean>
 }
 
 /**

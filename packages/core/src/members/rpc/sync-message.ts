@@ -12,7 +12,6 @@ export interface SyncMessage {
   records: CID[]
   /** The members that it knows to be able to write. */
   writers: PeerId[]
-  isFollower: boolean
   /** In a reply: true if the peer has merged the heads of the caller. */
   hasMerged: boolean
 }
@@ -24,6 +23,5 @@ export const syncMsgpack: msgpack.MsgpackCodec<SyncMessage> = struct<SyncMessage
   pinset: optional('p', list(cid)),
   records: optional('r', list(cid)),
   writers: optional('w', list(peerId)),
-  isFollower: optional('f', boolean),
   hasMerged: optional('m', boolean)
 })

@@ -1,5 +1,5 @@
 /**
- * The cluster facts: the trusted and revoked peers, their tags, and the access requirements
+ * The cluster facts: the trusted and revoked peers, their tags and scheduling states, and the access requirements
  * (docs/dev/decisions/0077-joining.md).
  *
  * In an *exchange*, a peer reads the facts of another, and sends its own if they add anything. Each side merges them only if
@@ -11,7 +11,7 @@
  * the consensus, so that a peer that was revoked meanwhile cannot write through this one.
  */
 import { ClusterError, ClusterFacts, parseJSON } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, SchedulingFact } from '@ipfs-cluster/api'
 import { loadFacts, saveFacts } from '@ipfs-cluster/config'
 import { abortable, EventBus, KeyedQueue, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -44,7 +44,7 @@ export interface FactsComponents {
   consensus: Pick<Consensus, 'isTrusted' | 'setTrust'>
   datastore: LedgerStore
   /** Undefined if the peer has no connections. */
-  connections: Pick<Connections, 'network' | 'extensions' | 'members'> | undefined
+  connections: Pick<Connections, 'network' | 'extensions'> | undefined
 }
 
 export interface FactsInit {
@@ -99,6 +99,15 @@ export class Facts implements Startable {
 
   afterStart(): void {
     this.#task.start()
+    this.#components.connections?.network.on('peer:connect', ({ peer }) => {
+      this.#contacts.delete(peer)
+      if (this.#isSource(peer)) this.refresh()
+    })
+  }
+
+  /** Starts the exchanges that are due. */
+  refresh(): void {
+    this.#task.runNow()
   }
 
   async stop(): Promise<void> {
@@ -150,12 +159,12 @@ export class Facts implements Startable {
     const added = { trusted: changes.trust === true ? [peer] : [], tags: hasTags ? { [peer]: { version, tags } } : {} }
     const { requiresInvitation, followers } = this.#current
     const isListed = changes.isFollower === true && requiresInvitation && followers.length < MAX_FOLLOWERS
-    await this.#publish({ ...added, followers: isListed ? [peer] : [] }, MAX_SIZE)
+    await this.add({ ...added, followers: isListed ? [peer] : [] })
   }
 
   /** Ends the trust in a peer permanently. Same guarantee as {@link change}. */
   revoke(peer: PeerId): Promise<void> {
-    return this.#publish({ revoked: [peer] }, 2 * MAX_SIZE)
+    return this.add({ revoked: [peer] }, 2 * MAX_SIZE)
   }
 
   /** Merges the facts of another peer, if it is trusted. */
@@ -194,7 +203,8 @@ export class Facts implements Startable {
     await this.#save()
   }
 
-  async #publish(added: Partial<ClusterFacts>, maxSize: number): Promise<void> {
+  /** Same guarantee as {@link change}. */
+  async add(added: Partial<ClusterFacts>, maxSize: number = MAX_SIZE): Promise<void> {
     this.#add(added, maxSize)
     // In this order, so that a full disk does not keep a revocation from the other peers.
     await this.#exchangeWith(this.#connectedSources())
@@ -209,9 +219,10 @@ export class Facts implements Startable {
   async #exchange(peer: PeerId): Promise<boolean> {
     const { log, connections } = this.#components
     try {
-      if (connections === undefined || (await connections.members.isGoPeer?.(peer)) === true) return true
-      const { rpc } = connections.extensions
+      if (connections === undefined) return true
+      const { rpc, offeredBy } = connections.extensions
       await withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) => {
+        if (!(await offeredBy(peer, { signal }))) return
         const theirs = parseFacts(await rpc.call(peer, EXTENSIONS.Cluster.Facts, {}, { signal }))
         await this.receive(theirs, peer)
         if (this.#init.isFollower || haveSameFacts(mergeFacts(theirs, this.#current), theirs)) return
@@ -234,6 +245,8 @@ export class Facts implements Startable {
     for (const kind of ['trusted', 'revoked'] as const)
       for (const peer of new Set(merged[kind]).difference(new Set(before[kind])))
         this.#components.log.info(`${peer} is now ${kind}`)
+    for (const [peer, fact] of Object.entries(merged.scheduling))
+      if (fact !== before.scheduling[peer]) this.#components.log.info(`${peer} ${describeScheduling(fact)}`)
     this.#apply(merged)
     return true
   }
@@ -286,6 +299,18 @@ export function checkTags(tags: Readonly<Record<string, string>>): void {
 /** @throws ClusterError `ERR_BAD_JSON` */
 export function parseFacts(text: string): ClusterFacts {
   return ClusterFacts.fromJSON(parseJSON(text))
+}
+
+function describeScheduling({ kind, until }: SchedulingFact): string {
+  const end = until === 0 ? '' : ` until ${new Date(until).toISOString()}`
+  return {
+    maintenance: `is under maintenance${end}: its pins are not reallocated while it is offline`,
+    cordon: 'is cordoned: it keeps its pins, but receives no new allocations',
+    drain: `is being drained${end}: its pins are moving to other peers`,
+    left: 'has been removed',
+    lost: 'has allocations in an imported pinset. If it does not come online, its pins will be reallocated',
+    none: 'is back in service'
+  }[kind]
 }
 
 function badRequest(message: string): ClusterError {

@@ -12,7 +12,6 @@ import type { BlockSink, GroupOptions, RelocateOptions, SinkOptions } from '../.
 import { ipfsSink } from '../../content/import/ipfs-sink.ts'
 import { UNTRUSTED_LIMITS } from '../../members/defaults.ts'
 import type { Member } from '../../members/member.ts'
-import { livePeers } from '../../members/metrics.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
 import { reportedShares } from '../../tracker/volunteer/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
@@ -26,6 +25,7 @@ export interface AddingComponents {
   ipfs: DeliveryComponents['ipfs']
   pinning: Pick<Pinning, 'allocate'>
   metrics: ClusterMetrics
+  livePeers: () => PeerId[]
   isTrustedToStore: StorageTrust
   /** True if a peer must not get content. */
   isExposed: (peer: PeerId) => boolean
@@ -235,9 +235,9 @@ async function preferHolders(
 }
 
 /** The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget. */
-function peersWithoutBudget({ peerId, metrics, isExposed }: AddingComponents): PeerId[] {
+function peersWithoutBudget({ peerId, metrics, livePeers, isExposed }: AddingComponents): PeerId[] {
   const volunteers = reportedShares(metrics)
-  return livePeers(metrics, peerId).filter((peer) => peer === peerId || !(volunteers.has(peer) || isExposed(peer)))
+  return livePeers().filter((peer) => peer === peerId || !(volunteers.has(peer) || isExposed(peer)))
 }
 
 /** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */

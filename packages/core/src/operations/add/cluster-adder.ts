@@ -23,7 +23,6 @@ import type { ClusterContent } from '../../content/content.ts'
 import type { AddEntry, Adder, AdderComponents, AddOptions, SinkOptions } from '../../content/import/interface.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
-import { livePeers } from '../../members/metrics.ts'
 import { policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
@@ -213,13 +212,13 @@ export class ClusterAdder {
 
   /** Rejects an add whose size hint does not fit. An erasure code is selected without the peers that cannot take a shard. */
   async #planWithHint(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
-    const { peerId, metrics, space, isTrustedToStore } = this.#components
+    const { peerId, livePeers, space, isTrustedToStore } = this.#components
     const widest = await this.#plan(params, options)
     if (params.sizeHint === undefined) return widest
     if (widest === undefined) {
       const isUsable = (peer: PeerId): boolean =>
         isTrustedToStore(peer) || params.userAllocations?.includes(peer) === true
-      checkFits(space, params.local && !params.shard ? [peerId] : livePeers(metrics, peerId).filter(isUsable), params)
+      checkFits(space, params.local && !params.shard ? [peerId] : livePeers().filter(isUsable), params)
       return undefined
     }
     const { code } = widest

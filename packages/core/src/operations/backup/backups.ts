@@ -43,7 +43,7 @@ export interface BackupsComponents extends RestoreComponents {
   consensus: Pick<Consensus, 'caughtUp' | 'hasLoss'>
   state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listStored'>
   pinning: RestoreComponents['pinning'] & Pick<Pinning, 'checkWritable'>
-  removalGate: Pick<RemovalGate, 'now' | 'whyOutdated' | 'whyNoMajority'>
+  removalGate: Pick<RemovalGate, 'now' | 'sync' | 'whyOutdated' | 'whyNoMajority'>
   childPins: Pick<ChildPins, 'pinsOf' | 'restore'>
   requests: Pick<PinRequests, 'exclusively' | 'ofOwners'>
   table: Pick<AliasTable, 'names' | 'history'>
@@ -99,6 +99,7 @@ export class Backups {
     const { consensus, pinning, removalGate, records } = this.#components
     pinning.checkWritable()
     await Promise.all([consensus.caughtUp?.(options), records.caughtUp(options)])
+    await removalGate.sync(options)
     const reason = await removalGate.whyOutdated(options)
     if (reason !== undefined || !records.isInUse) return reason
     return (await records.waitUntilComplete(options)) ? undefined : 'this peer may lack changes to the records'

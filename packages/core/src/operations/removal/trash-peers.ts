@@ -5,8 +5,7 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { PeerDirectory } from '../../members/directory.ts'
-import type { KnownMembers } from '../../members/known-members.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { PeerTable } from '../../members/peer-table.ts'
 import { localHolder, remoteHolder } from '../../members/rpc/trash-calls.ts'
 import type { PeerEntry, TrashHolder } from '../../members/rpc/trash-calls.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
@@ -15,9 +14,8 @@ const DOWN = 'the peer is down, and keeps its trash. Repeat the command when it 
 
 export interface TrashPeersComponents {
   log: Logger
-  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf' | 'isTrusted'>
-  known: Pick<KnownMembers, 'roles'>
-  ownership: Pick<Ownership, 'writers'>
+  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf'>
+  peerTable: Pick<PeerTable, 'members' | 'connectedWith'>
   localTrash: LocalTrash
   extensionRpc: RpcClient | undefined
 }
@@ -62,11 +60,11 @@ export class TrashPeers {
 
   /** Peers that are down get an error, because they keep their entries. @param cids - empty for all entries */
   async empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
-    const { peers, known } = this.#components
+    const { peers, peerTable } = this.#components
     const holders = new Map(this.#holders())
-    const writers = [...known.roles()].filter(([peer, role]) => role === 'writer' && peers.isTrusted(peer))
+    const all = peerTable.members().flatMap(({ id, features }) => (features.includes('trash') ? id : []))
     return Promise.all(
-      [...new Set([...holders.keys(), ...writers.map(([peer]) => peer)])].map(async (peer) => {
+      [...new Set([...holders.keys(), ...all])].map(async (peer) => {
         const emptied = holders.get(peer)?.empty(cids.map(pinKey), options)
         const result = await emptied?.catch((err: unknown) => ({ error: messageOf(err) }))
         return { peer, peername: peers.nameOf(peer), pins: 0, bytes: 0, error: '', ...(result ?? { error: DOWN }) }
@@ -80,9 +78,10 @@ export class TrashPeers {
   }
 
   #holders(): [PeerId, TrashHolder][] {
-    const { peers, ownership, localTrash, extensionRpc: rpc } = this.#components
-    return ownership
-      .writers()
+    const { peers, peerTable, localTrash, extensionRpc: rpc } = this.#components
+    const others = peerTable.connectedWith('trash').map(({ id }) => id)
+    return [peers.peerId, ...others]
+      .sort()
       .map((peer) => [
         peer,
         peer === peers.peerId || rpc === undefined

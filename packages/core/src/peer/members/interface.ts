@@ -22,7 +22,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { SafetyOptions } from '../../health/safety.ts'
 import type { DiskUsage } from '../../members/disk-usage.ts'
-import type { DownMember } from '../../members/known-members.ts'
+import type { DownMember } from '../../members/peer-table.ts'
 import type { Member } from '../../members/member.ts'
 import type { StatusCounts } from '../../tracker/interface.ts'
 

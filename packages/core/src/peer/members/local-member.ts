@@ -19,7 +19,7 @@ import type { AbortOptions, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtim
 import type { CID } from 'multiformats/cid'
 import { withinBudget } from '../../allocation/informer/index.ts'
 import { readHistories } from '../../consensus/histories.ts'
-import { lacksChanges } from '../../consensus/index.ts'
+import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
@@ -52,6 +52,7 @@ export interface LocalMemberComponents {
   peerId: PeerId
   peername: string
   consensus: Consensus
+  freshness: Pick<Freshness, 'whyStale'>
   ipfs: IpfsConnector
   /** Stores blocks in the IPFS node. */
   blockWriter: Pick<Member, 'putBlocks'>
@@ -201,10 +202,8 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #checkHoldings(): Promise<PeerHoldings> {
-    const { ipfs, tracker, consensus, sampler } = this.#components
-    // A Raft member that has just started knows of no missing entries.
-    const isSyncing = consensus.quorum !== undefined && consensus.progress?.state === 'syncing'
-    const isBehind = isSyncing || lacksChanges(consensus) || (consensus.outage ?? consensus.fault) !== undefined
+    const { ipfs, tracker, consensus, freshness, sampler } = this.#components
+    const isBehind = freshness.whyStale('pinset') !== undefined
     this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
     const isNodeNew = !this.#wasNodeUp
     try {

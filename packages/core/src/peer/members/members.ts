@@ -35,9 +35,9 @@ import { AdvertisedApis } from '../../members/advertised-apis.ts'
 import { collectConnectGraph } from '../../members/connect-graph.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { ClusterEvents } from '../../members/events.ts'
-import type { DownMember, KnownMembers } from '../../members/known-members.ts'
-import type { ClusterNetwork, Member } from '../../members/member.ts'
-import { livePeers, pingOf } from '../../members/metrics.ts'
+import type { Member } from '../../members/member.ts'
+import { pingOf } from '../../members/metrics.ts'
+import type { DownMember, PeerTable } from '../../members/peer-table.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
@@ -48,22 +48,21 @@ import type { Facts } from '../../members/trust/facts.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 
 export interface MembersComponents
-  extends Omit<OverviewComponents, 'down' | 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
+  extends Omit<OverviewComponents, 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
   log: Logger
   consensus: Pick<
     Consensus,
     'state' | 'peers' | 'addPeer' | 'removePeer' | 'isTrusted' | 'quorum' | 'progress' | 'fault'
   >
   facts: Facts
-  network: Pick<ClusterNetwork, 'isGoPeer'>
-  peers: Pick<PeerDirectory, 'trustOf' | 'isTrustedToStore' | 'isSupplementary' | 'peername'>
-  known: Pick<KnownMembers, 'down' | 'tags' | 'has'>
+  peers: Pick<PeerDirectory, 'isTrustedToStore' | 'isSupplementary' | 'peername'>
+  peerTable: PeerTable
   member: (peer: PeerId) => Member
   events: EventSource<ClusterEvents>
   holdings: Pick<HoldingsWatch, 'latest' | 'lastReport' | 'loads'>
-  repair: Pick<Repair, 'progress' | 'drainProgress' | 'removeDrained'>
+  repair: Pick<Repair, 'progress' | 'drains'>
   schedulingStates: SchedulingStates
-  removalGate: Pick<RemovalGate, 'expects'>
+  removalGate: Pick<RemovalGate, 'expects' | 'whyOutdated'>
   owners: Pick<Owners, 'countUnpinned'>
   pinning: Pick<Pinning, 'reallocateFrom'>
 }
@@ -109,7 +108,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   down(): readonly DownMember[] {
-    return this.#components.known.down()
+    return this.#components.peerTable.down()
   }
 
   apis(options?: AbortOptions): Promise<PeerApi[]> {
@@ -126,25 +125,16 @@ export class Members implements ClusterMembers, Startable {
   }
 
   async change(peer: PeerId, { tags = {}, trust = false }: Partial<PeerChanges>): Promise<void> {
-    const { peerId, facts, network } = this.#components
-    if (Object.keys(tags).length > 0 && peer !== peerId && (await network.isGoPeer?.(peer)) === true)
+    const { facts, peerTable } = this.#components
+    const { role, liveness } = peerTable.get(peer)
+    if (Object.keys(tags).length > 0 && role === 'go')
       throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} runs the Go release. Set informer.tags in its service.json`)
-    if (trust && (await this.#isFollower(peer)))
+    if (trust && role === 'follower' && liveness === 'up')
       throw new ClusterError(
         'ERR_NOT_SUPPORTED',
         `${peer} is a follower, whose replicas must not count. Invite a peer instead`
       )
     await facts.change(peer, { tags, trust })
-  }
-
-  /** False if that is unknown. Only followers and Go peers omit `distrusts`. */
-  async #isFollower(peer: PeerId): Promise<boolean> {
-    const { peerId, metrics, network, peers, member } = this.#components
-    if (peers.trustOf(peer) !== 'follower' || !livePeers(metrics, peerId).includes(peer)) return false
-    const id = await member(peer)
-      .id({ signal: withTimeout(MEMBER_TIMEOUT) })
-      .catch(() => undefined)
-    return id !== undefined && id.distrusts === undefined && (await network.isGoPeer?.(peer)) === false
   }
 
   async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {
@@ -178,21 +168,22 @@ export class Members implements ClusterMembers, Startable {
 
   /** The removal would end the drain, although the peer may have last replicas and could be started again. */
   async #checkDrainOfDownPeer(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { peerId, metrics, schedulingStates, repair } = this.#components
-    if (schedulingStates.kindOf(peer) !== 'drain' || livePeers(metrics, peerId).includes(peer)) return
-    if ((await repair.drainProgress(peer, options)).left === 0) return
+    const { schedulingStates, repair } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'drain' || this.#isUp(peer)) return
+    if ((await repair.drains.progress(peer, options)).left === 0) return
     const next = 'For the cause, run "peers drain --status". If the peer is lost, use --revoke'
     throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its drain is incomplete. ${next}`)
   }
 
   async #remove(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { peerId, consensus, metrics, known, removalGate } = this.#components
+    const { consensus, schedulingStates, removalGate, peerTable } = this.#components
     const isCrdt = consensus.quorum === undefined
-    if (isCrdt && (await this.#components.repair.removeDrained(peer, options))) return
+    if (isCrdt && (await this.#components.repair.drains.removeDrained(peer, options))) return
     // CRDT has no membership, so only a peer that is down can be removed.
-    const isDown = !livePeers(metrics, peerId).includes(peer)
+    const isDown = !this.#isUp(peer)
     await this.#components.pinning.reallocateFrom(peer, options)
-    if (isCrdt && isDown && (known.has(peer) || (await removalGate.expects(peer)))) await this.#forget(peer, options)
+    const isKnown = peerTable.get(peer).liveness !== 'gone' || (await removalGate.expects(peer))
+    if (isCrdt && isDown && isKnown) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false })
     else await consensus.removePeer(peer, options)
   }
 
@@ -213,7 +204,6 @@ export class Members implements ClusterMembers, Startable {
       throw isUrgent ? await this.#revokeMember(peer, err, options) : err
     }
     await facts.revoke(peer)
-    await this.#forget(peer, options)
   }
 
   /**
@@ -234,21 +224,22 @@ export class Members implements ClusterMembers, Startable {
 
   /** A removed peer may be switched off at once, and a Raft member stops itself. */
   async #checkDrained(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { peerId, metrics } = this.#components
-    if (!livePeers(metrics, peerId).includes(peer)) return
-    const { unavailable, alreadyUnavailable } = await this.safety({ ...options, without: [peer] })
+    if (!this.#isUp(peer)) return
+    const { unavailable, alreadyUnavailable, outdated } = await this.safety({ ...options, without: [peer] })
+    if (outdated !== undefined)
+      throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: ${outdated}. Retry, or use another peer`)
     if (unavailable === alreadyUnavailable) return
     const next = 'Run "peers drain --wait" first. If the peer is compromised, use --revoke'
     throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: content would become unavailable. ${next}`)
   }
 
-  async #forget(peer: PeerId, options: AbortOptions): Promise<void> {
-    await this.#components.schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false }, options)
+  #isUp(peer: PeerId): boolean {
+    return this.#components.peerTable.get(peer).liveness === 'up'
   }
 
   async overview({ by, ...options }: OverviewOptions = {}): Promise<Overview> {
     const overview = overviewOf(await this.#readState(options))
-    const tags = this.#components.known.tags()
+    const tags = this.#components.peerTable.tags()
     const peers = overview.peers.map((peer) => {
       const own = tags.get(peer.id) ?? {}
       return Object.keys(own).length === 0 ? peer : { ...peer, tags: own }
@@ -273,16 +264,19 @@ export class Members implements ClusterMembers, Startable {
   }
 
   async safety(options?: SafetyOptions): Promise<Safety> {
-    if (options?.isCached !== true) checkFault(this.#components.consensus)
-    const safety = await assessSafety({ ...this.#components, state: this.#components.consensus.state }, options)
+    const { consensus, removalGate } = this.#components
+    const isCached = options?.isCached === true
+    if (!isCached) checkFault(consensus)
+    const outdated = isCached ? undefined : await removalGate.whyOutdated(options)
+    const safety = await assessSafety({ ...this.#components, state: consensus.state }, { ...options, outdated })
     const blockedWrites = safety.without.length === 0 ? [] : await this.#blockedWrites(safety.without, options)
     return blockedWrites.length === 0 ? safety : { ...safety, blockedWrites }
   }
 
   async #blockedWrites(without: readonly PeerId[], options: AbortOptions = {}): Promise<string[]> {
-    const { peerId, consensus, metrics } = this.#components
+    const { consensus, peerTable } = this.#components
     const { quorum = 0 } = consensus
-    if (livePeers(metrics, peerId).filter((peer) => !without.includes(peer)).length < quorum)
+    if (peerTable.up().filter((peer) => !without.includes(peer)).length < quorum)
       return [`all changes are refused: the quorum needs ${quorum} peers`]
     return (await this.#components.findWriteFailures({ ...options, without })).map(({ reason }) => reason)
   }
@@ -347,8 +341,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {
-    const health = { down: this.down(), isSettled: () => this.#health.isSettled }
-    return readState({ ...this.#components, ...health }, this.#init, options)
+    return readState({ ...this.#components, isSettled: () => this.#health.isSettled }, this.#init, options)
   }
 
   async *#repoGcOf(peer: PeerId, options: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {

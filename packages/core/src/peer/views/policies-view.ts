@@ -23,7 +23,7 @@ export function policiesView(
 
   function describeChange(policy: Policy): PolicyInfo {
     const info = policies.describe({ policy, removed: false })
-    const unavailable = repair.schedulingStates().map(({ peer }) => peer)
+    const unavailable = repair.drains.schedulingStates().map(({ peer }) => peer)
     const warning = whyFragile(policy, policies.peers(), { unavailable, nameOf: peers.nameOf })
     return warning === undefined ? info : { ...info, warnings: [...info.warnings, warning] }
   }

@@ -44,13 +44,13 @@ describe('a replica that imports a damaged store', () => {
 
   it('commits journaled changes, and keeps entries of other components', async () => {
     await logged('acknowledged last')
-    await damaged.put('/ts/scheduling/peer', Uint8Array.of(1))
+    await damaged.put('/ts/members/all', Uint8Array.of(1))
     await damaged.put('/ts/added/something', Uint8Array.of(2))
     await replica.consensus.importStore(damaged)
     await replica.start()
     expect(await replica.consensus.state.count()).toBe(20)
     expect(Object.keys(await dump(datastore, '/ts/'))).toEqual(
-      expect.arrayContaining(['/ts/added/something', '/ts/scheduling/peer'])
+      expect.arrayContaining(['/ts/added/something', '/ts/members/all'])
     )
     await replica.stop()
   })

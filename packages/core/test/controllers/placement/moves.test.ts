@@ -44,6 +44,6 @@ it('another peer reverts the move of a rebalancing once it has stalled', async (
 })
 
 it('reverts the move of a rebalancing without waiting if its target is drained', async () => {
-  await Promise.all([cluster.of(B).drain(C), elapse(60_000)])
+  await Promise.all([cluster.of(B).drains.drain(C), elapse(60_000)])
   expect([await cluster.allocations(cid), controlOf(cluster.state.now(cid))]).toEqual([[A, B], {}])
 })

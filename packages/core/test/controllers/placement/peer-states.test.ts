@@ -1,26 +1,35 @@
+import type { SchedulingKind } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
 import { PeerStates } from '../../../src/controllers/placement/peer-states.ts'
-import type { SchedulingKind } from '../../../src/members/scheduling-state.ts'
 
-function createStates(schedulingStates: Record<string, SchedulingKind> = {}): PeerStates {
-  return new PeerStates({ after: 100, unseenAfter: 500, lostAfter: 200 }, (peer) => schedulingStates[peer] ?? 'none')
+function createStates(schedulingStates: Record<string, SchedulingKind> = {}, skewed: string[] = []): PeerStates {
+  return new PeerStates({ after: 100, unseenAfter: 500, lostAfter: 200 }, (peer) => ({
+    scheduling: schedulingStates[peer] ?? 'none',
+    liveness: skewed.includes(peer) ? 'skewed' : 'down'
+  }))
 }
 
 describe('PeerStates', () => {
   it('is starting until every peer that is up has had time for a ping', () => {
-    const states = new PeerStates({ after: 0, unseenAfter: 60, lostAfter: 30 }, () => 'none')
+    const states = new PeerStates({ after: 0, unseenAfter: 60, lostAfter: 30 }, () => ({
+      scheduling: 'none',
+      liveness: 'up'
+    }))
     expect(states.isStarting(500)).toBe(true)
     for (const now of [1000, 1020]) states.update('self', [], now)
     expect([1029, 1030].map((now) => states.isStarting(now))).toEqual([true, false])
   })
 
   it('does not count a peer as down while only clock skew invalidates its pings', () => {
-    const states = createStates()
+    const skewed: string[] = []
+    const states = createStates({}, skewed)
     states.update('me', ['a'], 0)
     states.update('me', [], 10)
-    states.setSkewed(['a'], 1000)
+    skewed.push('a')
+    states.update('me', [], 1000)
     expect(states.get('a', 2000)).toBe('expected')
-    states.setSkewed([], 1050)
+    skewed.pop()
+    states.update('me', [], 1050)
     expect([states.get('a', 1050), states.get('a', 1100)]).toEqual(['expected', 'down'])
   })
 

@@ -46,7 +46,10 @@ afterEach(async () => {
 })
 
 it('a scan skips pins while all their peers are up and none is surplus', () => {
-  const states = new PeerStates({ after: 0, unseenAfter: 0, lostAfter: 0 }, () => 'none')
+  const states = new PeerStates({ after: 0, unseenAfter: 0, lostAfter: 0 }, () => ({
+    scheduling: 'none',
+    liveness: 'up'
+  }))
   states.update(B, [C, D], 0)
   const filter = new PlacementRules(
     { ...cluster.componentsOf(B), runtime: new TestRuntime(), states },

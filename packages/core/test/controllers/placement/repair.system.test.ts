@@ -295,23 +295,23 @@ describe('maintenance', () => {
     cluster = new Simulation()
     const cids = cluster.pin(5, [A, B], { replicationFactorMax: 2 })
     await cluster.start()
-    await cluster.of(C).setMaintenance(A)
+    await cluster.of(C).drains.setMaintenance(A)
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 80))
     expect(cluster.writes).toBe(0)
-    expect(cluster.of(D).schedulingStates()).toMatchObject([{ peer: A, kind: 'maintenance' }])
-    await expect(cluster.of(D).uncordon(A, { kind: 'drain' })).rejects.toMatchObject({
+    expect(cluster.of(D).drains.schedulingStates()).toMatchObject([{ peer: A, kind: 'maintenance' }])
+    await expect(cluster.of(D).drains.uncordon(A, { kind: 'drain' })).rejects.toMatchObject({
       code: 'ERR_SCHEDULING_CONFLICT'
     })
-    await cluster.of(D).uncordon(A, { kind: 'maintenance' })
+    await cluster.of(D).drains.uncordon(A, { kind: 'maintenance' })
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
   })
 
   it('requires a valid peer ID', async () => {
     cluster = new Simulation()
     await cluster.start([A])
-    await expect(cluster.of(A).setMaintenance('x')).rejects.toMatchObject({ code: 'ERR_BAD_PEER_ID' })
-    await expect(cluster.of(A).drain('x')).rejects.toMatchObject({ code: 'ERR_BAD_PEER_ID' })
+    await expect(cluster.of(A).drains.setMaintenance('x')).rejects.toMatchObject({ code: 'ERR_BAD_PEER_ID' })
+    await expect(cluster.of(A).drains.drain('x')).rejects.toMatchObject({ code: 'ERR_BAD_PEER_ID' })
   })
 })
 
@@ -322,9 +322,9 @@ describe('a drain', () => {
     const [everywhere] = cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })
     for (const entry of healthyHolders(PEERS).peers) cluster.holderStates.set(...entry)
     await cluster.start()
-    await cluster.of(B).drain(A)
-    await until('no pins are left', async () => (await cluster.of(C).drainProgress(A)).left === 0)
-    expect(await cluster.of(B).drainProgress(A)).toEqual({
+    await cluster.of(B).drains.drain(A)
+    await until('no pins are left', async () => (await cluster.of(C).drains.progress(A)).left === 0)
+    expect(await cluster.of(B).drains.progress(A)).toEqual({
       peer: A,
       total: 20,
       left: 0,
@@ -344,7 +344,7 @@ describe('a drain', () => {
     cluster = new Simulation({ disableRepinning: true }, 3_600_000)
     const early = cluster.pin(5, [A, B])
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the first pins have moved', () => cluster.isSettled(early, 2))
     const late = cluster.pin(5, [A, B])
     await until('the later pins have moved', () => cluster.isSettled(late, 2))
@@ -355,7 +355,7 @@ describe('a drain', () => {
     cluster.isFast = false
     const [cid] = cluster.pin(1, [A, B])
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect((await cluster.allocations(cid!)).at(-1)).toBe(A)
@@ -369,11 +369,11 @@ describe('a drain', () => {
     const cids = cluster.pin(3, [A, B, C])
     await cluster.kill(D, E)
     await cluster.start([A, B, C])
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the failure is reported', () => [A, B, C].some((peer) => cluster.of(peer).progress().failed > 0))
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 3 })
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({ left: 3 })
     expect(cluster.fewestReplicas).toBe(Infinity)
-    await cluster.of(B).drain(A, { toMinimum: true })
+    await cluster.of(B).drains.drain(A, { toMinimum: true })
     await until('the minimum of replicas is left', () => cluster.isSettled(cids, 2))
   })
 
@@ -382,7 +382,7 @@ describe('a drain', () => {
     const cids = cluster.pin(1, [A, B, C])
     await cluster.start()
     for (const peer of [D, E]) cluster.withoutMetrics.add(peer)
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the failure is reported', () => PEERS.some((peer) => cluster.of(peer).progress().failed > 0))
     cluster.withoutMetrics.clear()
     await until('the pin has moved', async () => !(await cluster.allocations(cids[0]!)).includes(A))
@@ -392,15 +392,15 @@ describe('a drain', () => {
     cluster = new Simulation({ removedAfter: 50 })
     const cids = cluster.pin(3, [A, B])
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('no pins are left', () => cluster.isSettled(cids, 2))
     await new Promise((resolve) => setTimeout(resolve, 100))
-    expect(cluster.of(B).schedulingStates()).toMatchObject([{ peer: A, kind: 'drain', pins: 3 }])
+    expect(cluster.of(B).drains.schedulingStates()).toMatchObject([{ peer: A, kind: 'drain', pins: 3 }])
     await cluster.kill(A)
-    await until('the peer is removed from the allocations', () => cluster.of(B).schedulingStates().length === 0)
+    await until('the peer is removed from the allocations', () => cluster.of(B).drains.schedulingStates().length === 0)
     expect(cluster.lines).toContain(`${A} has been removed`)
     await cluster.startOne(A)
-    expect(cluster.of(B).schedulingStates()).toEqual([])
+    expect(cluster.of(B).drains.schedulingStates()).toEqual([])
   })
 
   it('continues while pins are allocated to an offline peer', async () => {
@@ -408,11 +408,11 @@ describe('a drain', () => {
     cluster.isFast = false
     const [cid] = cluster.pin(1, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 150))
     expect(await cluster.allocations(cid!)).toContain(A)
-    expect(cluster.of(B).schedulingStates()).toMatchObject([{ peer: A, kind: 'drain' }])
+    expect(cluster.of(B).drains.schedulingStates()).toMatchObject([{ peer: A, kind: 'drain' }])
   })
 
   it('reports a peer that holds it up because it does not trust others, and continues once it does', async () => {
@@ -421,16 +421,16 @@ describe('a drain', () => {
     const cids = cluster.pin(5, [A, B])
     await cluster.kill(D, E)
     await cluster.start([A, B, C])
-    await cluster.of(C).drain(A)
+    await cluster.of(C).drains.drain(A)
     const reason = expect.stringMatching(
       `^${B} does not trust .*${C}.* on that peer run "ipfs-cluster-ctl peers set --trust .*${C}`
     )
     // Every peer reports it, even if it is not responsible for any of the pins.
     for (const peer of [A, C]) {
-      expect(await cluster.of(peer).drainProgress(A)).toMatchObject({ left: 5, reasons: [reason] })
+      expect(await cluster.of(peer).drains.progress(A)).toMatchObject({ left: 5, reasons: [reason] })
     }
     cluster.refusing.clear()
-    await until('no pins are left', async () => (await cluster.of(C).drainProgress(A)).left === 0)
+    await until('no pins are left', async () => (await cluster.of(C).drains.progress(A)).left === 0)
     expect(await cluster.isSettled(cids, 2)).toBe(true)
     expect(cluster.fewestReplicas).toBe(2)
   })
@@ -440,9 +440,9 @@ describe('a drain', () => {
     cluster.full.add(C)
     const [cid] = cluster.pin(1, [A, B], TWO_REPLICAS)
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
-    const { blocking } = await cluster.of(D).drainProgress(A)
+    const { blocking } = await cluster.of(D).drains.progress(A)
     expect(blocking).toEqual([{ cid, reason: expect.stringMatching(`^${C}: .*space`) }])
   })
 
@@ -451,9 +451,9 @@ describe('a drain', () => {
     cluster.isFast = false
     const [cid] = cluster.pin(1, [A, B])
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
-    await cluster.of(B).uncordon(A)
+    await cluster.of(B).drains.uncordon(A)
     cluster.addContent((await cluster.allocations(cid!))[1]!, cid!)
     await until('the new replica is complete', () => cluster.isSettled([cid!], 3))
     await new Promise((resolve) => setTimeout(resolve, 50))
@@ -466,7 +466,7 @@ describe('a cordon', () => {
     cluster = new Simulation()
     const cids = cluster.pin(3, [A, B, C], { replicationFactorMin: 3 })
     await cluster.start()
-    await cluster.of(C).cordon(A)
+    await cluster.of(C).drains.cordon(A)
     await cluster.kill(B)
     await until('the replicas of B are replaced', () => cluster.isSettled(cids, 3))
     for (const cid of cids) expect(await cluster.allocations(cid)).toContain(A)
@@ -502,7 +502,7 @@ describe('an imported pinset', () => {
     await cluster.markLost(...OLD)
     await cluster.startOne(A)
     await cluster.start(OLD)
-    await until('the marks are cleared', () => cluster.of(A).schedulingStates().length === 0)
+    await until('the marks are cleared', () => cluster.of(A).drains.schedulingStates().length === 0)
     await cluster.kill(...OLD)
     await until('the peers are gone', () => cluster.of(A).progress().down.length === 2)
     await new Promise((resolve) => setTimeout(resolve, 60))
@@ -522,7 +522,7 @@ describe('an imported pinset', () => {
     await cluster.kill(E)
     await until('it is gone again', miss(1))
     await cluster.markLost(...OLD)
-    await until('the marks are cleared', () => cluster.of(A).schedulingStates().length === 0)
+    await until('the marks are cleared', () => cluster.of(A).drains.schedulingStates().length === 0)
     await new Promise((resolve) => setTimeout(resolve, 60))
     expect(cluster.writes).toBe(0)
   })
@@ -551,9 +551,9 @@ describe('a drain of an offline peer', () => {
     const cids = cluster.pin(5, [A, B])
     await cluster.start()
     await cluster.kill(A)
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({ left: 0 })
   })
 
   it('does not wait for the grace period', async () => {
@@ -564,7 +564,7 @@ describe('a drain of an offline peer', () => {
     await cluster.kill(A)
     await cluster.scanAll()
     expect(cluster.writes).toBe(0)
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('the pins are reallocated', () => cluster.isSettled(cids, 2))
   })
 
@@ -572,7 +572,7 @@ describe('a drain of an offline peer', () => {
     cluster = new Simulation({ disableRepinning: true })
     const [cid] = cluster.pin(1, [B], ONE_REPLICA)
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await cluster.scanAll()
     const none = new Set<string>()
     const up = {
@@ -585,14 +585,14 @@ describe('a drain of an offline peer', () => {
       lag: 0
     } as const
     cluster.holderStates.set(A, { ...up, retained: new Set([pinKey(cid!)]) })
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 1, blocking: [{ cid }] })
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({ left: 1, blocking: [{ cid }] })
     cluster.holderStates.set(A, { node: 'unknown' })
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({
       left: 1,
       reasons: [expect.stringContaining('not reported')]
     })
     cluster.holderStates.set(A, { ...up, retained: none })
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0 })
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({ left: 0 })
   })
 
   it.each([
@@ -608,13 +608,13 @@ describe('a drain of an offline peer', () => {
     cluster.holderStates.set(B, lacking)
     cluster.lastReports.set(A, { missing: new Set(), retained })
     await cluster.start()
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await cluster.kill(A)
-    const { left, blocking } = await cluster.of(B).drainProgress(A)
+    const { left, blocking } = await cluster.of(B).drains.progress(A)
     expect(left).toBe(blocked)
     expect(blocking.map(({ cid }) => pinKey(cid)).sort()).toEqual(unconfirmed.slice(0, blocked).sort())
     cluster.holderStates.set(B, holding)
-    expect(await cluster.of(B).drainProgress(A)).toMatchObject({ left: 0, reasons: [] })
+    expect(await cluster.of(B).drains.progress(A)).toMatchObject({ left: 0, reasons: [] })
   })
 
   it('waits until a remaining peer has a pin that is for every peer', async () => {
@@ -624,14 +624,14 @@ describe('a drain of an offline peer', () => {
     const lacking = { ...holding, missing: new Set([pinKey(cid)]) }
     cluster.holderStates.set(A, holding).set(B, holding).set(C, lacking)
     await cluster.start()
-    for (const peer of [A, B]) await cluster.of(C).drain(peer)
+    for (const peer of [A, B]) await cluster.of(C).drains.drain(peer)
     const blocked = { left: 1, everywhere: 0, blocking: [{ cid }] }
-    expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
+    expect(await cluster.of(C).drains.progress(A)).toMatchObject(blocked)
     await cluster.kill(A)
     cluster.holderStates.delete(A)
-    expect(await cluster.of(C).drainProgress(A)).toMatchObject(blocked)
+    expect(await cluster.of(C).drains.progress(A)).toMatchObject(blocked)
     cluster.holderStates.set(C, holding)
-    expect(await cluster.of(C).drainProgress(A)).toMatchObject({ left: 0, everywhere: 1 })
+    expect(await cluster.of(C).drains.progress(A)).toMatchObject({ left: 0, everywhere: 1 })
   })
 
   it('moves and lists pins that no peer has held, and names a pin that only this peer holds', async () => {
@@ -641,16 +641,16 @@ describe('a drain of an offline peer', () => {
     for (const cid of [neverHeld!, heldElsewhere!]) cluster.removeContent(A, cid)
     await cluster.start()
     await cluster.kill(A)
-    await cluster.of(B).drain(A)
+    await cluster.of(B).drains.drain(A)
     await until('one pin is left', async () => {
-      const { left, moving } = await cluster.of(C).drainProgress(A)
+      const { left, moving } = await cluster.of(C).drains.progress(A)
       return left === 1 && moving === 1
     })
     await cluster.scanAll()
     expect(await cluster.allocations(neverHeld!)).toEqual([B])
     expect(await cluster.allocations(onlyThere!)).toEqual([B, A])
     const reason = `the drained peer is down and may have the only replica; ${B}: pinning`
-    expect(await cluster.of(C).drainProgress(A)).toMatchObject({
+    expect(await cluster.of(C).drains.progress(A)).toMatchObject({
       total: 3,
       left: 1,
       neverHeld: [neverHeld],
@@ -691,7 +691,7 @@ describe('reallocateLost', () => {
     const [cid] = cluster.pin(1, [A], ONE_REPLICA)
     await cluster.start()
     expect(await cluster.of(B).reallocateLost(cid!, {})).toEqual([])
-    await cluster.of(B).setMaintenance(A)
+    await cluster.of(B).drains.setMaintenance(A)
     await cluster.kill(A)
     await new Promise((resolve) => setTimeout(resolve, 60))
     expect(await cluster.of(B).reallocateLost(cid!, {})).toEqual([])
@@ -838,7 +838,7 @@ describe('with untrusted peers that rank first', () => {
     cluster = new Simulation()
     const [cid] = cluster.pin(1, [D, A], TWO_REPLICAS)
     await start([D, E])
-    await cluster.of(E).drain(D)
+    await cluster.of(E).drains.drain(D)
     await until('it has moved', async () => !(await cluster.allocations(cid!)).includes(D))
     expect(await cluster.allocations(cid!)).toEqual([A, E])
   })
@@ -847,7 +847,7 @@ describe('with untrusted peers that rank first', () => {
     cluster = new Simulation()
     const [cid] = cluster.pin(1, [E, A], { replicationFactorMin: 1, replicationFactorMax: 2 })
     await start([E])
-    await cluster.of(E).drain(E, { toMinimum: true })
+    await cluster.of(E).drains.drain(E, { toMinimum: true })
     await until('the repair has failed', () => cluster.of(E).progress().failed + cluster.of(E).progress().waiting > 0)
     await cluster.scanAll()
     expect(await cluster.allocations(cid!)).toEqual([E, A])

@@ -243,6 +243,6 @@ describe('shards on the same peer', () => {
 it('a drain moves shards to peers without others of their group', async () => {
   const shards = cluster.shards(A, B, C)
   await startOnly(A, B, C, E)
-  await cluster.of(B).drain(A)
+  await cluster.of(B).drains.drain(A)
   await until('the shards have moved', async () => (await settledPeers(shards))[0] === E)
 })

@@ -11,14 +11,14 @@ import type { RepairComponents, RepairInit } from '../../../src/controllers/plac
 import type { RepairTimes } from '../../../src/controllers/placement/repair.ts'
 import type { ClusterEvents } from '../../../src/members/events.ts'
 import type { Ownership } from '../../../src/members/ownership.ts'
+import type { PeerTable } from '../../../src/members/peer-table.ts'
 import { SchedulingStates } from '../../../src/members/scheduling-states.ts'
-import type { SchedulingStates as Marks } from '../../../src/members/scheduling-states.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { isSamePin } from '../../../src/state/codec/pin.ts'
 import { testSizes } from '../../allocation/allocator/pin-sizes.ts'
 import { NO_POLICIES } from '../../allocation/policies/no-policies.ts'
 import { testOwnership, TestRuntime } from '../../helpers/controllers.ts'
-import { scratchDatastore } from '../../helpers/datastore.ts'
+import { declaredPing, testFacts, testPeerTable, WRITER } from '../../helpers/members.ts'
 import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
 import { FreeSpace } from '../../../src/allocation/allocator/free-space.ts'
 
@@ -52,7 +52,8 @@ export class Simulation {
   readonly #retainers = new Map<string, string[]>()
   readonly #runtimes = new Map<string, TestRuntime>()
   readonly #events = new EventBus<ClusterEvents>()
-  readonly #schedulingStates: Marks
+  readonly #facts = testFacts()
+  readonly #schedulingStates = new SchedulingStates(this.#facts)
   readonly #init: RepairInit & RepairTimes
   /** Smallest number of online replicas that any pin has had. */
   fewestReplicas = Infinity
@@ -91,11 +92,6 @@ export class Simulation {
   constructor(init: RepairInit & RepairTimes = {}, scanInterval = 20) {
     this.#scanInterval = scanInterval
     this.#init = { disableRepinning: false, monitorPingInterval: 10, peerWatchInterval: 5, ...init }
-    this.#schedulingStates = new SchedulingStates({
-      datastore: scratchDatastore(),
-      logger: this.#logger,
-      isTrusted: () => true
-    })
   }
 
   /** Stores pins whose peers have the content. */
@@ -305,9 +301,15 @@ export class Simulation {
     return since === undefined ? 0 : Math.max(1, performance.now() - since)
   }
 
+  #tableOf(peerId: string): PeerTable {
+    const pings = (): Metric[] =>
+      Array.from(this.online, (peer) => declaredPing(peer, this.goPeers.has(peer) ? undefined : WRITER))
+    return testPeerTable(pings, { peerId, facts: this.#facts, isTrusted: (peer) => !this.untrusted.has(peer) })
+  }
+
   #ownershipOf(peerId: string): Ownership {
-    return testOwnership(peerId, () => [...this.online.difference(this.goPeers)], {
-      consensus: { isTrusted: (peer) => !this.untrusted.has(peer) },
+    return testOwnership(peerId, undefined, {
+      peerTable: this.#tableOf(peerId),
       holdings: { mergeFailedAt: () => undefined, nodeDownFor: (peer) => this.#nodeDownFor(peer) }
     })
   }
@@ -319,14 +321,7 @@ export class Simulation {
       peerId,
       isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,
-      schedulingStates: {
-        list: () => this.#schedulingStates.list(),
-        kindOf: (peer: string) => this.#schedulingStates.kindOf(peer),
-        get: (peer: string) => this.#schedulingStates.get(peer),
-        on: this.#schedulingStates.on,
-        set: async (schedulingState: Parameters<Marks['set']>[0]) => this.#schedulingStates.set(schedulingState),
-        subscribers: () => [...this.online].filter((peer) => peer !== peerId && !this.goPeers.has(peer))
-      } as unknown as Marks,
+      schedulingStates: this.#schedulingStates,
       consensus: {
         state: this.state,
         peers: async () => [...this.online],
@@ -340,7 +335,8 @@ export class Simulation {
       }),
       ownership: this.#ownershipOf(peerId),
       livePeers: async () => [...this.online],
-      isKnownMember: () => false,
+      facts: this.#facts,
+      peerTable: this.#tableOf(peerId),
       sizes: testSizes(this.sizes),
       space: {
         reserve: async () => {},

@@ -147,7 +147,7 @@ describe('a replacement', () => {
   })
 
   it('is finished by another peer, after the owner has had its time', async () => {
-    start(testOwnership(OTHER_PEER, () => [PEER], { consensus: { isTrusted: () => true, leader: PEER } }))
+    start(testOwnership(OTHER_PEER, () => [PEER], { consensus: { leader: PEER } }))
     confirmed = [B]
     peer.runtime.run()
     await elapse(2000)

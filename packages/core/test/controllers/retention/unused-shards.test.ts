@@ -48,7 +48,7 @@ beforeEach(async () => {
   }
   const { state } = consensus
   const ownership = testOwnership(PEER, () => (isOurs ? [] : [OTHER_PEER]), {
-    consensus: { isTrusted: () => true, leader: OTHER_PEER }
+    consensus: { leader: OTHER_PEER }
   })
   start = () => {
     runtime = new TestRuntime({ state, events, ownership, freshness: testFreshness({ consensus }) })

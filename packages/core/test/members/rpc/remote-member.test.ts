@@ -197,6 +197,8 @@ describe('the extension protocol', () => {
     (await collect(each.list(filter, { withPins: true }))).flat().map(infoOf)
 
   it('reports that a peer is behind if it lacks the heads of the caller', async () => {
+    peer.ipfs.up()
+    await peer.cluster.ready()
     expect(await extended.holdings({ heads: [testCid(1)] })).toMatchObject({ node: 'up', isBehind: false })
     expect(await extended.holdings({ heads: [testCid(1), testCid(2)] })).toMatchObject({ node: 'up', isBehind: true })
   })

@@ -11,7 +11,17 @@ const facts = fc
     requiresInvitation: fc.boolean(),
     requiresCredentials: fc.boolean(),
     isPrivate: fc.boolean(),
-    tags: fc.dictionary(peer, fc.record({ version: fc.nat(2), tags: fc.dictionary(peer, peer) }))
+    tags: fc.dictionary(peer, fc.record({ version: fc.nat(2), tags: fc.dictionary(peer, peer) })),
+    scheduling: fc.dictionary(
+      peer,
+      fc.record({
+        version: fc.nat(2),
+        kind: fc.constantFrom('none' as const, 'drain' as const),
+        at: fc.constant(Date.now()),
+        until: fc.constant(0),
+        toMinimum: fc.boolean()
+      })
+    )
   })
   .map((each) => mergeFacts(ClusterFacts.zero(), each))
 

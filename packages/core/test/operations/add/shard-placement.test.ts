@@ -1,11 +1,11 @@
 import { defaultAddParams } from '@ipfs-cluster/api'
-import type { AddParams, Metric, PeerId } from '@ipfs-cluster/api'
+import type { AddParams, Metric, PeerId, SchedulingKind } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { range } from '../../../../lib/erasure/test/shards.ts'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { NO_NETWORK } from '../../../src/members/member.ts'
-import type { SchedulingKind, SchedulingState } from '../../../src/members/scheduling-state.ts'
+import type { SchedulingState } from '../../../src/members/scheduling-states.ts'
 import { openGroup, openSink, planAdd, relocate } from '../../../src/operations/add/adding.ts'
 import type { AddingComponents } from '../../../src/operations/add/adding.ts'
 import { Pinning } from '../../../src/operations/pin/pinning.ts'
@@ -53,6 +53,7 @@ function cluster(): AddingComponents {
   const log = nullLogger.forComponent('cluster')
   return {
     peerId: 'a',
+    livePeers: () => ['a'],
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     pinning,
     metrics,

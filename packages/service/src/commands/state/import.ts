@@ -68,7 +68,7 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
         onProgress: (count: number) => line.show(() => `importing: ${count} pins`),
         onAllocations: (peers: readonly Uint8Array[]) => addAllocated(named, peers)
       }
-      const work = async ({ consensus, datastore }: StoppedPeer): Promise<void> => {
+      const work = async ({ consensus }: StoppedPeer): Promise<void> => {
         const nonce = randomBytes(NONCE_SIZE)
         const warn = (warning: string): void => {
           line.clear()
@@ -90,7 +90,7 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
           log.info('peers that no longer exist keep their allocations until you run "ipfs-cluster-ctl peers drain"')
           return
         }
-        await markLost(named, datastore)
+        await markLost(named, loaded.directory.facts)
         log.info(
           `the pins are allocated to ${named.size} unknown peers. Unless those peers come up, their pins will be ` +
             'reallocated after this peer starts'

@@ -1,11 +1,15 @@
+import { isDeepStrictEqual } from 'node:util'
 import { parsePeerId } from '@ipfs-cluster/api'
 import type { PeerId, Time } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
+import type { Monitor, ReceivedMetric } from '../allocation/monitor/index.ts'
 import { Ledger } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
-import { parsePing } from './metrics.ts'
-import type { ClusterMetrics } from './metrics.ts'
+import { readDeclaration, valueOfPing } from './metrics.ts'
+import type { Declaration, Feature } from './metrics.ts'
+import { derivePeer } from './peer-row.ts'
+import type { Evidence, PeerRow } from './peer-row.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import type { Facts } from './trust/facts.ts'
 
@@ -21,25 +25,21 @@ export interface DownMember {
 /** Values of the tags of a peer, by name without the prefix `tag:`. */
 export type Tags = Readonly<Record<string, string>>
 
-/** A `writer` is a peer of this implementation. Nothing reveals whether a Go peer is a follower. */
-export type MemberRole = (typeof ROLES)[number]
-const ROLES = ['writer', 'go', 'follower'] as const
-
 interface KnownMember extends DownMember {
-  /** Undefined until it has been asked. */
-  readonly role?: MemberRole | undefined
-  /** See {@link KnownMembers.countAbsence}. */
+  readonly declaration?: Declaration | undefined
+  /** See {@link PeerTable.countAbsence}. */
   readonly absentFor?: number
   readonly tags?: Tags | undefined
 }
 
-export interface KnownMembersComponents {
+export interface PeerTableComponents {
   log: Logger
-  metrics: Pick<ClusterMetrics, 'latest' | 'names'>
-  schedulingStates: Pick<SchedulingStates, 'hasLeft'>
+  peerId: PeerId
+  metrics: Pick<Monitor, 'latest' | 'names' | 'clockWarnings' | 'clockSuspects'>
+  schedulingStates: Pick<SchedulingStates, 'kindOf' | 'hasLeft'>
   isTrusted(peer: PeerId): boolean
-  /** Absent: no peer is revoked, or has assigned tags. */
-  facts?: Pick<Facts, 'isRevoked' | 'tagsOf'>
+  isConnected(peer: PeerId): boolean
+  facts: Pick<Facts, 'current' | 'isRevoked' | 'tagsOf'>
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
   datastore: LedgerStore
@@ -48,13 +48,13 @@ export interface KnownMembersComponents {
 }
 
 /** Times in milliseconds. */
-export interface KnownMembersInit {
+export interface PeerTableInit {
   /** Maximum time between two updates. */
   interval: number
   /** Lifetime of a ping. By that long after the start of this peer, all online members have sent one. */
   pingTtl: number
-  /** Set if this peer is a follower, which has no removal gate. @default false */
-  isFollower?: boolean
+  /** What this peer declares in its ping. */
+  declaration: Declaration
 }
 
 /** Maximum number of members. Untrusted ones are dropped first, then those that have been offline for longest. */
@@ -74,15 +74,16 @@ const TAG_GRACE_PERIOD = 60_000
 const MAX_TAGS_LENGTH = 2048
 
 /**
- * Remembers the members of the cluster across restarts, so that a missing one can be reported by name. Members are
- * forgotten after 30 days, or once they have been removed. For those that can write, the wall clock does not measure
- * these days, because a peer that forgets the others becomes its own majority.
+ * The state of every peer: collects the evidence for {@link derivePeer}, and remembers the members across restarts.
+ *
+ * Members are forgotten after 30 days, or once they have been removed. For those that can write, the wall clock does not
+ * measure these days, because a peer that forgets the others becomes its own majority.
  */
-export class KnownMembers implements Startable {
-  readonly #components: KnownMembersComponents
+export class PeerTable implements Startable {
+  readonly #components: PeerTableComponents
   readonly #ledger: Ledger
   readonly #settleTime: number
-  readonly #isFollower: boolean
+  readonly #declaration: Declaration
   readonly #task: RepeatingTask
   readonly #known = new Map<PeerId, KnownMember>()
   /** Unix milliseconds since which each online member has lacked one of its remembered tags. */
@@ -90,17 +91,18 @@ export class KnownMembers implements Startable {
   #online: ReadonlySet<PeerId> = new Set()
   #startedAt = Infinity
   #writtenAt = -Infinity
+  #written = Promise.resolve()
 
-  constructor(components: KnownMembersComponents, { interval, pingTtl, isFollower = false }: KnownMembersInit) {
-    this.#isFollower = isFollower
+  constructor(components: PeerTableComponents, { interval, pingTtl, declaration }: PeerTableInit) {
+    this.#declaration = declaration
     this.#components = components
     this.#ledger = new Ledger(components.datastore, 'members')
     this.#settleTime = pingTtl
     this.#task = new RepeatingTask({
-      name: 'known-members',
+      name: 'peer-table',
       // A ping must not come and expire between two updates.
       interval: Math.min(interval, pingTtl / 2),
-      run: () => this.#update(),
+      run: () => this.update(),
       onError: (err) => this.#logError(err)
     })
   }
@@ -113,46 +115,51 @@ export class KnownMembers implements Startable {
 
   async stop(): Promise<void> {
     await this.#task.stop()
-    if (this.#known.size > 0) await this.#write().catch((err: unknown) => this.#logError(err))
+    if (this.#known.size > 0) await this.#write()
   }
 
-  /** Members that are offline, latest first. Omits peers that were removed from the Raft peerset. */
+  /** The row of any peer, even of one that was never a member. */
+  get(id: PeerId): PeerRow {
+    return this.#reader()(id)
+  }
+
+  /** The rows of the peers that are not `gone`, this one first. */
+  members(): PeerRow[] {
+    const ids = new Set([...this.up(), ...this.#known.keys(), ...(this.#components.peerset?.() ?? [])])
+    return Array.from(ids, this.#reader()).filter(({ liveness }) => liveness !== 'gone')
+  }
+
+  /** The peers that are `up`, this one first. */
+  up(): PeerId[] {
+    const { peerId, metrics } = this.#components
+    return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
+  }
+
+  /** The remembered members that are neither up nor gone, latest first. */
   down(): DownMember[] {
-    if (this.#now() < this.#startedAt + this.#settleTime) return []
-    const peerset = this.#components.peerset?.()
-    return this.#offline()
-      .filter(({ id }) => peerset?.includes(id) ?? true)
+    const offline = this.#isSettled ? this.#offline() : []
+    return offline
       .map(({ id, peername, lastSeen }) => ({ id, peername, lastSeen }))
       .sort((a, b) => b.lastSeen - a.lastSeen)
   }
 
-  /** True if a peer is remembered as a member. */
-  has(peer: PeerId): boolean {
-    const member = this.#known.get(peer)
-    return member !== undefined && !this.#isForgotten(member)
+  /** The other trusted peers with a feature that can be called now, even if they have clock skew. */
+  connectedWith(feature: Feature): PeerRow[] {
+    const others = this.members().slice(1)
+    return others.filter(({ id, features }) => features.includes(feature) && this.#components.isConnected(id))
   }
 
-  /** The remembered members, with their roles. */
-  roles(): Map<PeerId, MemberRole | undefined> {
-    return new Map(
-      this.#known.values().flatMap((member) => (this.#isForgotten(member) ? [] : [[member.id, member.role]]))
-    )
+  /** The trusted writers that are up and connected, and this peer. Sorted. */
+  writers(): PeerId[] {
+    const { peerId, isConnected } = this.#components
+    const rows = this.up().slice(1).map(this.#reader())
+    const others = rows.filter(({ id, role, trust }) => role === 'writer' && trust === 'trusted' && isConnected(id))
+    return [peerId, ...others.map(({ id }) => id)].sort()
   }
 
-  /** Empty if unknown. */
+  /** Last known name of a peer, even if it is revoked; empty if unknown. */
   peername(peer: PeerId): string {
     return this.#known.get(peer)?.peername ?? ''
-  }
-
-  roleOf(peer: PeerId): MemberRole | undefined {
-    return this.#known.get(peer)?.role
-  }
-
-  /** Remembers a member that has just been reached, even if clock skew invalidates its pings. */
-  async setRole(id: PeerId, role: MemberRole): Promise<void> {
-    const before = this.#known.get(id)
-    this.#known.set(id, { id, peername: '', lastSeen: this.#now(), ...before, role, absentFor: 0 })
-    if (before?.role !== role) await this.#write().catch((err: unknown) => this.#logError(err))
   }
 
   /** Adds milliseconds of running time in which this peer had a majority to the absence of the offline members. */
@@ -162,16 +169,55 @@ export class KnownMembers implements Startable {
   }
 
   #offline(): KnownMember[] {
-    const online = new Set(this.#components.metrics.latest('ping').map(({ peer }) => peer))
-    return [...this.#known.values()].filter((member) => !online.has(member.id) && !this.#isForgotten(member))
+    const rowOf = this.#reader()
+    return [...this.#known.values()].filter(({ id }) => !['up', 'gone'].includes(rowOf(id).liveness))
+  }
+
+  /** Reads the evidence that all rows share once. */
+  #reader(): (id: PeerId) => PeerRow {
+    const { peerId, metrics, schedulingStates, peerset } = this.#components
+    const pings = new Map(metrics.latest('ping').map((ping) => [ping.peer, ping]))
+    const [clocks, raftMembers, isSettled] = [metrics.clockWarnings(), peerset?.(), this.#isSettled]
+    const pingOf = (id: PeerId): Evidence['ping'] => {
+      const ping = pings.get(id)
+      return id === peerId ? this.#declaration : ping && (declarationIn(ping) ?? 'reached')
+    }
+    return (id) => {
+      const member = this.#known.get(id)
+      const hasEnded = member === undefined ? schedulingStates.hasLeft(id, 0) : this.#hasEnded(member)
+      const status = derivePeer({
+        ping: pingOf(id),
+        stored: member?.declaration,
+        membership: hasEnded ? 'ended' : member === undefined ? 'none' : 'remembered',
+        isRaftMember: raftMembers?.includes(id),
+        grant: this.#grantOf(id),
+        scheduling: schedulingStates.kindOf(id),
+        hasClockSkew: clocks.has(id),
+        isSettled
+      })
+      // A revoked peer still reports itself.
+      return id === peerId ? { ...status, id, liveness: 'up' } : { ...status, id }
+    }
+  }
+
+  #grantOf(id: PeerId): Evidence['grant'] {
+    const { facts, isTrusted } = this.#components
+    if (facts.isRevoked(id)) return 'revoked'
+    if (isTrusted(id)) return 'trusted'
+    return facts.current.followers.includes(id) ? 'follower' : 'none'
+  }
+
+  get #isSettled(): boolean {
+    return this.#now() >= this.#startedAt + this.#settleTime
   }
 
   /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
   tags(): ReadonlyMap<PeerId, Tags> {
+    const { facts } = this.#components
     const all = this.#publishedTags()
-    for (const { id, tags } of this.#known.values()) if (!this.#isRevoked(id)) all.set(id, { ...tags, ...all.get(id) })
+    for (const { id, tags } of this.#known.values()) if (!facts.isRevoked(id)) all.set(id, { ...tags, ...all.get(id) })
     // A peer that is down cannot publish its assigned tags.
-    for (const [id, tags] of all) all.set(id, { ...tags, ...this.#components.facts?.tagsOf(id) })
+    for (const [id, tags] of all) all.set(id, { ...tags, ...facts.tagsOf(id) })
     return all
   }
 
@@ -200,46 +246,54 @@ export class KnownMembers implements Startable {
    * never seen may be known to others, and is forgotten after the same 30 days.
    */
   isForgotten(peer: PeerId, since: Time): boolean {
-    if (this.#now() < this.#startedAt + this.#settleTime) return false
+    if (!this.#isSettled || this.get(peer).liveness !== 'gone') return false
     const lastSeen = since.toMilliseconds()
-    const member = this.#known.get(peer) ?? { id: peer, peername: '', lastSeen, absentFor: this.#now() - lastSeen }
-    return !this.#isOnline(peer) && this.#isForgotten(member)
+    return this.#hasEnded(
+      this.#known.get(peer) ?? { id: peer, peername: '', lastSeen, absentFor: this.#now() - lastSeen }
+    )
   }
 
   /** True if a peer is offline, and may still return: it is not {@link isForgotten}. */
   isDown(peer: PeerId, since: Time): boolean {
-    return !this.#isOnline(peer) && !this.isForgotten(peer, since)
+    return this.get(peer).liveness !== 'up' && !this.isForgotten(peer, since)
   }
 
   /** True if a peer is online or expected to return. Right after the start, that cannot be ruled out for any peer. */
   isMember(peer: PeerId): boolean {
-    if (this.#now() < this.#startedAt + this.#settleTime || this.#isOnline(peer)) return true
-    return this.#components.peerset?.().includes(peer) ?? this.has(peer)
+    return !this.#isSettled || this.get(peer).liveness !== 'gone'
   }
 
-  #isOnline(peer: PeerId): boolean {
-    return this.#components.metrics.latest('ping').some((metric) => metric.peer === peer)
-  }
-
-  async #update(): Promise<void> {
-    const pings = this.#components.metrics.latest('ping')
+  /** Remembers the current members. Resolves when they are on disk. */
+  async update(): Promise<void> {
+    const { metrics, isTrusted } = this.#components
+    const pings = metrics.latest('ping')
     const online = new Set(pings.map(({ peer }) => peer))
-    let hasChanged = online.size !== this.#online.size || pings.some(({ peer }) => !this.#online.has(peer))
+    let hasChanged = online.symmetricDifference(this.#online).size > 0
     this.#online = online
     // After the clock was set back, no removal of these members would be recent enough.
     for (const member of this.#offline())
       if (member.lastSeen > this.#now()) this.#known.set(member.id, { ...member, lastSeen: this.#now() })
+    // Clock skew invalidates the pings of these members, but they count toward the majority.
+    for (const id of metrics.clockSuspects().filter((peer) => !online.has(peer) && isTrusted(peer))) {
+      hasChanged ||= !this.#known.has(id)
+      this.#known.set(id, { id, peername: '', ...this.#known.get(id), lastSeen: this.#now(), absentFor: 0 })
+    }
     const published = this.#publishedTags()
     for (const peer of this.#lacksTagSince.keys()) if (!online.has(peer)) this.#lacksTagSince.delete(peer)
-    for (const { peer: id, value, receivedAt } of pings) {
-      const before = this.#known.get(id)
-      const peername = parsePing(value).peername || (before?.peername ?? '')
-      const lastSeen = Number(receivedAt / 1_000_000n)
-      const tags = this.#tagsToRemember(id, lastSeen, published.get(id))
-      this.#known.set(id, { id, peername, lastSeen, tags, role: before?.role })
-      hasChanged ||= peername !== (before?.peername ?? '') || JSON.stringify(tags) !== JSON.stringify(before?.tags)
+    for (const ping of pings) {
+      const before = this.#known.get(ping.peer)
+      const lastSeen = Number(ping.receivedAt / 1_000_000n)
+      const member = {
+        id: ping.peer,
+        peername: valueOfPing(ping).peername || (before?.peername ?? ''),
+        tags: this.#tagsToRemember(ping.peer, lastSeen, published.get(ping.peer)),
+        declaration: declarationIn(ping) ?? before?.declaration
+      }
+      this.#known.set(member.id, { ...member, lastSeen })
+      hasChanged ||= !isDeepStrictEqual({ ...before, ...member }, before)
     }
-    if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) await this.#write()
+    if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) this.#written = this.#write()
+    await this.#written
   }
 
   /** @returns true if a member was dropped */
@@ -247,24 +301,21 @@ export class KnownMembers implements Startable {
     const before = this.#known.size
     // Messages name a revoked peer until its pins have moved.
     const isNamed = ({ id, lastSeen }: DownMember): boolean =>
-      this.#isRevoked(id) && this.#now() - lastSeen <= FORGET_AFTER
+      this.#components.facts.isRevoked(id) && this.#now() - lastSeen <= FORGET_AFTER
     for (const member of this.#known.values())
-      if (this.#isForgotten(member) && !isNamed(member)) this.#known.delete(member.id)
+      if (this.#hasEnded(member) && !isNamed(member)) this.#known.delete(member.id)
     const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted(id))
     const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
     return this.#known.size < before
   }
 
-  #isForgotten({ id, lastSeen, role, absentFor = 0 }: KnownMember): boolean {
-    if (this.#isRevoked(id)) return true
-    const isCounted = !this.#isFollower && role !== 'follower' && this.#components.isTrusted(id)
+  #hasEnded({ id, lastSeen, declaration, absentFor = 0 }: KnownMember): boolean {
+    // A follower has no removal gate, and so counts no absence.
+    const isCounted =
+      ![this.#declaration.role, declaration?.role].includes('follower') && this.#grantOf(id) === 'trusted'
     const absence = isCounted ? absentFor : this.#now() - lastSeen
     return absence > FORGET_AFTER || this.#components.schedulingStates.hasLeft(id, lastSeen)
-  }
-
-  #isRevoked(peer: PeerId): boolean {
-    return this.#components.facts?.isRevoked(peer) === true
   }
 
   async #load(): Promise<void> {
@@ -280,7 +331,9 @@ export class KnownMembers implements Startable {
 
   async #write(): Promise<void> {
     this.#writtenAt = this.#now()
-    await this.#ledger.put('all', JSON.stringify([...this.#known.values()]))
+    await this.#ledger
+      .put('all', JSON.stringify([...this.#known.values()]))
+      .catch((err: unknown) => this.#logError(err))
   }
 
   #logError(err: unknown): void {
@@ -292,8 +345,12 @@ export class KnownMembers implements Startable {
   }
 }
 
+function declarationIn(ping: ReceivedMetric): Declaration | undefined {
+  return ping.isAssumed === true ? undefined : valueOfPing(ping).declaration
+}
+
 function readMember(value: unknown): KnownMember {
-  const { id, peername, lastSeen, tags, role, absentFor } = (value ?? {}) as Record<string, unknown>
+  const { id, peername, lastSeen, tags, declaration, absentFor } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')
   }
@@ -303,8 +360,8 @@ function readMember(value: unknown): KnownMember {
     id: parsePeerId(id),
     peername,
     lastSeen: Number(lastSeen),
-    role: ROLES.find((each) => each === role),
+    declaration: declaration ? readDeclaration(declaration as Record<string, unknown>) : undefined,
     absentFor: Number(absentFor) || 0,
-    ...(hasTags && { tags: tags as Tags })
+    tags: hasTags ? (tags as Tags) : undefined
   }
 }

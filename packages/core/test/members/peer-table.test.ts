@@ -1,12 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
-import { Time } from '@ipfs-cluster/api'
+import { ClusterFacts, Time } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatPing } from '../../src/members/metrics.ts'
-import { KnownMembers } from '../../src/members/known-members.ts'
+import type { Declaration } from '../../src/members/metrics.ts'
+import { PeerTable } from '../../src/members/peer-table.ts'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { FOLLOWER, WRITER } from '../helpers/members.ts'
 import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 const DAY = 24 * 60 * 60 * 1000
@@ -19,35 +21,40 @@ class Cluster {
   readonly left = new Set<PeerId>()
   readonly revoked = new Set<PeerId>()
   readonly warnings: string[] = []
+  declaration: Declaration | undefined = WRITER
   peerset: (() => PeerId[]) | undefined
 
-  async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<KnownMembers> {
+  async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<PeerTable> {
     const warn = (line: string): void => void this.warnings.push(line)
-    const members = new KnownMembers(
+    const members = new PeerTable(
       {
         log: { ...nullLogger.forComponent('cluster'), warn },
+        peerId: 'self',
+        isConnected: () => true,
         metrics: {
+          clockWarnings: () => new Map(),
+          clockSuspects: () => [],
           names: () => ['ping', 'tag:region'],
           latest: (name) =>
             name === 'ping'
               ? [...this.names].map(([peer, peername]) => this.#ping(peer, peername))
               : [...this.regions].map(([peer, value]) => ({ ...this.#ping(peer, ''), name, value }))
         },
-        schedulingStates: { hasLeft: (peer) => this.left.has(peer) },
+        schedulingStates: { kindOf: () => 'none', hasLeft: (peer) => this.left.has(peer) || this.revoked.has(peer) },
         isTrusted: (peer) => peer === PEER,
-        facts: { isRevoked: (peer) => this.revoked.has(peer), tagsOf: () => ({}) },
+        facts: { current: ClusterFacts.zero(), isRevoked: (peer) => this.revoked.has(peer), tagsOf: () => ({}) },
         peerset: this.peerset,
         datastore,
         now: () => this.time
       },
-      { interval, pingTtl }
+      { interval, pingTtl, declaration: WRITER }
     )
     await members.afterStart()
     return members
   }
 
   #ping(peer: PeerId, peername: string): Metric {
-    const value = formatPing({ peername, ipfsId: '', ipfsAddresses: [] })
+    const value = formatPing({ peername, ipfsId: '', ipfsAddresses: [], declaration: this.declaration })
     const receivedAt = BigInt(this.time) * 1_000_000n
     return { name: 'ping', peer, value, expire: 0n, valid: true, weight: 0n, partitionable: false, receivedAt }
   }
@@ -62,7 +69,7 @@ async function store(): Promise<Datastore> {
 const isStored = (datastore: Datastore, text: string) => async (): Promise<boolean> =>
   new TextDecoder().decode(await datastore.get('/ts/members/all')).includes(text)
 
-describe('KnownMembers', () => {
+describe('PeerTable', () => {
   it('remembers a tag across restarts, until the member has been online without it for a minute', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     cluster.names.set(PEER, 'node1')
@@ -91,7 +98,7 @@ describe('KnownMembers', () => {
     cluster.names.set(OTHER_PEER, 'node2')
     await until('the next update is stored', isStored(datastore, 'node2'))
     expect(members.peername(PEER)).toBe('node1')
-    expect([members.has(PEER), members.tags().has(PEER), members.roles().has(PEER)]).toEqual([false, false, false])
+    expect([members.get(PEER).liveness, members.tags().has(PEER)]).toEqual(['gone', false])
     expect(members.down()).toEqual([])
     cluster.time += 31 * DAY
     await until('the name is dropped', () => members.peername(PEER) === '')
@@ -143,14 +150,34 @@ describe('KnownMembers', () => {
   it('forgets a writer after 30 days of counted absence, whatever the clock does', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     const first = await cluster.start(datastore)
-    await first.setRole(PEER, 'writer')
+    cluster.names.set(PEER, 'node1')
+    await first.update()
+    cluster.names.clear()
     first.countAbsence(29 * DAY)
     await first.stop()
     cluster.time += 400 * DAY
     const second = await cluster.start(datastore)
-    expect(second.roles()).toEqual(new Map([[PEER, 'writer']]))
+    expect(second.get(PEER)).toMatchObject({ role: 'writer', liveness: 'down' })
     second.countAbsence(2 * DAY)
-    expect(second.roles().size).toBe(0)
+    expect(second.get(PEER).liveness).toBe('gone')
+    await second.stop()
+  })
+
+  it.each([
+    ['follower', FOLLOWER],
+    ['go', undefined]
+  ])('replaces a stored role by %s only after a valid ping', async (role, declaration) => {
+    const [cluster, datastore] = [new Cluster(), await store()]
+    cluster.names.set(PEER, 'node1')
+    const first = await cluster.start(datastore)
+    await first.update()
+    await first.stop()
+    cluster.names.clear()
+    cluster.declaration = declaration
+    const second = await cluster.start(datastore)
+    expect(second.get(PEER).role).toBe('writer')
+    cluster.names.set(PEER, 'node1')
+    expect(second.get(PEER).role).toBe(role)
     await second.stop()
   })
 

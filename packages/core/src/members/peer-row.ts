@@ -1,0 +1,93 @@
+/**
+ * The one rule for the role, trust, scheduling state and liveness of a peer, without I/O
+ * (docs/dev/decisions/0078-peer-table.md). A peer declares its role and its features, but a declaration never grants trust.
+ */
+import type { PeerId, SchedulingKind } from '@ipfs-cluster/api'
+import type { Declaration, Feature, PeerRole } from './metrics.ts'
+
+/** See `PeerOverview.trust`. */
+export type PeerTrust = 'trusted' | 'follower' | 'untrusted' | 'revoked'
+
+/**
+ * - `up`: it has a valid ping, or was just reached;
+ * - `skewed`: it sends pings, but clock skew invalidates them;
+ * - `unknown`: this peer has just started, so the ping may be in transit;
+ * - `down`: it is expected to return;
+ * - `gone`: it was removed or forgotten, or was never a member.
+ */
+export type Liveness = 'up' | 'skewed' | 'unknown' | 'down' | 'gone'
+
+/** What this peer has observed of a peer. */
+export interface Evidence {
+  /** The declaration in its valid ping; `reached` if it counts as up without one. */
+  readonly ping: Declaration | 'reached' | undefined
+  /** The declaration in its last valid ping. */
+  readonly stored: Declaration | undefined
+  /** `ended`: it was removed after its last ping, or has been down for too long. */
+  readonly membership: 'none' | 'remembered' | 'ended'
+  /** Undefined with CRDT consensus. */
+  readonly isRaftMember: boolean | undefined
+  /** The decision of the operators. */
+  readonly grant: 'trusted' | 'follower' | 'none' | 'revoked'
+  readonly scheduling: SchedulingKind
+  readonly hasClockSkew: boolean
+  /** False until all peers that are up can have sent a ping. */
+  readonly isSettled: boolean
+}
+
+/** The state of a peer. */
+export interface PeerStatus {
+  readonly role: PeerRole
+  /** Empty unless it is trusted. */
+  readonly features: readonly Feature[]
+  readonly trust: PeerTrust
+  /** `drain` for a revoked peer, whose pins have to move. */
+  readonly scheduling: SchedulingKind
+  readonly liveness: Liveness
+  /**
+   * Its part in the majority of the removal gate: `none`, a vote by an `exchange` of heads, or a `presumed` vote. A Go peer
+   * has no such exchange, but its valid ping shows that its clock is not behind.
+   */
+  readonly vote: 'none' | 'exchange' | 'presumed'
+}
+
+/** A row of the peer table. */
+export interface PeerRow extends PeerStatus {
+  readonly id: PeerId
+}
+
+export function derivePeer(evidence: Evidence): PeerStatus {
+  const { ping, stored, grant, isRaftMember } = evidence
+  const declared = typeof ping === 'object' ? ping : undefined
+  const { role = 'unknown', features = [] } = declared ?? stored ?? {}
+  const liveness = livenessOf(evidence)
+  const trust = trustOf(evidence, role, liveness)
+  const isVoter = trust === 'trusted' && (isRaftMember ?? liveness !== 'gone')
+  const vote = declared?.role === 'go' ? 'presumed' : 'exchange'
+  return {
+    role,
+    features: grant === 'trusted' ? features : [],
+    trust,
+    scheduling: grant === 'revoked' ? 'drain' : evidence.scheduling,
+    liveness,
+    vote: isVoter ? vote : 'none'
+  }
+}
+
+function livenessOf({ ping, membership, isRaftMember, grant, hasClockSkew, isSettled }: Evidence): Liveness {
+  if (grant === 'revoked') return 'gone'
+  if (ping !== undefined) return 'up'
+  if (membership === 'ended' && isRaftMember !== true) return 'gone'
+  if (hasClockSkew && isRaftMember !== false) return 'skewed'
+  if (membership === 'none' && isRaftMember !== true) return 'gone'
+  // Raft may not have loaded its members yet.
+  if (!isSettled) return 'unknown'
+  return isRaftMember === false ? 'gone' : 'down'
+}
+
+function trustOf({ grant, isRaftMember }: Evidence, role: PeerRole, liveness: Liveness): PeerTrust {
+  if (grant === 'trusted') return role === 'follower' ? 'follower' : 'trusted'
+  if (grant !== 'none') return grant
+  // Nothing reveals whether an untrusted Go peer is meant to write, but a Raft cluster has no untrusted followers.
+  return isRaftMember !== undefined || (role === 'writer' && liveness === 'up') ? 'untrusted' : 'follower'
+}
