@@ -324,7 +324,7 @@ export const ERRORS = {
   /** A new peer cannot connect to the peer that has invited it. */
   ERR_INVITER_UNREACHABLE: {
     status: 500,
-    next: 'Check that the inviting peer is running and that no firewall blocks its port. Then repeat the command.'
+    next: 'Check that the inviting peer is running and that no firewall blocks its port. If it has another address, for example behind NAT, pass that with --peers. The invitation is still valid.'
   },
   /** A placement policy cannot be removed while pins, users or other policies use it, or while it is the default. */
   ERR_POLICY_IN_USE: { status: 409, next: 'Remove the use that the error message names, and try again.' },

@@ -162,9 +162,13 @@ export class AccessClient {
     return this.#requester.document('DELETE', `/tokens/${encodeURIComponent(id)}`, TokenInfo, options)
   }
 
-  /** Revokes all tokens of a user, who keeps their pins and can get new tokens. Requires the role `admin`. */
-  async revokeUserTokens(name: string, options: AbortOptions = {}): Promise<void> {
-    await this.#requester.document('DELETE', `${userPath(name)}/tokens`, nothing, options)
+  /**
+   * Revokes all tokens and invitations of a user, who keeps their pins and can get new tokens. Requires the role `admin`.
+   *
+   * @returns the peers that the user could have invited. They stay trusted
+   */
+  async revokeUserTokens(name: string, options: AbortOptions = {}): Promise<Creation[]> {
+    return Array.fromAsync(this.#requester.stream('DELETE', `${userPath(name)}/tokens`, Creation, options))
   }
 
   /** Lists pin requests with their owners. */

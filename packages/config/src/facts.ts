@@ -1,7 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { ClusterFacts, parseJSON, stringify } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { replaceIn } from './edit.ts'
 import { ConfigError } from './errors.ts'
 import { fileFailure, writeFileAtomic } from './files.ts'
+import { parseDocument, parseServiceConfig, sourceOf } from './service-config.ts'
 
 /**
  * Reads the cluster facts of a peer; they are empty if the file does not exist.
@@ -18,7 +21,27 @@ export async function loadFacts(path: string): Promise<ClusterFacts> {
   }
 }
 
-/** Replaces the cluster facts of a peer. Resolves when they are on disk. */
-export async function saveFacts(path: string, facts: ClusterFacts): Promise<void> {
-  await writeFileAtomic(path, `${stringify(ClusterFacts.toJSON(facts), 2)}\n`, 0o600)
+/**
+ * Replaces the cluster facts of a peer. Resolves when they are on disk.
+ *
+ * @param owner - of the file. @default the account of this process
+ */
+export async function saveFacts(
+  path: string,
+  facts: ClusterFacts,
+  owner?: { uid: number; gid: number }
+): Promise<void> {
+  await writeFileAtomic(path, `${stringify(ClusterFacts.toJSON(facts), 2)}\n`, 0o600, owner)
+}
+
+/**
+ * Replaces `trusted_peers` in a service.json, and keeps all other content.
+ *
+ * @param file - name of the document for error messages
+ * @returns undefined for Raft, and for a configuration that is loaded from a URL
+ * @throws ConfigError if it is invalid
+ */
+export function withTrustedPeers(text: string, peers: readonly PeerId[], file: string): string | undefined {
+  if (sourceOf(text) !== undefined || parseServiceConfig(text, file).consensus.crdt === undefined) return undefined
+  return stringify(replaceIn(parseDocument(text), ['consensus', 'crdt', 'trusted_peers'], [...peers]), 2)
 }

@@ -46,7 +46,7 @@ export {
   formatSource,
   parseServiceConfig
 } from './service-config.ts'
-export { loadFacts, saveFacts } from './facts.ts'
+export { loadFacts, saveFacts, withTrustedPeers } from './facts.ts'
 export { defaultAccess } from './sections/access.ts'
 export { sharedConfig } from './shared.ts'
 export type { OptionDoc } from './schema/describe.ts'

@@ -31,11 +31,12 @@ export async function findInvitation(given: string, io: Pick<Io, 'stdin'>): Prom
 /**
  * Checks a token, without contacting the cluster.
  *
+ * @param options.peers - further addresses of the inviting peer, separated by commas
  * @throws ExitError if it is malformed, or meant for another kind of peer or another cluster
  */
 export async function openInvitation(
   tokenText: string,
-  { isFollower, env }: Pick<Io, 'env'> & { isFollower: boolean }
+  { isFollower, env, peers = '' }: Pick<Io, 'env'> & { isFollower: boolean; peers?: string | undefined }
 ): Promise<PendingInvitation> {
   // Loads libp2p, which the other commands do not need.
   const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/peer')
@@ -54,7 +55,11 @@ export async function openInvitation(
     redeem: (directory) =>
       during(STEP, async () => {
         const identity = overrideIdentity((await loadIdentity(directory.identity)) ?? (await createIdentity()), env)
-        return redeemInvitation(token, { directory, identity })
+        return redeemInvitation(token, {
+          directory,
+          identity,
+          addresses: peers.split(',').flatMap((each) => each.trim() || [])
+        })
       })
   }
 }

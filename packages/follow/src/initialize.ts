@@ -17,6 +17,8 @@ export interface InitializeInit {
   readonly source: string
   /** The token that `source` names, if it is an invitation. */
   readonly invitation?: string | undefined
+  /** Further addresses of the inviting peer, separated by commas. */
+  readonly peers?: string | undefined
   readonly gateway: string
   readonly io: Io
 }

@@ -12,9 +12,14 @@ import type { FollowerDirectory } from './directory.ts'
  */
 export async function join(
   token: string,
-  { cluster, directory, io }: { cluster: string; directory: FollowerDirectory; io: Io }
+  {
+    cluster,
+    directory,
+    io,
+    peers
+  }: { cluster: string; peers?: string | undefined; directory: FollowerDirectory; io: Io }
 ): Promise<void> {
-  const invitation = await openInvitation(token, { isFollower: true, env: io.env })
+  const invitation = await openInvitation(token, { isFollower: true, env: io.env, peers })
   const { config, addresses } = await invitation.redeem(directory)
   const isPublic = !invitation.isPrivate && (config.ipfsNode?.profile ?? 'online') === 'online'
   // A Kubo on this machine would publish private content, so it must not be chosen by default.

@@ -98,7 +98,14 @@ export class FakeCluster implements Cluster {
   declare aliases: Cluster['aliases']
   declare backup: Cluster['backup']
   declare trash: Cluster['trash']
-  readonly invite: Cluster['invite'] = async () => ({ token: 'icj_', command: 'init', expires: Time.now(), notes: [] })
+  readonly invite: Cluster['invite'] = async () => ({
+    id: '0',
+    addresses: [],
+    token: 'icj_',
+    command: 'init',
+    expires: Time.now(),
+    notes: []
+  })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
   readonly mayHaveOwners: Cluster['mayHaveOwners'] = () => false
@@ -228,6 +235,7 @@ export class FakeCluster implements Cluster {
     list: (options) => this.state.list(options)
   }
   readonly members: Cluster['members'] = {
+    listed: () => [],
     change: async () => {},
     trends: () => [],
     timeline: () => [],

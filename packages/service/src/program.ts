@@ -109,9 +109,14 @@ export const program: Program<Globals> = {
     {
       name: 'access',
       isAddition: true,
-      summary: 'Manages access to the APIs',
+      summary: 'Manages access to the APIs and the cluster',
       commands: [
-        { name: 'init', isAddition: true, load: async () => (await import('./commands/access/init.ts')).AccessInit }
+        { name: 'init', isAddition: true, load: async () => (await import('./commands/access/init.ts')).AccessInit },
+        {
+          name: 'new-epoch',
+          isAddition: true,
+          load: async () => (await import('./commands/access/new-epoch.ts')).AccessNewEpoch
+        }
       ]
     },
     { name: 'doctor', isAddition: true, load: async () => (await import('./commands/doctor.ts')).Doctor },

@@ -6,6 +6,9 @@ export type Role = (typeof ROLES)[number]
 export const SCOPES = ['full', 'read-only', 'add-only', 'deploy'] as const
 export type Scope = (typeof SCOPES)[number]
 
+/** With `join`, the scope of an invitation. It permits no request. */
+export const TOKEN_SCOPES = [...SCOPES, 'join'] as const
+
 /** The roles that have each permission. Every route of the HTTP APIs requires one permission, or is public. */
 export const PERMISSIONS = {
   identity: ROLES,
@@ -95,11 +98,12 @@ export const UPLOAD_SCOPES: { readonly [S in Scope]?: readonly Permission[] } = 
 export const TOKEN_PREFIX = 'ict_'
 
 /** Returns the reason why credentials lack a permission, with the next step. Returns undefined if they have it. */
-export function missingPermission(role: Role, scope: Scope, permission: Permission): string | undefined {
+export function missingPermission(role: Role, scope: Scope | 'join', permission: Permission): string | undefined {
   const roles: readonly Role[] = PERMISSIONS[permission]
   if (!roles.includes(role)) {
     return `the role "${role}" lacks the permission ${permission}. Use a token with one of these roles: ${roles.join(', ')}`
   }
+  if (scope === 'join') return 'an invitation permits no request. Use a token from "ipfs-cluster-ctl token add"'
   if (scope === 'full' || permission === 'identity') return undefined
   // With any other role, an upload would overwrite the options of an existing pin, including its expiry.
   const granted = UPLOAD_SCOPES[scope]

@@ -2,7 +2,7 @@ import { absentable, boolean, choice, integer, list, text, unsigned, word } from
 import { time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
-import { ROLES, SCOPES } from './permissions.ts'
+import { ROLES, SCOPES, TOKEN_SCOPES } from './permissions.ts'
 
 const role = choice('a role', ROLES)
 const scope = choice('a scope', SCOPES)
@@ -26,15 +26,23 @@ export function creatorsOf({ createdBy, createdVia = [] }: Creator): string[] {
   return createdBy === undefined ? createdVia : [...createdVia, createdBy]
 }
 
-/** An object that a removed user has created, or could have created with a token that they issued. */
+/** An object that a user has created, or could have created with a token that they issued. */
 export interface Creation extends Infer<typeof Creation> {}
 export const Creation = struct('Creation', {
   /** Type of the object. `user` also stands for a user whose role was changed. */
-  kind: field('kind', word('token', 'user', 'keys', 'webhook')),
-  /** ID of a token or a webhook, or the name of a user. */
+  kind: field('kind', word('token', 'user', 'keys', 'webhook', 'peer')),
+  /** ID of a token, a webhook or a trusted peer, or the name of a user. */
   id: field('id', text),
   /** Description, such as the user and the name of a token. */
   description: field('description', text),
+  ...CREATOR_FIELDS
+})
+
+/** The record of the administrator who has invited or trusted a peer. */
+export interface PeerCreator extends Infer<typeof PeerCreator> {}
+export const PeerCreator = struct('PeerCreator', {
+  /** Time when the peer became trusted. */
+  at: field('at', time),
   ...CREATOR_FIELDS
 })
 
@@ -151,19 +159,19 @@ export const TokenSettings = struct('TokenSettings', {
 const TOKEN_FIELDS = {
   /** Public identifier, which is the second part of the token. */
   id: field('id', text),
-  /** Name of the user. */
+  /** Name of the user. Empty for an invitation by an administrator who is not a user. */
   user: field('user', text),
   /** Description of the token. */
   name: field('name', text),
-  /** Scope of the token. */
-  scope: field('scope', scope),
+  /** Scope of the token. `join` is an unused invitation for a peer. */
+  scope: field('scope', choice('a scope', TOKEN_SCOPES)),
   /** Maximum size of each upload in bytes. Omitted if only the quota of the user applies. */
   maxBytes: optional('max_bytes', unsigned),
   /** Time when the token was created. */
   created: field('created', time),
   /** Time when the token expires. Omitted if it does not expire. */
   expires: optional('expires', time),
-  /** For a session token from `POST /token`, the ID of the token that logged in. Revoking that token ends the session. */
+  /** For an invitation, or a session from `POST /token`, the ID of the token that created it. Revoking that token revokes both. */
   parent: optional('parent', text),
   /** If another token of the same user has created this one, the ID of the first token in that chain. */
   family: optional('family', text),

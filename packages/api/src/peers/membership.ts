@@ -1,5 +1,5 @@
 import { absentable, boolean, choice, list, record, text, unsigned } from '../json/codec.ts'
-import { peerId, time } from '../json/kinds.ts'
+import { multiaddr, peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
@@ -49,6 +49,8 @@ export const SchedulingFact = struct('SchedulingFact', {
 export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
 
 export const ClusterFacts = struct('ClusterFacts', {
+  /** Number of the last `access new-epoch`. If it is not 0, only the peers in `trusted` are trusted. */
+  epoch: optional('epoch', unsigned),
   /** Peers that were invited or trusted, in addition to those in the configuration. */
   trusted: optional('trusted', list(peerId)),
   /** Followers that a production cluster has invited. Those with a storage budget get additional replicas. */
@@ -76,13 +78,19 @@ export const InvitationSettings = struct('InvitationSettings', {
   /** Invites a follower, which is not trusted. Requires CRDT consensus with a list of trusted peers. */
   follower: optional('follower', boolean),
   /** Lifetime in seconds, up to a week. Default: one hour. */
-  expiresIn: optional('expires_in', absentable(unsigned))
+  expiresIn: optional('expires_in', absentable(unsigned)),
+  /** Further addresses of the inviting peer, such as a public one behind NAT. The new peer tries them first. */
+  addresses: optional('addresses', list(multiaddr))
 })
 
 /** An invitation for one peer. */
 export interface Invitation extends Infer<typeof Invitation> {}
 
 export const Invitation = struct('Invitation', {
+  /** ID of the invitation in the list of tokens. Revoking that token cancels the invitation. */
+  id: field('id', text),
+  /** Addresses of the inviting peer in the token. */
+  addresses: field('addresses', list(multiaddr)),
   /** The token. It contains the cluster secret, even after it was used or has expired. */
   token: field('token', text),
   /** Command that creates the new peer with the token. */

@@ -121,6 +121,8 @@ export const PeerOverview = struct('PeerOverview', {
    * its changes are ignored.
    */
   trust: field('trust', word('trusted', 'follower', 'untrusted', 'revoked')),
+  /** The administrator who has invited or trusted the peer. Omitted if that is unknown, or needed no credentials. */
+  invitedBy: optional('invited_by', absentable(text)),
   /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
   /** How far the peer has caught up, as a position in the change history of the pinset. */
@@ -182,6 +184,8 @@ export const Overview = struct('Overview', {
   volunteers: optional('volunteers', absentable(VolunteersOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
+  /** IDs that are trusted, but are not among the `peers`: they have never started, or were removed. Omitted if there are none. */
+  otherTrusted: optional('other_trusted', absentable(list(peerId))),
   /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */
   groups: optional('groups', absentable(list(PeerGroup))),
   /** Recommended actions, most urgent first. Empty if the cluster is healthy. */

@@ -1,6 +1,7 @@
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import type { Records } from '../consensus/records/index.ts'
 import { Creations } from './creations.ts'
+import type { PeerList } from './creations.ts'
 import { Denials } from './denylist/index.ts'
 import type { DenialsInit } from './denylist/index.ts'
 import { Identities } from './identities.ts'
@@ -19,7 +20,7 @@ export interface AccessParts {
 }
 
 export function createAccess(
-  { logger, records }: { logger: ComponentLogger; records: Records },
+  { logger, records, facts }: { logger: ComponentLogger; records: Records; facts: PeerList },
   init: { reservedUserNames?: readonly string[]; denylists?: DenialsInit | undefined }
 ): AccessParts {
   const users = new Users(records, init.reservedUserNames)
@@ -29,7 +30,7 @@ export function createAccess(
     users,
     tokens,
     identities: new Identities(records, users, tokens),
-    creations: new Creations(records, users, tokens),
+    creations: new Creations(records, users, tokens, facts),
     rates: new UserRates(),
     denials
   }

@@ -1,10 +1,17 @@
 /**
- * Tokens, users, roles, public keys and webhooks record their creator, and everyone who issued the creator's credentials.
+ * Tokens, users, roles, public keys, webhooks and trusted peers record their creator, and everyone who issued the creator's credentials.
  * The chain is copied into each object, because the tokens in between can be deleted.
  */
 import { creatorsOf, redactUrl, Time } from '@ipfs-cluster/api'
-import type { Creation, Creator } from '@ipfs-cluster/api'
-import { ASSIGNED_ROLES, PUBLIC_KEYS, REVOKED_CREATORS, WEBHOOKS } from '../consensus/records/index.ts'
+import type { Creation, Creator, PeerId } from '@ipfs-cluster/api'
+import {
+  ASSIGNED_ROLES,
+  PEER_CREATORS,
+  PUBLIC_KEYS,
+  REVOKED_CREATORS,
+  TOKENS,
+  WEBHOOKS
+} from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Caller } from './admission/index.ts'
 import type { Tokens } from './tokens.ts'
@@ -16,13 +23,20 @@ export function creatorFor({ user, token }: Caller): Creator {
   return { createdBy: user, createdVia: via.length > 0 ? via : undefined }
 }
 
-/** Finds and revokes what a removed user has left behind. Does not check permissions. */
+/** The peers that are trusted by their ID. */
+export interface PeerList {
+  isListed(peer: PeerId): boolean
+}
+
+/** Finds and revokes what a user has left behind. Does not check permissions. */
 export class Creations {
   readonly #records: Records
   readonly #users: Users
   readonly #tokens: Tokens
+  readonly #trust: PeerList
 
-  constructor(records: Records, users: Users, tokens: Tokens) {
+  constructor(records: Records, users: Users, tokens: Tokens, trust: PeerList) {
+    this.#trust = trust
     this.#records = records
     this.#users = users
     this.#tokens = tokens
@@ -46,11 +60,38 @@ export class Creations {
     }
     for await (const batch of this.#records.list(WEBHOOKS))
       for (const [id, webhook] of batch) add('webhook', id, redactUrl(webhook.url), webhook)
+    for await (const batch of this.#records.list(PEER_CREATORS))
+      for (const [id, record] of batch)
+        if (this.#trust.isListed(id)) add('peer', id, `trusted since ${record.at.truncate().toString()}`, record)
     return found
+  }
+
+  /** Records who makes a peer trusted. Call it first, so that no trusted peer lacks the record. */
+  async recordPeer(peer: PeerId, { createdBy, createdVia }: Creator): Promise<void> {
+    // A thief must not hide a peer by trusting it again with other credentials.
+    if (createdBy !== undefined && !this.#trust.isListed(peer))
+      await this.#records.change([PEER_CREATORS.put(peer, { at: Time.now(), createdBy, createdVia })])
+  }
+
+  /**
+   * Revokes all tokens of a user, and the invitations that they could have created with the tokens of others.
+   *
+   * @returns the trusted peers that name the user as a creator
+   * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
+   */
+  async revokeTokens(user: string): Promise<Creation[]> {
+    await this.#tokens.revokeAll(user)
+    const found = await this.list(user)
+    for (const { kind, id } of found) {
+      const token = kind === 'token' ? await this.#records.get(TOKENS, id) : undefined
+      if (token?.scope === 'join') await this.#tokens.revoke(id, undefined)
+    }
+    return found.filter(({ kind }) => kind === 'peer')
   }
 
   /**
    * Revokes tokens, and deletes webhooks and keys. Users keep their accounts, and the tokens that others have issued.
+   * Peers stay trusted, because they can have the only replicas.
    *
    * @returns the objects of {@link list}
    * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed some

@@ -81,9 +81,10 @@ export interface ClusterAccess {
   /**
    * Revokes all tokens of a user, who keeps their pins and can get new tokens. Requires the permission `admin:write`.
    *
+   * @returns the trusted peers that the user could have invited. They stay trusted
    * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed a token
    */
-  revokeUserTokens(user: string): Promise<void>
+  revokeUserTokens(user: string): Promise<Creation[]>
 
   /** Lists pin requests. The role `user` gets only its own. With `cid` and no `user`, failed requests can be omitted. */
   requests(options?: AbortOptions & { user?: string | undefined; cid?: CID | undefined }): AsyncIterable<PinRequest>

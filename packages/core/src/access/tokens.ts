@@ -1,6 +1,6 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { ClusterError, creatorsOf, quote, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
-import type { CreatedToken, Creator, Role, StoredToken, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
+import { ClusterError, creatorsOf, quote, StoredToken, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
+import type { CreatedToken, Creator, Role, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { REVOKED_CREATORS, REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../consensus/records/index.ts'
@@ -14,6 +14,9 @@ const MAX_TOKENS = 1000
 
 /** Milliseconds for which expired tokens stay, so that a peer whose clock is ahead does not delete valid tokens. */
 const EXPIRED_RETENTION = 86_400_000
+
+/** The user of an invitation by an administrator who is not a user. */
+export const NO_USER = ''
 
 export const MAX_NAME_LENGTH = 255
 
@@ -57,7 +60,12 @@ export class Tokens {
     await this.checkRecords(options)
     const stored = await this.#records.get(TOKENS, id)
     const [expected, given] = [Buffer.from(stored?.hash ?? ''), Buffer.from(hash('sha256', text))]
-    if (stored === undefined || expected.length !== given.length || !timingSafeEqual(expected, given)) {
+    if (
+      stored === undefined ||
+      isInvitation(stored) ||
+      expected.length !== given.length ||
+      !timingSafeEqual(expected, given)
+    ) {
       return { reason: 'invalid token', isGuess: true }
     }
     return this.#login(stored)
@@ -122,6 +130,48 @@ export class Tokens {
   }
 
   /**
+   * Lists an invitation among the tokens of its creator. It has no secret here, and does not count toward their limit.
+   *
+   * @param expires - Unix milliseconds
+   * @returns its ID
+   */
+  async addInvitation(name: string, expires: number, { creator, createdBy, createdVia }: TokenOrigin): Promise<string> {
+    const token: StoredToken = {
+      ...StoredToken.zero(),
+      id: randomBytes(8).toString('hex'),
+      user: creator?.user ?? NO_USER,
+      name,
+      scope: 'join',
+      created: Time.fromDate(new Date()),
+      expires: Time.fromDate(new Date(expires)),
+      parent: creator === undefined ? '' : creator.parent || creator.id,
+      family: creator === undefined ? '' : familyOf(creator),
+      createdBy,
+      createdVia
+    }
+    await this.#creations.run(token.user, () => this.#store(token))
+    return token.id
+  }
+
+  /**
+   * @returns the invitation, or why it cannot be used
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed a revocation
+   */
+  async checkInvitation(id: string): Promise<TokenInfo | string> {
+    await this.checkRecords()
+    const stored = await this.#records.get(TOKENS, id)
+    const token = stored && (await this.#describe(stored))
+    if (token === undefined || token.revoked) return 'the invitation was revoked'
+    const isAuthorized = token.user === NO_USER || (await this.#users.find(token.user))?.role === 'admin'
+    return isAuthorized ? token : 'the administrator who created the invitation was removed, or has lost that role'
+  }
+
+  /** Takes a used invitation off the list, because revoking it would have no effect. */
+  removeInvitation(id: string): Promise<void> {
+    return this.#records.change([TOKENS.delete(id)])
+  }
+
+  /**
    * @param user - the user that the token must belong to; undefined for any
    * @throws ClusterError `ERR_UNKNOWN_TOKEN`
    */
@@ -155,7 +205,8 @@ export class Tokens {
   async #store(token: StoredToken): Promise<void> {
     const existing = await this.list(token.user)
     const invalid = existing.filter((each) => each.revoked || hasExpired(each))
-    if (existing.length - invalid.length >= MAX_TOKENS) {
+    const valid = existing.filter((each) => !isInvitation(each) && !invalid.includes(each))
+    if (valid.length >= MAX_TOKENS && !isInvitation(token)) {
       throw new ClusterError(
         'ERR_QUOTA',
         `the user ${quote(token.user)} has the maximum of ${MAX_TOKENS} tokens. Revoke unused tokens, or use shorter lifetimes`
@@ -215,6 +266,10 @@ export class Tokens {
       'cannot verify the token: this peer has not merged the latest changes to users and tokens. Retry, or use another peer'
     )
   }
+}
+
+function isInvitation({ scope }: Pick<TokenInfo, 'scope'>): boolean {
+  return scope === 'join'
 }
 
 function familyOf({ family, id }: Pick<TokenInfo, 'family' | 'id'>): string {

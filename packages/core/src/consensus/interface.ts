@@ -147,6 +147,8 @@ export interface Trust {
   readonly trusted: readonly PeerId[]
   /** Peers that are not trusted, even if they are listed or members. */
   readonly revoked: readonly PeerId[]
+  /** If set, no other peer is trusted, even if it is listed or a member. */
+  readonly only?: readonly PeerId[] | undefined
   /** Set if Raft admits only the peers in `trusted`. @default false */
   readonly requiresInvitation?: boolean
 }

@@ -7,7 +7,7 @@ import { counted, nameOf, namesOf } from './names.ts'
 import { aliasCheck } from './alias-check.ts'
 import { policyCheck } from './policy-check.ts'
 import { writesCheck } from './writes.ts'
-import { admissionCheck, privacyCheck, settingsCheck } from './consistency-checks.ts'
+import { admissionCheck, factsProblem, privacyCheck, settingsCheck } from './consistency-checks.ts'
 
 /** Maximum number of sentences in the text of a check. */
 const MAX_SENTENCES = 3
@@ -26,7 +26,9 @@ const quorumCheck: ClusterCheck = {
   isDisabled: ({ quorum }) => !quorum,
   find({ peers, quorum = 0 }) {
     if (quorum === 0) return undefined
-    const revoked = peers.filter(({ state, trust }) => state !== 'down' && trust === 'revoked')
+    const revoked = peers.filter(
+      ({ state, trust }) => state !== 'down' && (trust === 'revoked' || trust === 'untrusted')
+    )
     const voters = peers.filter((peer) => !revoked.includes(peer))
     const unreachable = voters.filter(({ state }) => state === 'unreachable')
     const up = voters.filter(({ state }) => state === 'up')
@@ -35,7 +37,7 @@ const quorumCheck: ClusterCheck = {
     const lost = idsOf([...unreachable, ...stalled])
     const [first] = revoked
     if (first !== undefined && spare >= 0) {
-      const text = `${nameOf(first)} is revoked and cannot vote, but still counts toward the quorum`
+      const text = `${nameOf(first)} is ${first.trust} and cannot vote, but still counts toward the quorum`
       return { state: 'warning', text, advice: `run "ipfs-cluster-ctl peers rm ${first.id}"`, peers: idsOf(revoked) }
     }
     if (lost.length + revoked.length === 0 || spare > 0) return undefined
@@ -129,7 +131,10 @@ const trust: ClusterCheck = {
   name: 'trust',
   severity: 'warning',
   ok: 'the peers trust each other',
-  find({ peers, isComplete, quorum }) {
+  find(state) {
+    const { peers, isComplete, quorum } = state
+    const problem = factsProblem(state)
+    if (problem !== undefined) return problem
     if (!isComplete) return 'unknown'
     const distrusting = peers.filter(({ distrusts }) => distrusts.length > 0)
     const sentences = distrusting.slice(0, MAX_SENTENCES).map((peer) => {

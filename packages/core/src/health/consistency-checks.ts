@@ -1,7 +1,9 @@
 /** Checks that the peers are configured alike, and that each enforces the cluster facts. */
 import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
-import type { ClusterCheck, Problem } from './interface.ts'
+import { epochAdvice } from '../members/trust/epochs.ts'
+import { isFull } from '../members/trust/merge-facts.ts'
+import type { ClusterCheck, ClusterState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 import { isGoPeer } from './open-apis.ts'
 
@@ -26,6 +28,21 @@ export const privacyCheck: ClusterCheck = {
     const text = `the cluster is private, but Kubo on ${namesOf(unverified)} may publish its content`
     return warning(unverified, text, 'install the same swarm.key on all IPFS nodes, or use the embedded node')
   }
+}
+
+/** Finds peers of different epochs, and facts that only a compromised peer is likely to have filled. */
+export function factsProblem({ facts, otherEpochs, peers, peer: self }: ClusterState): Problem | undefined {
+  const others = peers.filter(({ id }) => otherEpochs.has(id))
+  if (others.length > 0) {
+    const latest = Math.max(facts.epoch, ...otherEpochs.values())
+    const older = peers.filter(({ id }) => (id === self ? facts.epoch : (otherEpochs.get(id) ?? latest)) < latest)
+    const text = `the peers of epoch ${latest} refuse ${namesOf(older)}, whose epoch is older`
+    return warning(older, text, `if you started that epoch, ${epochAdvice(namesOf(older), latest)}`)
+  }
+  const full = (['trusted', 'revoked', 'tags', 'scheduling'] as const).filter((kind) => isFull(facts, kind))
+  if (full.length === 0) return undefined
+  const text = `the cluster facts are full (${full.join(', ')}), which suggests that a trusted peer is compromised`
+  return warning([], text, 'revoke that peer, and then run "ipfs-cluster-service access new-epoch" on each other peer')
 }
 
 export const admissionCheck: ClusterCheck = {

@@ -20,7 +20,7 @@ const MAX_WAIT = 6 * 3_600_000
 export interface HealthDependencies {
   peerId: PeerId
   disk: Disk
-  network: Pick<ClusterNetwork, 'isIsolated'>
+  network: Pick<ClusterNetwork, 'isIsolated' | 'duplicates'>
   consensus: Consensus
   records: Records
   tracker: PinTracker
@@ -56,6 +56,10 @@ export function createHealth(
   health.register(checks.sites)
   health.register({ ...checks.sync, isFailing: () => lacksChanges(consensus) })
   health.register({ ...checks.joined, isFailing: async () => (await removalGate.whyNeverSynced()) !== undefined })
+  health.register({
+    ...checks.identity,
+    isFailing: () => network.duplicates?.().some((peer) => consensus.isTrusted(peer)) === true
+  })
   health.register({ ...checks.history, isDisabled: () => !records.deletesHistory })
   health.register(checks.removals)
   health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })

@@ -20,7 +20,9 @@ export interface ClusterState extends Omit<Overview, 'next'> {
    * They come and go, so they are not among the `peers`.
    */
   readonly followers: readonly PeerOverview[]
-  readonly facts: Pick<ClusterFacts, 'isPrivate' | 'requiresInvitation'>
+  readonly facts: ClusterFacts
+  /** See `Facts.otherEpochs`. */
+  readonly otherEpochs: ReadonlyMap<PeerId, number>
   /** The network of each embedded IPFS node, by peer. */
   readonly networks: ReadonlyMap<PeerId, NodeNetwork | undefined>
   /** See `PeerReport.settings`. */

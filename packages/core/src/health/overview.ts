@@ -4,6 +4,8 @@ import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { PolicySurvey } from '../allocation/policies/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
+import { PEER_CREATORS } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
 import { findLastReplicas } from '../content/replicas/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
@@ -44,9 +46,11 @@ export interface OverviewComponents {
   schedulingStates: Pick<SchedulingStates, 'get' | 'list'>
   member: (peer: PeerId) => Pick<Member, 'id' | 'report'>
   peers: Pick<PeerDirectory, 'isSupplementary' | 'peername'>
-  facts: Pick<Facts, 'current'>
+  facts: Pick<Facts, 'current' | 'otherEpochs'>
+  /** The other peers that are trusted by their ID. */
+  listed: readonly PeerId[]
   findWriteFailures: (options: WriteTrialOptions) => Promise<WriteFailure[]>
-  records: { readonly hasUsers: boolean }
+  records: Pick<Records, 'hasUsers' | 'get'>
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
@@ -103,8 +107,10 @@ export async function readState(
   const needsCredentials = components.records.hasUsers || facts.requiresCredentials
   const deservesTrust = (peer: PeerId): boolean =>
     facts.requiresInvitation ? trustOf(peer) === 'trusted' : trustOf(peer) !== 'revoked'
-  // Raft lists its members. With CRDT, a peer can be trusted without ever having started.
-  const expected = consensus.quorum === undefined && facts.requiresInvitation ? facts.trusted : []
+  const { listed } = components
+  // A production cluster expects each invited peer to start. Elsewhere, the lists often name former peers.
+  const expected = facts.requiresInvitation ? listed.filter((peer) => facts.trusted.includes(peer)) : []
+  const creators = isLocal || isFollower ? undefined : await creatorsOfPeers(components, [peerId, ...listed])
   const lastReplicas = await countLastReplicas(components, allocated, options)
   const all = [...online, ...downPeers(peerTable.down(), members, allocated, expected)]
     .map((peer) => ({
@@ -113,6 +119,7 @@ export async function readState(
       allocated: allocated.get(peer.id) ?? 0,
       ...(lastReplicas.has(peer.id) && { retained: Math.max(peer.retained ?? 0, lastReplicas.get(peer.id) ?? 0) }),
       problems: components.health.known(peer.problems),
+      invitedBy: creators?.get(peer.id),
       role: peerTable.get(peer.id).role,
       trust: trustOf(peer.id),
       distrusts: peer.distrusts.filter(deservesTrust),
@@ -125,13 +132,16 @@ export async function readState(
     (peer.trust === 'follower' || (peer.trust === 'untrusted' && facts.requiresInvitation)) &&
     (peer.allocated === 0 || components.peers.isSupplementary(peer.id)) &&
     peer.id !== peerId
+  const otherTrusted = [...new Set(listed).difference(new Set(all.map(({ id }) => id)))]
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
   // Each peer repairs only the pins that it owns.
   const repair = components.repair.progress()
   const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))
   return {
     followers,
+    ...(otherTrusted.length > 0 && { otherTrusted }),
     facts,
+    otherEpochs: components.facts.otherEpochs,
     networks: new Map(members.map((peer) => [peer, pingOf(metrics, peer).ipfsNetwork])),
     settings: new Map(replies.map(({ peer, settings }) => [peer.id, settings])),
     writeFailures,
@@ -158,6 +168,7 @@ export function overviewOf(state: ClusterState): Overview {
   const {
     followers,
     facts: _facts,
+    otherEpochs: _otherEpochs,
     networks: _networks,
     settings: _settings,
     writeFailures: _writeFailures,
@@ -234,6 +245,15 @@ async function knownReplies(
   return members.map((peer) => (peer === peerId ? own : presumedReply(peer, online.has(peer))))
 }
 
+async function creatorsOfPeers(
+  { records }: OverviewComponents,
+  peers: readonly PeerId[]
+): Promise<Map<PeerId, string | undefined>> {
+  return new Map(
+    await Promise.all(peers.map(async (peer) => [peer, (await records.get(PEER_CREATORS, peer))?.createdBy] as const))
+  )
+}
+
 /** Former members, and unknown peers that are expected or that pins are allocated to. */
 function downPeers(
   known: readonly DownMember[],
@@ -248,10 +268,10 @@ function downPeers(
       lastSeen: Time.fromDate(new Date(lastSeen))
     }))
   const knownIds = new Set([...members, ...former.map(({ id }) => id)])
-  const unknown = [...new Map([...expected.map((id) => [id, 0] as const), ...allocated])]
+  const holders = [...allocated]
     .filter(([id]) => !knownIds.has(id) && isPeerId(id))
     .sort(([, a], [, b]) => b - a)
     .slice(0, MAX_DOWN_PEERS)
-    .map(([id]) => emptyReport({ id, peername: '', state: 'down' }))
-  return [...former, ...unknown]
+  const unknown = new Set([...holders.map(([id]) => id), ...expected]).difference(knownIds)
+  return [...former, ...Array.from(unknown, (id) => emptyReport({ id, peername: '', state: 'down' }))]
 }

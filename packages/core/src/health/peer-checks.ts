@@ -222,6 +222,16 @@ export const joined: CheckTexts = {
   advice: () => 'start the other peers, or check the network. Remove a lost peer with "ipfs-cluster-ctl peers rm PEER"'
 }
 
+export const identity: CheckTexts = {
+  name: 'identity',
+  severity: 'critical',
+  ok: 'no two peers share an identity',
+  text: (names) =>
+    `${names} found two processes with the same peer ID, as after cloning a machine, so changes can be lost`,
+  advice: (names) =>
+    `find their addresses with "ipfs-cluster-ctl health alerts" on ${names}. Stop the clone, set its peer directory aside, and invite it as a new peer`
+}
+
 export const history: PeerCheck = {
   name: 'history',
   severity: (peers) => (hasCriticalHistoryFault(peers) ? 'critical' : 'warning'),

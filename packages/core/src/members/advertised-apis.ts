@@ -9,7 +9,7 @@ import type { PeerRow } from './peer-row.ts'
 import type { PeerTable } from './peer-table.ts'
 
 export interface AdvertisedApisComponents {
-  consensus: Pick<Consensus, 'peers'>
+  consensus: Pick<Consensus, 'peers' | 'isTrusted'>
   peerTable: Pick<PeerTable, 'members' | 'tags'>
   member: (peer: PeerId) => Pick<Member, 'report'>
 }
@@ -29,7 +29,9 @@ export class AdvertisedApis {
   async list(options: AbortOptions = {}): Promise<PeerApi[]> {
     const { consensus, peerTable } = this.#components
     const members = new Set(await consensus.peers(options))
-    const peers = peerTable.members().flatMap((row) => (members.has(row.id) && isEligible(row) ? row.id : []))
+    const peers = peerTable
+      .members()
+      .flatMap((row) => (members.has(row.id) && consensus.isTrusted(row.id) && isEligible(row) ? row.id : []))
     if (performance.now() >= this.#expiresAt) this.#query = this.#refresh(peers)
     await abortable(this.#query, options)
     const tags = peerTable.tags()

@@ -82,9 +82,6 @@ export const MAX_TRUST_REPORTS = 20
 /** The RPC protocol in the ID of a peer. */
 export { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 
-/** Maximum number of scheduling states, including cleared ones. */
-export const MAX_SCHEDULING_STATES = 1000
-
 /** Maximum time by which the removal of a peer may be ahead of the local clock. */
 export const MAX_CLOCK_LEAD = 10 * 60_000
 

@@ -116,6 +116,8 @@ export interface ClusterNetwork {
   isConnected(peer: PeerId): boolean
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
+  /** See `Network.duplicates`. */
+  duplicates?(): PeerId[]
 }
 
 /** The network of a peer without connections. */

@@ -27,8 +27,8 @@ export interface Evidence {
   readonly membership: 'none' | 'remembered' | 'ended'
   /** Undefined with CRDT consensus. */
   readonly isRaftMember: boolean | undefined
-  /** The decision of the operators. */
-  readonly grant: 'trusted' | 'follower' | 'none' | 'revoked'
+  /** The decision of the operators. A `listed` peer is trusted once it has joined Raft, or has shown its epoch. */
+  readonly grant: 'trusted' | 'listed' | 'follower' | 'none' | 'revoked'
   readonly scheduling: SchedulingKind
   readonly hasClockSkew: boolean
   /** False until all peers that are up can have sent a ping. */
@@ -86,7 +86,7 @@ function livenessOf({ ping, membership, isRaftMember, grant, hasClockSkew, isSet
 }
 
 function trustOf({ grant, isRaftMember }: Evidence, role: PeerRole, liveness: Liveness): PeerTrust {
-  if (grant === 'trusted') return role === 'follower' ? 'follower' : 'trusted'
+  if (grant === 'trusted' || grant === 'listed') return role === 'follower' ? 'follower' : 'trusted'
   if (grant !== 'none') return grant
   // Nothing reveals whether an untrusted Go peer is meant to write, but a Raft cluster has no untrusted followers.
   return isRaftMember !== undefined || (role === 'writer' && liveness === 'up') ? 'untrusted' : 'follower'

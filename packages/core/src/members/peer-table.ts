@@ -39,7 +39,7 @@ export interface PeerTableComponents {
   schedulingStates: Pick<SchedulingStates, 'kindOf' | 'hasLeft'>
   isTrusted(peer: PeerId): boolean
   isConnected(peer: PeerId): boolean
-  facts: Pick<Facts, 'current' | 'isRevoked' | 'tagsOf'>
+  facts: Pick<Facts, 'current' | 'isListed' | 'isRevoked' | 'tagsOf'>
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
   datastore: LedgerStore
@@ -151,10 +151,15 @@ export class PeerTable implements Startable {
 
   /** The trusted writers that are up and connected, and this peer. Sorted. */
   writers(): PeerId[] {
-    const { peerId, isConnected } = this.#components
+    const { peerId, isConnected, isTrusted } = this.#components
     const rows = this.up().slice(1).map(this.#reader())
-    const others = rows.filter(({ id, role, trust }) => role === 'writer' && trust === 'trusted' && isConnected(id))
+    const others = rows.filter(({ id, role }) => role === 'writer' && isTrusted(id) && isConnected(id))
     return [peerId, ...others.map(({ id }) => id)].sort()
+  }
+
+  /** True for a Raft member, and for a peer that has been up lately, even if it is revoked. */
+  remembers(peer: PeerId): boolean {
+    return this.#known.has(peer) || this.#components.peerset?.().includes(peer) === true
   }
 
   /** Last known name of a peer, even if it is revoked; empty if unknown. */
@@ -204,6 +209,7 @@ export class PeerTable implements Startable {
     const { facts, isTrusted } = this.#components
     if (facts.isRevoked(id)) return 'revoked'
     if (isTrusted(id)) return 'trusted'
+    if (facts.isListed(id)) return 'listed'
     return facts.current.followers.includes(id) ? 'follower' : 'none'
   }
 
@@ -313,7 +319,8 @@ export class PeerTable implements Startable {
   #hasEnded({ id, lastSeen, declaration, absentFor = 0 }: KnownMember): boolean {
     // A follower has no removal gate, and so counts no absence.
     const isCounted =
-      ![this.#declaration.role, declaration?.role].includes('follower') && this.#grantOf(id) === 'trusted'
+      ![this.#declaration.role, declaration?.role].includes('follower') &&
+      ['trusted', 'listed'].includes(this.#grantOf(id))
     const absence = isCounted ? absentFor : this.#now() - lastSeen
     return absence > FORGET_AFTER || this.#components.schedulingStates.hasLeft(id, lastSeen)
   }

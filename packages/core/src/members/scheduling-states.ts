@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, SchedulingFact, SchedulingKind } from '@ipfs-cluster/api'
-import { MAX_CLOCK_LEAD, MAX_SCHEDULING_STATES } from './defaults.ts'
+import { MAX_CLOCK_LEAD } from './defaults.ts'
 import type { Facts } from './trust/facts.ts'
 import { hasEnded } from './trust/merge-facts.ts'
 
@@ -11,9 +11,9 @@ export interface SchedulingState extends Omit<SchedulingFact, 'version'> {
 
 /** Reads and sets the scheduling states in the cluster facts. Go peers ignore them. */
 export class SchedulingStates {
-  readonly #facts: Pick<Facts, 'current' | 'isRevoked' | 'add'>
+  readonly #facts: Pick<Facts, 'current' | 'isRevoked' | 'accepts' | 'add'>
 
-  constructor(facts: Pick<Facts, 'current' | 'isRevoked' | 'add'>) {
+  constructor(facts: Pick<Facts, 'current' | 'isRevoked' | 'accepts' | 'add'>) {
     this.#facts = facts
   }
 
@@ -45,16 +45,14 @@ export class SchedulingStates {
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`
    */
   async set({ peer, ...state }: Omit<SchedulingState, 'at'>): Promise<SchedulingState> {
-    const { scheduling } = this.#facts.current
-    const count = Object.keys(scheduling).length
-    if (scheduling[peer] === undefined && count >= MAX_SCHEDULING_STATES) {
+    const fact = replacementOf(this.#facts.current.scheduling[peer], state)
+    if (!this.#facts.accepts(peer, fact)) {
       throw new ClusterError(
         'ERR_SCHEDULING_LIMIT',
-        `too many peers are cordoned, draining or in maintenance (${count}). ` +
+        'too many peers are cordoned, draining or in maintenance. ' +
           'List them with "ipfs-cluster-ctl peers maintenance", and end a state with --cancel of the command that started it'
       )
     }
-    const fact = replacementOf(scheduling[peer], state)
     await this.#facts.add({ scheduling: { [peer]: fact } })
     return { ...fact, peer }
   }

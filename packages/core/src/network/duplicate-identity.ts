@@ -4,6 +4,7 @@ import { limitedLogger, messageOf, plainLine, RateLimiter, RepeatingTask, withTi
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { frame, libp2pByteStream, readFrames } from '@ipfs-cluster/p2p'
 import type { Connection, IdentifyResult, Libp2p, Stream } from '@libp2p/interface'
+import { LRUCache } from 'lru-cache'
 import { DUPLICATE_CHECK_INTERVAL, DUPLICATE_REPORTS, DUPLICATE_TIMEOUT, MAX_WARNINGS_PER_MINUTE } from './defaults.ts'
 import type { HostServices } from './services.ts'
 
@@ -16,12 +17,14 @@ const INSTANCE_PREFIX = '/ipfscluster-ts/instance/1.0.0/'
 /** Addresses in a report, and its maximum size in bytes. */
 const MAX_ADDRESSES = 4
 const MAX_MESSAGE = 512
+const MAX_DUPLICATES = 4096
 
 const REMEDY =
   'Other peers cannot distinguish peers that share an identity, so changes may not be ' +
   'replicated. To fix this, stop the duplicate peer and run "ipfs-cluster-service --config NEW ' +
   'init". Replace the identity.json of the duplicate with NEW/identity.json, then restart it. ' +
-  'The peer keeps its pinset and syncs it with the cluster.'
+  'The peer keeps its pinset and syncs it with the cluster. In a production cluster, also run ' +
+  '"ipfs-cluster-ctl peers set --trust NEW_ID".'
 
 /** Options of a {@link DuplicateIdentityCheck}. */
 export interface DuplicateIdentityCheckInit {
@@ -52,6 +55,8 @@ export class DuplicateIdentityCheck implements Startable {
   readonly #instance = `${INSTANCE_PREFIX}${randomBytes(8).toString('hex')}`
   readonly #processes = new WeakMap<Connection, RemoteProcess>()
   readonly #reports: RateLimiter<PeerId>
+  /** Duplicates that this peer has seen itself. Any peer can send a notification. */
+  readonly #found = new LRUCache<PeerId, number>({ max: MAX_DUPLICATES })
   readonly #checking: RepeatingTask
 
   constructor(init: DuplicateIdentityCheckInit) {
@@ -77,13 +82,25 @@ export class DuplicateIdentityCheck implements Startable {
     await this.#checking.stop()
   }
 
+  /** The identities that were in use twice at one of the last three checks. */
+  current(): PeerId[] {
+    const since = this.#init.now() - 3 * DUPLICATE_CHECK_INTERVAL
+    return [...this.#found].flatMap(([peer, at]) => (at > since ? peer : []))
+  }
+
+  /** Records a duplicate that this peer has seen. See {@link #report}. */
+  found(peer: PeerId, addresses: string): boolean {
+    this.#found.set(peer, this.#init.now())
+    return this.#report(peer, addresses)
+  }
+
   /**
    * Logs that an identity is in use twice, at a limited rate.
    *
    * @param addresses - addresses of the other process, or of both
    * @returns true if it was logged
    */
-  report(peer: PeerId, addresses: string): boolean {
+  #report(peer: PeerId, addresses: string): boolean {
     if (!this.#reports.tryConsume(peer, 1)) return false
     const isSelf = peer === this.#init.peerId
     const what = isSelf ? 'of this peer is also in use' : 'is in use twice,'
@@ -104,7 +121,7 @@ export class DuplicateIdentityCheck implements Startable {
     const incoming = libp2pByteStream(stream)
     try {
       for await (const address of readFrames(incoming, MAX_MESSAGE)) {
-        this.report(
+        this.#report(
           this.#init.peerId,
           `${plainLine(Buffer.from(address).toString())}, as reported by ${remotePeer.toString()}`
         )
@@ -127,7 +144,7 @@ export class DuplicateIdentityCheck implements Startable {
       const rivals = this.#duplicatesOf(connection).filter((rival) => alive.has(rival))
       if (rivals.length === 0) continue
       const both = [connection, ...rivals]
-      if (!this.report(connection.remotePeer.toString(), addressesOf(both))) continue
+      if (!this.found(connection.remotePeer.toString(), addressesOf(both))) continue
       for (const each of both) await this.#notify(each, addressesOf(both.filter((other) => other !== each)), signal)
     }
   }

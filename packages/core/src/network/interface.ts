@@ -29,6 +29,8 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   connectedPeers(): PeerId[]
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
+  /** Peer IDs that two processes use at the moment, possibly that of this peer. */
+  duplicates?(): PeerId[]
   /** Remote addresses of the direct connections to a peer. */
   connectedAddresses(peer: PeerId): Multiaddr[]
   /** Protocols that a peer supports according to identify; empty if unknown. */

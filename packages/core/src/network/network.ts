@@ -65,6 +65,7 @@ export class Libp2pNetwork implements HostNetwork {
   readonly #peerstore: Peerstore | undefined
   #running: Running | undefined
   #discovery: AddressDiscovery | undefined
+  #duplicates: DuplicateIdentityCheck | undefined
 
   constructor(components: NetworkComponents, init: NetworkInit) {
     this.#components = components
@@ -138,6 +139,10 @@ export class Libp2pNetwork implements HostNetwork {
     return peers
       .filter((peer) => peer !== this.peerId)
       .flatMap((peer) => this.#book.addressesOf(peer).map((address) => `${address}/p2p/${peer}`))
+  }
+
+  duplicates(): PeerId[] {
+    return this.#duplicates?.current() ?? []
   }
 
   isIsolated(): boolean {
@@ -286,6 +291,7 @@ export class Libp2pNetwork implements HostNetwork {
       now,
       onDuplicate: (peer, addresses) => this.#events.emit('identity:duplicate', { peer, addresses })
     })
+    this.#duplicates = duplicates
     const joinsThrough = new Set(this.#init.bootstrap?.flatMap((address) => splitPeer(address)?.peer ?? []))
     libp2p.addEventListener('peer:connect', ({ detail }) => joinsThrough.delete(detail.toString()))
     return [
@@ -331,7 +337,7 @@ export class Libp2pNetwork implements HostNetwork {
       const signal = AbortSignal.timeout(BOOTSTRAP_TIMEOUT)
       dialer.dial(known, { signal }).catch((err: unknown) => log.debug(messageOf(err)))
     }
-    const onDuplicate = (found: readonly Multiaddr[]): void => void duplicates.report(peerId, found.join(' and '))
+    const onDuplicate = (found: readonly Multiaddr[]): void => void duplicates.found(peerId, found.join(' and '))
     return [new Mdns({ peerId, log, interval: mdnsInterval, addresses, onPeer, onDuplicate })]
   }
 

@@ -94,7 +94,7 @@ export function createOperations(
   const {
     peers,
     allocation: { policies, space, allocator },
-    access: { users, denials },
+    access: { users, denials, tokens, creations },
     content: { finder, content, holdings },
     members: { statuses, removalGate },
     recordSize
@@ -205,6 +205,6 @@ export function createOperations(
     trashPeers,
     trash,
     backups,
-    invitations: new Invitations({ ...dependencies, log, peers }, init.invitations)
+    invitations: new Invitations({ ...dependencies, tokens, creations, log, peers, removalGate }, init.invitations)
   }
 }

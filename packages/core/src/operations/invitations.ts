@@ -1,25 +1,28 @@
 /**
  * Invitations for new peers. The inviting peer alone stores the hash of a code and redeems it, so it is used once without any
  * agreement between peers. A used or expired invitation is kept for a while, to explain its refusal.
+ *
+ * Until it is used, an invitation is also a token with the scope `join`, so that any peer can list and revoke it.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { ClusterError, ClusterFacts, Time } from '@ipfs-cluster/api'
 import type { Invitation, InvitationSettings, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { KeyedQueue } from '@ipfs-cluster/runtime'
+import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import type { AuditLog } from '../access/admission/index.ts'
+import type { Creations } from '../access/creations.ts'
+import type { TokenOrigin, Tokens } from '../access/tokens.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
-import { REMOVED_USERS, REVOKED_CREATORS } from '../consensus/records/index.ts'
-import type { Records } from '../consensus/records/index.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import { checkTags } from '../members/trust/facts.ts'
 import type { Facts } from '../members/trust/facts.ts'
-import { CODE_BYTES, formatInvitation } from '../members/trust/invitation-token.ts'
+import { addressesOfInviter, CODE_BYTES, formatInvitation } from '../members/trust/invitation-token.ts'
 import { isReachable } from '../members/ipfs-identity.ts'
 import type { ClusterNetwork } from '../members/member.ts'
 import type { PeerTable } from '../members/peer-table.ts'
+import type { RemovalGate } from '../members/removal-gate.ts'
 import type { JoinReply } from '../members/rpc/join-messages.ts'
-import { splitPeer } from '../network/index.ts'
 import { Ledger } from '../state/ledger.ts'
 import type { LedgerStore } from '../state/ledger.ts'
 
@@ -32,14 +35,17 @@ const RETENTION = 24 * 3_600_000
 const MAX_INVITATIONS = 10_000
 
 /** Addresses of one peer in a token or a reply. */
-const MAX_ADDRESSES = 8
+const MAX_ADDRESSES = 32
 
 export interface InvitationsComponents {
   log: Logger
   datastore: LedgerStore
   facts: Facts
   consensus: Pick<Consensus, 'isTrusted' | 'quorum' | 'peers'>
-  records: Pick<Records, 'has'>
+  tokens: Pick<Tokens, 'addInvitation' | 'checkInvitation' | 'removeInvitation'>
+  creations: Pick<Creations, 'recordPeer'>
+  removalGate: Pick<RemovalGate, 'sync'>
+  audit?: AuditLog | undefined
   network: Pick<ClusterNetwork, 'addresses' | 'addressesOf'>
   peerTable: Pick<PeerTable, 'members'>
   peers: Pick<PeerDirectory, 'peerId' | 'isTrusted' | 'nameOf'>
@@ -55,15 +61,10 @@ export interface InvitationsInit {
   hasSwarmKey: boolean
 }
 
-/** The credentials of the administrator who invites. */
-export interface Inviter {
-  /** Everyone who has issued the credentials of the user, and then the user. */
-  readonly creators: readonly string[]
-  /** Unix milliseconds. */
-  readonly notAfter: number
-}
-
-interface StoredInvitation extends Pick<InvitationSettings, 'tags' | 'follower'>, Pick<Inviter, 'creators'> {
+interface StoredInvitation extends Pick<InvitationSettings, 'tags' | 'follower'> {
+  /** ID of its token. */
+  readonly id: string
+  readonly epoch: number
   /** Unix milliseconds. */
   readonly expires: number
   readonly usedBy?: PeerId
@@ -83,8 +84,8 @@ export class Invitations {
   }
 
   /** @throws ClusterError `ERR_NOT_SUPPORTED` if this cluster cannot have such a peer, `ERR_BAD_REQUEST` */
-  async create(settings: InvitationSettings, { creators, notAfter }: Inviter): Promise<Invitation> {
-    const { consensus, facts, network, peers } = this.#components
+  async create(settings: InvitationSettings, origin: TokenOrigin): Promise<Invitation> {
+    const { consensus, facts, network, peers, tokens } = this.#components
     const { tags, follower, expiresIn = LIFETIME.default } = settings
     const { secret, clusterName = '' } = this.#init ?? {}
     if (secret === undefined) throw notSupported('a peer: the cluster has no secret. Set cluster.secret on all peers')
@@ -93,14 +94,22 @@ export class Invitations {
     if (expiresIn < 1 || expiresIn > LIFETIME.max)
       throw new ClusterError('ERR_BAD_REQUEST', 'the lifetime of an invitation must be between one second and one week')
     checkTags(tags)
+    const own = addressesOfInviter(peers.peerId, bestOf(network.addresses()))
+    const given = addressesOfInviter(peers.peerId, settings.addresses)
+    if (given.length > MAX_ADDRESSES)
+      throw new ClusterError('ERR_BAD_REQUEST', `use at most ${MAX_ADDRESSES} addresses`)
+    const addresses = [...new Set([...given, ...own])]
     if ((await this.#prune()) >= MAX_INVITATIONS) throw notSupported('more peers today. Invite through another peer')
     const code = randomBytes(CODE_BYTES)
-    const expires = Math.min(Date.now() + 1000 * expiresIn, notAfter)
-    await this.#put(keyOf(code), { tags, follower, creators, expires })
-    const addresses = bestOf(network.addresses()).flatMap((address) => splitPeer(address)?.addresses ?? [])
-    const { isPrivate } = facts.current
+    const expires = Math.min(Date.now() + 1000 * expiresIn, origin.notAfter ?? Infinity)
+    const name = `invitation of a ${follower ? 'follower' : 'peer'} by ${peers.nameOf(peers.peerId)}`
+    const id = await tokens.addInvitation(name, expires, origin)
+    const { epoch, isPrivate } = facts.current
+    await this.#put(keyOf(code), { id, epoch, tags, follower, expires })
     const token = formatInvitation({ peer: peers.peerId, addresses, secret, code, isFollower: follower, isPrivate })
     return {
+      id,
+      addresses,
       token,
       command: follower
         ? `ipfs-cluster-follow ${clusterName.replaceAll(/[^\w-]/g, '_')} init ${token}`
@@ -112,17 +121,18 @@ export class Invitations {
 
   /** Trusts the caller, unless it was invited as a follower. The same caller can repeat that. */
   redeem(code: Uint8Array, caller: PeerId): Promise<JoinReply> {
-    const { log, facts } = this.#components
+    const { facts, audit } = this.#components
     const key = keyOf(code)
     return this.#redemptions.run(key, async () => {
       const text = await this.#ledger.get(key)
       if (text === undefined) return refuse('the inviting peer has no such invitation: it is too old, or was lost')
       const stored = JSON.parse(text) as StoredInvitation
-      const refusal = await this.#whyInvalid(stored, caller)
-      if (refusal !== undefined) return refuse(refusal)
-      await this.#put(key, { ...stored, usedBy: caller })
-      await facts.change(caller, { trust: !stored.follower, isFollower: stored.follower, tags: stored.tags })
-      log.info(`${caller} has accepted an invitation${stored.follower ? ' as a follower' : ''}`)
+      const isRepeated =
+        stored.usedBy === caller && (stored.follower ? !facts.isRevoked(caller) : facts.isListed(caller))
+      const error = isRepeated ? undefined : await this.#accept(key, stored, caller)
+      const outcome = error === undefined ? { status: 200 } : { status: 403, error }
+      audit?.({ operation: 'redeem-invitation', target: `${stored.id}/${caller}`, ...outcome }, { api: 'rpc' })
+      if (error !== undefined) return refuse(error)
       const config = this.#init?.sharedConfig() ?? ''
       // The configuration of this peer need not list its own ID.
       await facts.change(this.#components.peers.peerId, { trust: true })
@@ -135,17 +145,23 @@ export class Invitations {
     })
   }
 
-  async #whyInvalid({ usedBy, expires, creators }: StoredInvitation, caller: PeerId): Promise<string | undefined> {
-    const { facts, records } = this.#components
+  /** @returns why the invitation is invalid; undefined if it was accepted */
+  async #accept(key: string, stored: StoredInvitation, caller: PeerId): Promise<string | undefined> {
+    const { log, facts, tokens, creations, removalGate } = this.#components
+    const { id, usedBy = caller, expires, epoch, follower, tags } = stored
     if (facts.isRevoked(caller)) return 'this identity was revoked. Delete the peer directory to get a new one'
-    if (usedBy !== undefined) return usedBy === caller ? undefined : 'another peer has already used the invitation'
+    if (usedBy !== caller) return 'another peer has already used the invitation'
     if (Date.now() > expires) return `the invitation expired at ${new Date(expires).toISOString()}`
-    for (const name of creators)
-      if (
-        (await records.has(REVOKED_CREATORS, name)) ||
-        (name === creators.at(-1) && (await records.has(REMOVED_USERS, name)))
-      )
-        return 'the administrator who created the invitation was removed'
+    if (epoch !== facts.current.epoch) return 'the invitation is from an earlier epoch of the cluster'
+    // Fetches a revocation that another peer has just accepted.
+    await removalGate.sync()
+    const token = await tokens.checkInvitation(id).catch(messageOf)
+    if (typeof token === 'string') return token
+    await this.#put(key, { ...stored, usedBy })
+    if (!follower) await creations.recordPeer(caller, token)
+    await facts.change(caller, { trust: !follower, isFollower: follower, tags })
+    await tokens.removeInvitation(id)
+    log.info(`${caller} has accepted an invitation${follower ? ' as a follower' : ''}`)
     return undefined
   }
 

@@ -1,4 +1,4 @@
-import { creatorsOf, defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
+import { defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
 import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
@@ -56,11 +56,16 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     members: membersView(useCases, gate),
     facts: factsView(useCases),
     invite: (settings, options) =>
-      gate.call({ kind: 'invite-peer' }, options, () => {
-        useCases.pinning.checkWritable()
-        const inviter = { creators: creatorsOf(creatorFor(caller)), notAfter: caller.expiresAt ?? Infinity }
-        return useCases.invitations.create({ ...InvitationSettings.zero(), ...settings }, inviter)
-      }),
+      gate.call(
+        { kind: 'invite-peer' },
+        options,
+        () => {
+          useCases.pinning.checkWritable()
+          const origin = { ...creatorFor(caller), notAfter: caller.expiresAt, creator: caller.token }
+          return useCases.invitations.create({ ...InvitationSettings.zero(), ...settings }, origin)
+        },
+        ({ id }) => id
+      ),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
     backup: backupView(useCases, gate),
@@ -211,21 +216,28 @@ function factsView({ facts, records }: UseCases): Cluster['facts'] {
   }
 }
 
-function membersView({ members, sizes, facts, pinning }: UseCases, { call, stream }: Gate): Cluster['members'] {
+function membersView(
+  { members, sizes, facts, pinning, creations }: UseCases,
+  { caller, call, stream }: Gate
+): Cluster['members'] {
+  const change: Cluster['members']['change'] = async (peer, changes) => {
+    if (changes.trust === true) await creations.recordPeer(peer, creatorFor(caller))
+    await members.change(peer, changes)
+  }
   return {
-    ...reads(members, 'down', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'down', 'listed', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
     ...reads(members, 'trends', 'timeline', 'logs'),
     overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
     add: (peer, options) =>
       call({ kind: 'add-peer', peer }, options, async () => {
-        if (facts.current.requiresInvitation) await members.change(peer, { trust: true })
+        if (facts.current.requiresInvitation) await change(peer, { trust: true })
         return members.add(peer, options)
       }),
     change: (peer, changes, options) =>
       call({ kind: changes.trust === true ? 'trust-peer' : 'tag-peer', peer }, options, () => {
         pinning.checkWritable()
-        return members.change(peer, changes)
+        return change(peer, changes)
       }),
     remove: (peer, options) =>
       call({ kind: 'remove-peer', peer }, options, () => {

@@ -2,6 +2,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, EventBus, PeerLog, WorkerRegistry } from '@ipfs-cluster/runtime'
+import type { AuditLog } from '../access/admission/index.ts'
 import type { Allocator } from '../allocation/allocator/index.ts'
 import type { Freshness, PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
@@ -58,6 +59,8 @@ export interface PeerComponents {
   disk: Disk
   /** Calls the methods that Go peers lack. Undefined if the peer has no connections. */
   extensionRpc: RpcClient | undefined
+  /** See `PeerInit.audit`. */
+  audit?: AuditLog | undefined
   /** See `PeerInit.peerLog`. */
   peerLog?: Pick<PeerLog, 'lines'> | undefined
 }

@@ -107,8 +107,9 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
   const { consensus } = setup
   const { monitorPingInterval: interval = DEFAULT_PING_INTERVAL, followerMode: isFollower = false } = init.cluster
   const trustedPeers = (init.raft === undefined ? init.crdt?.trustedPeers : init.raft.initPeerset) ?? []
+  const remembers = (peer: PeerId): boolean => later.monitoring().peerTable.remembers(peer)
   const facts = new Facts(
-    { log: logger.forComponent('cluster'), peerId, consensus, datastore, connections },
+    { log: logger.forComponent('cluster'), peerId, consensus, datastore, connections, remembers },
     { ...init.facts, trustedPeers, interval, isFollower }
   )
   const checkWritable = (): void => later.useCases().pinning.checkWritable()

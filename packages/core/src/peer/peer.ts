@@ -69,6 +69,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
       workers,
       reservesSpace: init.balanced?.reserve,
       adder: overrides.adder ?? adder(),
+      audit: init.audit,
       peerLog: init.peerLog
     },
     {

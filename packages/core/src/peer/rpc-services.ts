@@ -75,7 +75,7 @@ export function extensionServices({
     serve(EXTENSIONS.Cluster, {
       Report: (_, { signal }) => local.report({ signal }),
       Sync: (message, { caller }) => removalGate.answer(message, caller),
-      Facts: () => ClusterFacts.toText(facts.current),
+      Facts: (epoch, { caller }) => ClusterFacts.toText(facts.answer(epoch, caller)),
       AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
       Join: (code, { caller }) => invitations.redeem(code, caller),
       CollectGarbage: (_, { signal }) => local.repoGc({ signal }),

@@ -1,4 +1,4 @@
-import { PolicyUsage } from '@ipfs-cluster/api'
+import { ClusterFacts, PolicyUsage } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../../src/allocation/policies/index.ts'
 import { createHealth } from '../../src/health/create.ts'
 import type { HealthRegistry } from '../../src/health/index.ts'
@@ -33,9 +33,13 @@ export function testHealth(faults: object = {}): HealthRegistry {
 export const EMPTY_POLICY_REPORT: PolicyReport = { policies: [], unknown: PolicyUsage.zero() }
 
 /** The part of a cluster state that is the same unless a test is about facts, settings or writes. */
-export const NO_FACTS: Pick<ClusterState, 'followers' | 'facts' | 'networks' | 'settings' | 'writeFailures'> = {
+export const NO_FACTS: Pick<
+  ClusterState,
+  'followers' | 'facts' | 'otherEpochs' | 'networks' | 'settings' | 'writeFailures'
+> = {
   followers: [],
-  facts: { isPrivate: false, requiresInvitation: false },
+  facts: ClusterFacts.zero(),
+  otherEpochs: new Map(),
   networks: new Map(),
   settings: new Map(),
   writeFailures: []

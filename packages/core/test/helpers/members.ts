@@ -23,7 +23,7 @@ export function declaredPing(peer: PeerId, declaration: Declaration | undefined)
 export function testFacts(): Facts {
   const components = { log: nullLogger.forComponent(''), peerId: PEER, consensus: { isTrusted: () => true } }
   return new Facts(
-    { ...components, datastore: scratchDatastore(), connections: undefined },
+    { ...components, datastore: scratchDatastore(), connections: undefined, remembers: () => false },
     { trustedPeers: [], interval: 1000, isFollower: false }
   )
 }

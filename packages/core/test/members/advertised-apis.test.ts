@@ -28,7 +28,7 @@ beforeEach(() => {
     }
   })
   apis = new AdvertisedApis({
-    consensus: { peers: async () => members },
+    consensus: { peers: async () => members, isTrusted: (peer) => !untrusted.includes(peer) },
     peerTable: { members: () => peerTable.members(), tags: () => new Map([['b', { region: 'eu' }]]) },
     member: (peer) => ({
       report: async () => {

@@ -14,7 +14,7 @@ const VALUES: { [K in keyof Evidence]: readonly Evidence[K][] } = {
   stored: [undefined, WRITER, FOLLOWER, GO, LATER],
   membership: ['remembered', 'none', 'ended'],
   isRaftMember: [undefined, true, false],
-  grant: ['trusted', 'follower', 'none', 'revoked'],
+  grant: ['trusted', 'listed', 'follower', 'none', 'revoked'],
   scheduling: ['none', 'maintenance', 'cordon', 'drain', 'lost'],
   hasClockSkew: [false, true],
   isSettled: [true, false]
@@ -46,9 +46,9 @@ const TABLES: { [K in 'role' | 'trust' | 'liveness' | 'vote']: [Pattern, PeerSta
   trust: [
     [{ grant: ['revoked'] }, 'revoked'],
     [{ grant: ['follower'] }, 'follower'],
-    [{ grant: ['trusted'], ping: [FOLLOWER] }, 'follower'],
-    [{ grant: ['trusted'], ping: SILENT, stored: [FOLLOWER] }, 'follower'],
-    [{ grant: ['trusted'] }, 'trusted'],
+    [{ grant: ['trusted', 'listed'], ping: [FOLLOWER] }, 'follower'],
+    [{ grant: ['trusted', 'listed'], ping: SILENT, stored: [FOLLOWER] }, 'follower'],
+    [{ grant: ['trusted', 'listed'] }, 'trusted'],
     [{ isRaftMember: [true, false] }, 'untrusted'],
     [{ ping: [WRITER] }, 'untrusted'],
     [{ ping: ['reached'], stored: [WRITER] }, 'untrusted'],
@@ -100,7 +100,9 @@ describe(`in all ${ALL.length} combinations of evidence`, () => {
   it('a declaration gives an untrusted peer no trust, feature or vote', () => {
     const gainsNothing = ({ trust, features, vote }: PeerStatus): boolean =>
       trust !== 'trusted' && features.length === 0 && vote === 'none'
-    expect(violations(({ grant }, status) => grant === 'trusted' || gainsNothing(status))).toEqual([])
+    expect(
+      violations(({ grant }, status) => grant === 'trusted' || grant === 'listed' || gainsNothing(status))
+    ).toEqual([])
   })
 
   it('a trusted writer has the features that it declared last', () => {

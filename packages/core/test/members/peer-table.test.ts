@@ -42,7 +42,12 @@ class Cluster {
         },
         schedulingStates: { kindOf: () => 'none', hasLeft: (peer) => this.left.has(peer) || this.revoked.has(peer) },
         isTrusted: (peer) => peer === PEER,
-        facts: { current: ClusterFacts.zero(), isRevoked: (peer) => this.revoked.has(peer), tagsOf: () => ({}) },
+        facts: {
+          current: ClusterFacts.zero(),
+          isListed: () => false,
+          isRevoked: (peer) => this.revoked.has(peer),
+          tagsOf: () => ({})
+        },
         peerset: this.peerset,
         datastore,
         now: () => this.time

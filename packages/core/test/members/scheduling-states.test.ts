@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import { MAX_SCHEDULING_STATES } from '../../src/members/defaults.ts'
 import { SchedulingStates } from '../../src/members/scheduling-states.ts'
 import { testFacts } from '../helpers/members.ts'
 import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
@@ -63,11 +62,15 @@ describe('SchedulingStates', () => {
     expect([states.list(), states.hasLeft(OTHER_PEER, Infinity)]).toEqual([[], true])
   })
 
-  it('refuses a further peer when there are too many states', async () => {
+  it('refuses only an unknown peer when there are too many states', async () => {
     const { facts, states } = setUp()
     const fact = { ...MAINTENANCE, at: 1, version: 1 }
-    const all = Array.from({ length: MAX_SCHEDULING_STATES }, (_, n) => [`peer${n}`, fact] as const)
+    const all = Array.from({ length: 5000 }, (_, n) => [`peer${n}`, fact] as const)
     await facts.add({ scheduling: Object.fromEntries(all) })
-    await expect(states.set(MAINTENANCE)).rejects.toMatchObject({ code: 'ERR_SCHEDULING_LIMIT' })
+    await expect(states.set({ ...MAINTENANCE, peer: OTHER_PEER })).rejects.toMatchObject({
+      code: 'ERR_SCHEDULING_LIMIT'
+    })
+    await states.set(MAINTENANCE)
+    expect(states.kindOf(PEER)).toBe('maintenance')
   })
 })

@@ -259,7 +259,7 @@ export class TestPeer {
       release: (pin) => tracker.track(pin, true)
     })
     const facts = new Facts(
-      { ...shared, log: logger.forComponent('cluster'), connections: undefined },
+      { ...shared, log: logger.forComponent('cluster'), connections: undefined, remembers: () => false },
       { trustedPeers: [], interval: 1000, isFollower: init.followerMode === true }
     )
     const peerTable = testPeerTable(

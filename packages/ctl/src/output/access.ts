@@ -97,6 +97,15 @@ export const creationPrinter: Printer<Creation> = {
   ]
 }
 
+/** Names the trusted peers among the creations of a user, each with the command that revokes it. Empty if there are none. */
+export function invitedPeersWarning(user: string, creations: readonly Creation[]): string {
+  const commands = creations.flatMap(({ kind, id }) =>
+    kind === 'peer' ? `  ipfs-cluster-ctl peers rm --revoke ${escapeControls(id)}\n` : []
+  )
+  if (commands.length === 0) return ''
+  return `Warning: peers that ${user} has invited are still trusted, and give full access. Revoke each one that you do not operate:\n${commands.join('')}`
+}
+
 /** Prints only the token, so that a shell can capture it. */
 export const createdTokenPrinter: Printer<CreatedToken> = {
   json: CreatedToken.toJSON,

@@ -79,7 +79,7 @@ export const downPeerPrinter: Printer<KnownPeerInfo> = {
   text: (peer) => {
     const { id, peername, lastSeen, pins } = peer
     const scheduling = schedulingOf(peer)
-    const state = `Down, last seen: ${lastSeen.toString()} | Pins: ${pins}${scheduling && ` | ${scheduling}`}`
+    const state = `Down, last seen: ${lastSeen.isZero ? 'never' : lastSeen.toString()} | Pins: ${pins}${scheduling && ` | ${scheduling}`}`
     return `${id} | ${escapeControls(peername)} | ${state}\n`
   },
   json: KnownPeerInfo.toJSON

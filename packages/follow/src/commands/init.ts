@@ -18,7 +18,10 @@ export class Init extends FollowCommand {
   static override args = {
     source: arg({ description: "an invitation, or the URL or IPFS path of the cluster's published configuration" })
   }
-  static override flags = { gateway }
+  static override flags = {
+    gateway,
+    peers: string({ summary: 'further multiaddresses of the inviting peer, separated by commas' })
+  }
   static override description = `
 Creates a follower peer. The command generates an identity and saves the
 location of the cluster's published configuration. The peer downloads that
@@ -41,7 +44,8 @@ delete the directory first.
     if (args.source === undefined) throw new ExitError('configuration URL not provided')
     const { cluster, directory } = this
     const invitation = await findInvitation(args.source, this.context)
-    await initialize({ cluster, directory, source: args.source, invitation, gateway: flags.gateway, io: this.context })
+    if (invitation === undefined && flags.peers !== '') throw new ExitError('error : --peers requires an invitation')
+    await initialize({ ...flags, cluster, directory, source: args.source, invitation, io: this.context })
     this.print(nextStep(cluster, invitation === undefined))
   }
 }

@@ -5,7 +5,7 @@ import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 
-/** Peers that are up, followed by those that are down. Uses only data of this peer. */
+/** Peers that are up, followed by those that are down, and by the other trusted IDs. Uses only data of this peer. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {
   const pins = await cluster.state.pinsPerPeer(options)
   const shards = cluster.erasure.shardsPerPeer()
@@ -20,7 +20,12 @@ export async function knownPeers(cluster: Cluster, options?: AbortOptions): Prom
   const down = cluster.members.down().map(({ id, peername, lastSeen }): KnownPeerInfo => {
     return { ...common(id), peername, isDown: true, lastSeen: Time.fromDate(new Date(lastSeen)) }
   })
-  return [...present, ...down]
+  const unseen = new Set(cluster.members.listed()).difference(new Set([...present, ...down].map(({ id }) => id)))
+  return [
+    ...present,
+    ...down,
+    ...Array.from(unseen, (id) => ({ ...common(id), peername: '', isDown: true, lastSeen: Time.ZERO }))
+  ]
 }
 
 /**

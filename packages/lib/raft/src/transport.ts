@@ -126,7 +126,8 @@ export class RaftTransport implements Startable {
   }
 
   #checkRevoked(peer: PeerId): void {
-    if (this.#init.gate?.isRevoked(peer) === true) throw new ClusterError('ERR_NOT_TRUSTED', `${peer} is revoked`)
+    if (this.#init.gate?.isRevoked(peer) === true)
+      throw new ClusterError('ERR_NOT_TRUSTED', `${peer} is revoked or not trusted`)
   }
 
   async #openLog(to: PeerId): Promise<ByteStream> {

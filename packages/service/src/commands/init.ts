@@ -30,7 +30,7 @@ const CONSENSUS = ['raft', 'crdt'] as const
 const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 
 /** Flags for the settings that an invitation provides. */
-const CLUSTER_FLAGS = ['production', 'consensus', 'datastore', 'custom-secret', 'peers']
+const CLUSTER_FLAGS = ['production', 'consensus', 'datastore', 'custom-secret']
 
 /** Flags whose settings a remote configuration has no place for, with the variable that replaces each. */
 const LOCAL_FLAGS: Readonly<Record<string, string>> = {
@@ -73,7 +73,8 @@ only the peer's account can open. Repair and the trash are on.
 
 Use --join to create a peer from an invitation. It gets the secret and the
 shared settings of the cluster, and the same kind of IPFS node as the inviting
-peer. If the command is interrupted, repeat it.
+peer. If the command is interrupted, repeat it. If the invitation lacks an
+address at which this machine can reach that peer, add one with --peers.
 
 If you pass a URL, service.json contains only that URL. The peer then
 downloads its configuration each time it starts.
@@ -155,7 +156,13 @@ generate a new identity, delete identity.json first.
     const log = this.openLog()
     const isEmbedded = given.has('embedded-ipfs') ? flags['embedded-ipfs'] : given.has('ipfs-profile') || undefined
     const configure = (base: ServiceConfig): Promise<ServiceConfig> => configureMachine(base, flags, io.env)
-    const { config, addresses, requiresCredentials } = await join(flags.join, { directory, io, isEmbedded, configure })
+    const { config, addresses, requiresCredentials } = await join(flags.join, {
+      directory,
+      io,
+      isEmbedded,
+      peers: flags.peers,
+      configure
+    })
     this.#logNotices(config, log)
     await this.#savePeerstore(addresses.map(readPeerAddress))
     // Last, because a join can be repeated until this file exists.

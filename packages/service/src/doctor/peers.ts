@@ -86,6 +86,7 @@ function isExpected(context: CheckContext, peer: PeerId): boolean {
 function isTrusted({ loaded: { config }, facts }: CheckContext, peer: PeerId): boolean {
   const listed = config.consensus.crdt?.trustedPeers ?? '*'
   if (facts.revoked.includes(peer)) return false
+  if (facts.epoch > 0) return facts.trusted.includes(peer)
   return facts.trusted.includes(peer) || (listed === '*' ? !facts.requiresInvitation : listed.includes(peer))
 }
 

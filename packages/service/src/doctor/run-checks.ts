@@ -68,7 +68,10 @@ function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig, f
     const advice = 'Generate a secret with `openssl rand -hex 32`, and set it as cluster.secret on every peer.'
     return [identified, warn('secret', 'no secret is set: anyone who can reach this peer can join the cluster', advice)]
   }
-  const isOpen = !facts.requiresInvitation && (consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*')
+  const isOpen =
+    !facts.requiresInvitation &&
+    facts.epoch === 0 &&
+    (consensus.raft !== undefined || consensus.crdt?.trustedPeers === '*')
   const access = isOpen ? 'any peer with the secret can change the pinset' : 'only trusted peers can change the pinset'
   return [identified, ok('secret', `a secret is set; ${access}`)]
 }

@@ -17,6 +17,8 @@ export interface JoinInit {
   readonly io: Io
   /** Undefined: the same kind of IPFS node as the inviting peer. */
   readonly isEmbedded: boolean | undefined
+  /** The value of `--peers`. */
+  readonly peers: string
   /** Applies the settings of this machine. */
   readonly configure: (base: ServiceConfig) => Promise<ServiceConfig>
 }
@@ -30,7 +32,7 @@ export interface JoinInit {
  */
 export async function join(
   given: string,
-  { directory, io, isEmbedded, configure }: JoinInit
+  { directory, io, isEmbedded, peers, configure }: JoinInit
 ): Promise<{ config: ServiceConfig; addresses: readonly Multiaddr[]; requiresCredentials: boolean }> {
   const token = await findInvitation(given, io)
   if (token === undefined)
@@ -40,7 +42,7 @@ export async function join(
     )
   if ((await readdir(directory.path).catch(() => [])).some((name) => TRACES.has(name)))
     throw ExitError.during(STEP, `${directory.path} already contains a peer. Choose another directory with --config`)
-  const invitation = await openInvitation(token, { isFollower: false, env: io.env })
+  const invitation = await openInvitation(token, { isFollower: false, env: io.env, peers })
   const local = (): ServiceConfig => {
     const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode: isEmbedded ?? true })
     if (invitation.isPrivate && config.ipfsNode !== undefined) config.ipfsNode.profile = 'private'

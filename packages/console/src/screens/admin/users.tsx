@@ -104,6 +104,9 @@ function UserActions({ user }: { user: UserInfo }): JSX.Element {
         }
       >
         <p>All tokens of the user stop working, and the name stays reserved.</p>
+        {user.role === 'admin' && (
+          <p>Peers that the user has invited stay trusted. The page of each peer shows who invited it.</p>
+        )}
         <Checkbox label={`Also unpin the content of the user (${counted(user.usage.pins, 'pin')})`} name="unpin" />
         <Checkbox
           label="Also revoke the tokens, public keys and webhooks that the user has created for others"

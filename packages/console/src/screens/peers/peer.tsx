@@ -83,6 +83,7 @@ function PeerFacts({ peer, overview }: { peer: PeerOverview; overview: Overview 
     peer.state === 'up' && ['If it fails', () => losses.get(peer.id)?.text ?? '–'],
     ...peerFigures(overview),
     ['Trust', () => peer.trust],
+    ['Invited by', () => <Untrusted text={peer.invitedBy ?? '–'} max={64} />],
     ['Tags', () => <Untrusted text={tagsOf(peer) || '–'} />],
     ['Version', () => <Untrusted text={peer.version || '–'} max={40} />],
     ['IPFS node', () => <Untrusted text={peer.ipfsAgent || '–'} max={40} />]

@@ -53,6 +53,11 @@ export function PeersScreen(): JSX.Element {
           </Card>
         )}
       </Data>
+      {loaded.value?.otherTrusted?.map((id) => (
+        <p key={id}>
+          Also trusted, but not a member: <Identifier text={id} />
+        </p>
+      ))}
       <Drains names={names} />
       <Rebalancing names={names} />
     </>

@@ -358,8 +358,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.#revoked.has(peer)
   }
 
-  setTrust({ trusted, revoked }: Trust): void {
-    this.#trusted = new Set(trusted)
+  setTrust({ trusted, revoked, only }: Trust): void {
+    this.#trusted = new Set(only ?? trusted)
     this.#revoked = new Set(revoked)
   }
 

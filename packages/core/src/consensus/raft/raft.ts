@@ -62,6 +62,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
   readonly #recentChanges = new RecentChanges()
   readonly #admission: Admission
   #revoked: ReadonlySet<PeerId> = new Set()
+  /** See `Trust.only`. */
+  #only: ReadonlySet<PeerId> | undefined
   /** The only peers that can become members. Undefined: any peer can. */
   #invited: ReadonlySet<PeerId> | undefined
   #server: RaftServer | undefined
@@ -94,8 +96,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
         timeout: init.networkTimeout ?? 10_000,
         ...(ping && { ping }),
         gate: {
-          isRevoked: (peer) => this.#revoked.has(peer),
-          isAdmitted: (peer) => this.#server !== undefined && !this.#revoked.has(peer) && this.#admission.has(peer),
+          isRevoked: (peer) => this.#isRefused(peer),
+          isAdmitted: (peer) => this.#server !== undefined && !this.#isRefused(peer) && this.#admission.has(peer),
           admit: async (peer, request) => this.#invited?.has(peer) !== false && this.#admission.admit(peer, request),
           refuse: (peer, request) => this.#running.refuseRequest(peer, request)
         },
@@ -260,20 +262,25 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return this.members()
   }
 
-  /** Trusts the members, unless they are revoked. */
+  /** Trusts the members, unless they are revoked or of another epoch. */
   isTrusted(peer: PeerId): boolean {
     if (peer === this.#components.peerId) return true
     const { voters, learners } = this.#server?.core.configuration ?? NO_SERVERS
-    return !this.#revoked.has(peer) && (voters.includes(peer) || learners.includes(peer))
+    return !this.#isRefused(peer) && (voters.includes(peer) || learners.includes(peer))
   }
 
   isRevoked(peer: PeerId): boolean {
     return this.#revoked.has(peer)
   }
 
-  setTrust({ trusted, revoked, requiresInvitation = false }: Trust): void {
+  #isRefused(peer: PeerId): boolean {
+    return this.#revoked.has(peer) || this.#only?.has(peer) === false
+  }
+
+  setTrust({ trusted, revoked, only, requiresInvitation = false }: Trust): void {
     this.#invited = requiresInvitation ? new Set(trusted) : undefined
     this.#revoked = new Set(revoked)
+    this.#only = only && new Set(only)
   }
 
   async addPeer(peer: PeerId, options: AbortOptions = {}): Promise<void> {

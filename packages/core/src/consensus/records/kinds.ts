@@ -9,6 +9,7 @@ import {
   IdentityRecord,
   isDefined,
   NumberRecord,
+  PeerCreator,
   PinRequest,
   ReleaseRecord,
   RemovedVersion,
@@ -102,6 +103,9 @@ export const WEBHOOKS = new RecordKind(
 
 /** By token ID. Immutable. */
 export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
+
+/** By peer ID. */
+export const PEER_CREATORS = new RecordKind('peer-creator', PeerCreator)
 
 /** Characters of the ID of an identity that end the name of its account. So it cannot log in as any other user. */
 export const IDENTITY_SUFFIX_LENGTH = 8

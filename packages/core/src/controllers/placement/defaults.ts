@@ -1,5 +1,3 @@
-import { MAX_SCHEDULING_STATES } from '../../members/defaults.ts'
-
 // Times are in milliseconds.
 
 /** Pins that one peer reallocates before the new peers have fetched their content. */
@@ -53,8 +51,8 @@ export const REMOVED_AFTER = 60 * 60 * 1000
 /** Maximum number of peers that are collected from an imported pinset. */
 export const MAX_IMPORTED_PEERS = 10_000
 
-/** Maximum number of peers of an imported pinset that are marked as lost. */
-export const MAX_LOST = MAX_SCHEDULING_STATES / 2
+/** Maximum number of peers of an imported pinset that are marked as lost. They fit into the cluster facts. */
+export const MAX_LOST = 500
 
 /** Time for which peers of an imported pinset are marked as lost. */
 export const LOST_STATE_TTL = 30 * 24 * 60 * 60 * 1000

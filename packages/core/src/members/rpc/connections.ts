@@ -83,6 +83,7 @@ export function openConnections(
       addresses: () => net.addresses(),
       addressesOf: (peers) => net.addressesOf(peers),
       isConnected: (peer) => net.connectionId(peer) !== undefined,
+      duplicates: () => net.duplicates?.() ?? [],
       isIsolated: () => net.isIsolated?.() === true,
       bandwidthByProtocol: () => net.bandwidthByProtocol()
     }

@@ -20,7 +20,7 @@ const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
 const MAX_LOGS_REPLY = 8 * 1024 * 1024
 
 /** Enough for the largest facts, with a configuration and addresses. */
-const MAX_FACTS_REPLY = 2 * 1024 * 1024
+const MAX_FACTS_REPLY = 8 * 1024 * 1024
 
 const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
   level: msgpack.optional('l', msgpack.text),
@@ -62,8 +62,8 @@ export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
     Report: unary(msgpack.empty, peerReportMsgpack, 'trusted'),
     Sync: unary(syncMsgpack, syncMsgpack, 'trusted'),
-    /** Both carry `ClusterFacts` as JSON. */
-    Facts: unary(msgpack.empty, msgpack.text, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
+    /** Both carry `ClusterFacts` as JSON. The argument of the first is the epoch of the caller. */
+    Facts: unary(msgpack.int, msgpack.text, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
     AddFacts: unary(msgpack.text, msgpack.empty, 'trusted'),
     /** The argument is the code of an invitation. */
     Join: unary(msgpack.bytes, joinReplyMsgpack, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),

@@ -2,6 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { AdmissionCheck, Change } from '../../access/admission/index.ts'
 import type { PeerDirectory } from '../directory.ts'
+import { epochAdvice } from './epochs.ts'
 import type { Facts } from './facts.ts'
 import type { TrustWatch } from './trust-watch.ts'
 
@@ -12,7 +13,7 @@ const ALLOWED: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['recover',
 const REMEDIES: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['trust-peer', 'remove-peer'])
 
 export interface ExclusionComponents {
-  facts: Pick<Facts, 'isRevoked'>
+  facts: Pick<Facts, 'isRevoked' | 'newerEpoch'>
   peers: Pick<PeerDirectory, 'peerId' | 'isExposed'>
   trust: Pick<TrustWatch, 'findRejection'>
 }
@@ -29,6 +30,9 @@ export class Exclusion {
   async reason(options?: AbortOptions): Promise<string | undefined> {
     const { facts, peers, trust } = this.#components
     if (facts.isRevoked(peers.peerId)) return 'it was removed from the cluster. Join again with a new peer directory'
+    const { newerEpoch: epoch } = facts
+    if (epoch !== undefined)
+      return `the other peers are in the newer epoch ${epoch}. If you started it, ${epochAdvice('this peer', epoch)}`
     if (peers.isExposed(peers.peerId)) return `its ${PUBLIC_NODE}`
     const refusing = await trust.findRejection(options)
     return (

@@ -4,7 +4,7 @@
  *
  * In an *exchange*, a peer reads the facts of another, and sends its own if they add anything. Each side merges them only if
  * it trusts the other, so followers read facts but cannot add any. A change is sent to all trusted peers at once. Periodic exchanges
- * reach the peers that have missed it.
+ * reach the peers that have missed it. The facts of an older epoch are ignored (`epochs.ts`).
  *
  * Restart: the facts are in a file of their own, so a lost or restored database neither opens nor isolates the peer. The
  * database has a copy of the trusted and revoked peers, for a lost or restored file. The first exchange precedes the start of
@@ -21,7 +21,8 @@ import { EVERYBODY } from '../../consensus/crdt/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import { Ledger } from '../../state/ledger.ts'
 import type { LedgerStore } from '../../state/ledger.ts'
-import { haveSameFacts, mergeFacts } from './merge-facts.ts'
+import { epochAdvice, mergeCopies } from './epochs.ts'
+import { areValidTags, haveSameFacts, mergeFacts, withoutInvalid } from './merge-facts.ts'
 import type { Connections } from '../rpc/connections.ts'
 import { EXTENSIONS } from '../rpc/extensions.ts'
 
@@ -29,20 +30,19 @@ import { EXTENSIONS } from '../rpc/extensions.ts'
 const EXCHANGE_TIMEOUT = 3000
 const MAX_PARALLEL_EXCHANGES = 16
 
-/** Characters of JSON: enough for about 2,000 peers with tags. Only revocations can exceed it, up to twice that. */
-const MAX_SIZE = 256 * 1024
+/** Peers whose epochs are remembered, apart from the listed ones. */
+const MAX_EPOCHS = 1000
 
-/** Invited followers that can get additional replicas. A public cluster must not fill its facts with them. */
-const MAX_FOLLOWERS = 1000
-
-const MAX_TAGS = 16
-const TAG = /^[\w.-]{1,64}=[^=,\p{Cc}]{0,64}$/u
+/** Peers that are asked before the consensus starts. A compromised peer can list thousands that do not exist. */
+const MAX_FIRST_EXCHANGES = 4 * MAX_PARALLEL_EXCHANGES
 
 export interface FactsComponents {
   log: Logger
   peerId: PeerId
-  consensus: Pick<Consensus, 'isTrusted' | 'setTrust'>
+  consensus: Pick<Consensus, 'isTrusted' | 'setTrust' | 'quorum'>
   datastore: LedgerStore
+  /** True for a member that this peer remembers. */
+  remembers(peer: PeerId): boolean
   /** Undefined if the peer has no connections. */
   connections: Pick<Connections, 'network' | 'extensions'> | undefined
 }
@@ -69,9 +69,12 @@ export class Facts implements Startable {
   readonly #stopping = new AbortController()
   /** The first exchange with each connected peer. A failed one is repeated by the periodic task. */
   readonly #contacts = new Map<PeerId, Promise<boolean>>()
+  /** The epoch that each source of facts has reported. Go peers count as having ours. */
+  readonly #epochs = new Map<PeerId, number>()
   #current: ClusterFacts
   #saved = ClusterFacts.zero()
   #revoked: ReadonlySet<PeerId> = new Set()
+  #trusted: ReadonlySet<PeerId> = new Set()
   #rounds = 0
 
   constructor(components: FactsComponents, init: FactsInit) {
@@ -88,13 +91,19 @@ export class Facts implements Startable {
 
   /** @throws ConfigError if the file is unreadable */
   async start(): Promise<void> {
-    const { path } = this.#init
+    const [{ path }, { connections }] = [this.#init, this.#components]
     const copy = parseFacts((await this.#ledger.get('facts')) ?? '{}')
     const stored = path === undefined ? copy : await loadFacts(path)
     // Unless both are current, the periodic task writes them again.
     if (haveSameFacts(copy, this.#copyOf(stored))) this.#saved = stored
-    this.#apply(mergeFacts(mergeFacts(this.#current, stored), copy))
-    if (!this.#isEmpty) await this.#exchangeWith(this.listedPeers)
+    const facts = mergeCopies(stored, copy, this.#current)
+    const confirmed = facts.epoch === 0 ? undefined : await this.#ledger.get(confirmedKey(facts.epoch))
+    for (const peer of confirmed?.split(' ') ?? []) this.#epochs.set(peer, facts.epoch)
+    this.#apply(facts)
+    this.#warnOfIgnoredPeers()
+    const hasAddress = (peer: PeerId): number => connections?.network.addressesOf([peer]).length ?? 0
+    const peers = this.listedPeers.sort((a, b) => Math.sign(hasAddress(b)) - Math.sign(hasAddress(a)))
+    if (!this.#isEmpty) await this.#exchangeWith(peers.slice(0, MAX_FIRST_EXCHANGES))
   }
 
   afterStart(): void {
@@ -113,7 +122,7 @@ export class Facts implements Startable {
   async stop(): Promise<void> {
     this.#stopping.abort()
     await this.#task.stop()
-    await this.#writes.idle()
+    await Promise.all([this.#writes.idle(), this.#ledger.idle()])
   }
 
   get current(): ClusterFacts {
@@ -127,8 +136,28 @@ export class Facts implements Startable {
 
   /** The other peers that are trusted by their ID, in the configuration or the facts. */
   get listedPeers(): PeerId[] {
-    const all = new Set([...this.#init.trustedPeers, ...this.#current.trusted]).difference(this.#revoked)
-    return [...all].filter((peer) => peer !== EVERYBODY && peer !== this.#components.peerId)
+    return [...this.#trusted].filter((peer) => peer !== this.#components.peerId)
+  }
+
+  /** True if a peer is trusted by its ID. Its changes can still be refused, because of its epoch or by Raft. */
+  isListed(peer: PeerId): boolean {
+    const { requiresInvitation, trusted } = this.#current
+    // Otherwise, the configuration names only the first members of Raft.
+    const trustsConfigured = this.#components.consensus.quorum === undefined || requiresInvitation
+    return this.#trusted.has(peer) && (trustsConfigured || trusted.includes(peer))
+  }
+
+  /** The listed peers that have reported another epoch. */
+  get otherEpochs(): ReadonlyMap<PeerId, number> {
+    return new Map([...this.#epochs].filter(([peer, epoch]) => epoch !== this.#current.epoch && this.#isSource(peer)))
+  }
+
+  /** The newer epoch of most of the trusted peers that are connected; undefined if they have none. */
+  get newerEpoch(): number | undefined {
+    if (this.otherEpochs.size === 0) return undefined
+    const epochs = this.#connectedSources().map((peer) => this.#epochs.get(peer) ?? 0)
+    const newer = epochs.filter((epoch) => epoch > this.#current.epoch)
+    return 2 * newer.length > epochs.length ? Math.min(...newer) : undefined
   }
 
   isRevoked(peer: PeerId): boolean {
@@ -157,25 +186,38 @@ export class Facts implements Startable {
     const version = (this.#current.tags[peer]?.version ?? 0) + 1
     const tags = Object.fromEntries(entries.filter(([, value]) => value !== ''))
     const added = { trusted: changes.trust === true ? [peer] : [], tags: hasTags ? { [peer]: { version, tags } } : {} }
-    const { requiresInvitation, followers } = this.#current
-    const isListed = changes.isFollower === true && requiresInvitation && followers.length < MAX_FOLLOWERS
+    const isListed = changes.isFollower === true && this.#current.requiresInvitation
+    const trial = this.#merge(added)
+    if ((changes.trust === true && !trial.trusted.includes(peer)) || (hasTags && trial.tags[peer] === undefined))
+      throw badRequest(`the cluster facts are full, and ${peer} is unknown. Start that peer, and repeat the command`)
     await this.add({ ...added, followers: isListed ? [peer] : [] })
   }
 
-  /** Ends the trust in a peer permanently. Same guarantee as {@link change}. */
+  /** Ends the trust in a peer permanently. Same guarantee as {@link change}, and never refused. */
   revoke(peer: PeerId): Promise<void> {
-    return this.add({ revoked: [peer] }, 2 * MAX_SIZE)
+    return this.add({ revoked: [peer] }, peer)
+  }
+
+  /** Handles the first call of an exchange. A starting peer makes it before it can send any change. */
+  answer(epoch: number, caller: PeerId): ClusterFacts {
+    this.#setEpoch(caller, epoch)
+    return this.#current
+  }
+
+  /** True if the facts have room for a scheduling state of that peer. */
+  accepts(peer: PeerId, fact: SchedulingFact): boolean {
+    return this.isRevoked(peer) || this.#merge({ scheduling: { [peer]: fact } }).scheduling[peer] !== undefined
   }
 
   /** Merges the facts of another peer, if it is trusted. */
   async receive(theirs: ClusterFacts, from: PeerId): Promise<void> {
-    if (!this.#isSource(from)) return
+    this.#setEpoch(from, theirs.epoch)
+    if (!this.#isSource(from) || theirs.epoch < this.#current.epoch) return
     // A production peer that was pointed at an open cluster by mistake must not take it over.
     const isMember = this.#init.isFollower || theirs.trusted.includes(this.#components.peerId)
     if (theirs.requiresInvitation && !this.#current.requiresInvitation && !isMember) return
-    for (const { tags } of Object.values(theirs.tags)) checkTags(tags)
     // The periodic task repeats a failed write, and reports it.
-    if (this.#add(theirs, 2 * MAX_SIZE)) await this.#save().catch(() => {})
+    if (this.#add(withoutInvalid(theirs))) await this.#save().catch(() => {})
   }
 
   /** Resolves when this peer has asked each trusted peer that is connected for its facts. */
@@ -203,9 +245,13 @@ export class Facts implements Startable {
     await this.#save()
   }
 
-  /** Same guarantee as {@link change}. */
-  async add(added: Partial<ClusterFacts>, maxSize: number = MAX_SIZE): Promise<void> {
-    this.#add(added, maxSize)
+  /**
+   * Same guarantee as {@link change}.
+   *
+   * @param urgent - a peer whose entries can use the reserve, even if it was never met
+   */
+  async add(added: Partial<ClusterFacts>, urgent?: PeerId): Promise<void> {
+    this.#add(added, urgent)
     // In this order, so that a full disk does not keep a revocation from the other peers.
     await this.#exchangeWith(this.#connectedSources())
     await this.#save()
@@ -220,12 +266,14 @@ export class Facts implements Startable {
     const { log, connections } = this.#components
     try {
       if (connections === undefined) return true
+      const { epoch } = this.#current
       const { rpc, offeredBy } = connections.extensions
       await withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) => {
-        if (!(await offeredBy(peer, { signal }))) return
-        const theirs = parseFacts(await rpc.call(peer, EXTENSIONS.Cluster.Facts, {}, { signal }))
+        if (!(await offeredBy(peer, { signal }))) return this.#setEpoch(peer, epoch)
+        const theirs = parseFacts(await rpc.call(peer, EXTENSIONS.Cluster.Facts, epoch, { signal }))
         await this.receive(theirs, peer)
-        if (this.#init.isFollower || haveSameFacts(mergeFacts(theirs, this.#current), theirs)) return
+        if (this.#init.isFollower || theirs.epoch !== epoch) return
+        if (haveSameFacts(mergeFacts(theirs, this.#current), theirs)) return
         await rpc.call(peer, EXTENSIONS.Cluster.AddFacts, ClusterFacts.toText(this.#current), { signal })
       })
       return true
@@ -236,12 +284,10 @@ export class Facts implements Startable {
   }
 
   /** @returns true if the facts have changed */
-  #add(added: Partial<ClusterFacts>, maxSize: number): boolean {
+  #add(added: Partial<ClusterFacts>, urgent?: PeerId): boolean {
     const before = this.#current
-    const merged = mergeFacts(before, added)
+    const merged = this.#merge(added, urgent)
     if (haveSameFacts(merged, before)) return false
-    if (ClusterFacts.toText(merged).length > maxSize)
-      throw badRequest('the cluster has too many trusted, revoked and tagged peers. Remove the tags of former peers')
     for (const kind of ['trusted', 'revoked'] as const)
       for (const peer of new Set(merged[kind]).difference(new Set(before[kind])))
         this.#components.log.info(`${peer} is now ${kind}`)
@@ -251,16 +297,70 @@ export class Facts implements Startable {
     return true
   }
 
+  #merge(added: Partial<ClusterFacts>, urgent?: PeerId): ClusterFacts {
+    const { peerId, connections } = this.#components
+    const named = new Set([
+      urgent,
+      peerId,
+      ...this.#init.trustedPeers,
+      ...(connections?.network.connectedPeers() ?? [])
+    ])
+    return mergeFacts(this.#current, added, { isMet: (peer) => named.has(peer) || this.#components.remembers(peer) })
+  }
+
   #apply(facts: ClusterFacts): void {
-    const { consensus, connections } = this.#components
-    const { requiresInvitation, revoked } = facts
+    const before = this.#trusted
     this.#current = facts
-    this.#revoked = new Set(revoked)
-    const all = [...this.#init.trustedPeers, ...facts.trusted]
-    const trusted = requiresInvitation ? all.filter((peer) => peer !== EVERYBODY) : all
-    consensus.setTrust?.({ trusted, revoked, requiresInvitation })
-    for (const peer of this.listedPeers) connections?.network.protect(peer)
+    this.#revoked = new Set(facts.revoked)
+    // The configuration can name peers that an epoch has discarded.
+    const configured = facts.epoch === 0 ? this.#init.trustedPeers.filter((peer) => peer !== EVERYBODY) : []
+    this.#trusted = new Set([...configured, ...facts.trusted]).difference(this.#revoked)
+    this.#applyTrust()
+    for (const peer of this.listedPeers) if (!before.has(peer)) this.#components.connections?.network.protect(peer)
     this.events.emit('change', facts)
+  }
+
+  #applyTrust(): void {
+    const { epoch, revoked, requiresInvitation } = this.#current
+    const isOpen = !requiresInvitation && this.#init.trustedPeers.includes(EVERYBODY)
+    this.#components.consensus.setTrust?.({
+      trusted: isOpen ? [...this.#trusted, EVERYBODY] : [...this.#trusted],
+      only: epoch === 0 ? undefined : this.#confirmedPeers(),
+      revoked,
+      requiresInvitation: requiresInvitation || epoch > 0
+    })
+  }
+
+  #confirmedPeers(): PeerId[] {
+    return this.listedPeers.filter((peer) => this.#epochs.get(peer) === this.#current.epoch)
+  }
+
+  #setEpoch(peer: PeerId, epoch: number): void {
+    const [{ log }, own] = [this.#components, this.#current.epoch]
+    // In the first epoch, any number of peers can be trusted, and need no entry.
+    if (!this.#isSource(peer) || epoch === (this.#epochs.get(peer) ?? (own === 0 ? 0 : undefined))) return
+    if (this.#epochs.size < MAX_EPOCHS || this.#trusted.has(peer)) this.#epochs.set(peer, epoch)
+    if (epoch < own)
+      log.warn(`refusing ${peer}, which is in the older epoch ${epoch}. If it stays, ${epochAdvice('it', own)}`)
+    if (epoch > own && !this.#init.isFollower)
+      log.warn(
+        `${peer} refuses this peer, because it is in the newer epoch ${epoch}. If you started that epoch, ${epochAdvice('this peer', epoch)}`
+      )
+    if (own === 0) return
+    this.#applyTrust()
+    // If the write fails, the peer is confirmed again after a restart.
+    this.#ledger
+      .put(confirmedKey(own), this.#confirmedPeers().join(' '))
+      .catch((err: unknown) => log.debug(messageOf(err)))
+  }
+
+  #warnOfIgnoredPeers(): void {
+    const ignored = this.#init.trustedPeers.filter((peer) => !this.#trusted.has(peer) && !this.isRevoked(peer))
+    if (this.#current.epoch === 0 || ignored.length === 0) return
+    this.#components.log.warn(
+      `the configuration names ${ignored.length} peers that epoch ${this.#current.epoch} does not trust, such as ${ignored[0]}. ` +
+        'To trust one, run "ipfs-cluster-ctl peers set --trust ID"'
+    )
   }
 
   #save(): Promise<void> {
@@ -275,8 +375,8 @@ export class Facts implements Startable {
 
   /** The part for the database. It lacks the requirements, so that an operator can remove them from the file. */
   #copyOf(facts: ClusterFacts): ClusterFacts {
-    const { trusted, followers, revoked } = facts
-    return this.#init.path === undefined ? facts : { ...ClusterFacts.zero(), trusted, followers, revoked }
+    const { epoch, trusted, followers, revoked } = facts
+    return this.#init.path === undefined ? facts : { ...ClusterFacts.zero(), epoch, trusted, followers, revoked }
   }
 
   #connectedSources(): PeerId[] {
@@ -291,14 +391,18 @@ export class Facts implements Startable {
 
 /** @throws ClusterError `ERR_BAD_REQUEST` if tags are too many or malformed */
 export function checkTags(tags: Readonly<Record<string, string>>): void {
-  const pairs = Object.entries(tags).map(([name, value]) => `${name}=${value}`)
-  if (pairs.length > MAX_TAGS || !pairs.every((pair) => TAG.test(pair)))
-    throw badRequest(`invalid tags. Use up to ${MAX_TAGS}, such as region=eu, with up to 64 characters on each side`)
+  if (!areValidTags(tags))
+    throw badRequest('invalid tags. Use up to 16, such as region=eu, with up to 64 characters on each side')
 }
 
 /** @throws ClusterError `ERR_BAD_JSON` */
 export function parseFacts(text: string): ClusterFacts {
   return ClusterFacts.fromJSON(parseJSON(text))
+}
+
+/** Key in the ledger for the peers that are known to have an epoch. */
+function confirmedKey(epoch: number): string {
+  return `epoch-${epoch}`
 }
 
 function describeScheduling({ kind, until }: SchedulingFact): string {

@@ -3,8 +3,9 @@
  * (16), and the ID and the addresses of the inviting peer, separated by spaces.
  */
 import { hash } from 'node:crypto'
-import { ClusterError, INVITATION_PREFIX } from '@ipfs-cluster/api'
+import { ClusterError, INVITATION_PREFIX, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
+import { splitPeer } from '../../network/index.ts'
 
 export const CODE_BYTES = 16
 const CHECKSUM_BYTES = 4
@@ -50,6 +51,21 @@ export function parseInvitation(text: string): InvitationToken {
     isFollower: (flags & FLAGS.isFollower) !== 0,
     isPrivate: (flags & FLAGS.isPrivate) !== 0
   }
+}
+
+/**
+ * Removes the ID of the inviting peer from its addresses.
+ *
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if one is malformed, or names another peer
+ */
+export function addressesOfInviter(peer: PeerId, addresses: readonly Multiaddr[]): Multiaddr[] {
+  return addresses.map((address) => {
+    parseMultiaddr(address)
+    const { peer: named = peer, addresses: [bare = ''] = [address] } = splitPeer(address) ?? {}
+    if (named === peer && /^\S+$/.test(bare)) return bare
+    const message = `${address} is not an address of the inviting peer. Use a form such as /ip4/203.0.113.4/tcp/9096`
+    throw new ClusterError('ERR_BAD_MULTIADDR', message)
+  })
 }
 
 function checksumOf(body: Uint8Array): Buffer {

@@ -1,32 +1,77 @@
-/** The merge of cluster facts. It is commutative, associative and idempotent, so peers converge in any order. */
-import { ClusterFacts, compareText, SchedulingFact } from '@ipfs-cluster/api'
+/**
+ * The merge of cluster facts. Peers converge in any order, as long as no kind of fact is full.
+ *
+ * Any trusted peer can add facts, so each kind has a budget of its own. Its oldest entries fill that budget, and are never
+ * displaced. A reserve of the same size is only for the peers that this one has met. So invented IDs can neither displace
+ * earlier facts, nor block the revocation or the invitation of a real peer.
+ */
+import { ClusterFacts, isPeerId, SchedulingFact } from '@ipfs-cluster/api'
 import type { AssignedTags, PeerId } from '@ipfs-cluster/api'
-import { MAX_SCHEDULING_STATES } from '../defaults.ts'
+
+/**
+ * Characters of JSON. An ID takes 55, and a scheduling state about 150. The reserve for revocations has room for all trusted
+ * peers, whose revocations are always accepted.
+ */
+const BUDGETS = { trusted: 128_000, followers: 64_000, revoked: 512_000, tags: 256_000, scheduling: 256_000 }
+
+/** Characters of the largest entry. */
+const MAX_ENTRY = 8000
 
 /** Milliseconds for which a scheduling state is kept after its end, so that a peer that was down cannot restore an older one. */
 const ENDED_STATE_TTL = 30 * 24 * 60 * 60 * 1000
 
-/**
- * Returns the union of two sets of facts, in a canonical order. A revocation wins over all other facts of a peer.
- *
- * @param now - Unix milliseconds, for the expiry of scheduling states
- */
-export function mergeFacts(a: ClusterFacts, b: Partial<ClusterFacts>, now: number = Date.now()): ClusterFacts {
-  const revoked = new Set([...a.revoked, ...(b.revoked ?? [])])
-  const trusted = new Set([...a.trusted, ...(b.trusted ?? [])]).difference(revoked)
-  const scheduling = newestOf(a.scheduling, b.scheduling, revoked)
-    .filter(([, fact]) => !hasEnded(fact, now) || Math.max(fact.at, fact.until) + ENDED_STATE_TTL > now)
-    .slice(0, MAX_SCHEDULING_STATES)
-  return {
-    trusted: [...trusted].sort(),
-    followers: [...new Set([...a.followers, ...(b.followers ?? [])])].sort(),
-    revoked: [...revoked].sort(),
-    requiresInvitation: a.requiresInvitation || b.requiresInvitation === true,
-    requiresCredentials: a.requiresCredentials || b.requiresCredentials === true,
-    isPrivate: a.isPrivate || b.isPrivate === true,
-    tags: Object.fromEntries(newestOf(a.tags, b.tags, revoked)),
-    scheduling: Object.fromEntries(scheduling)
+/** The latest time with an RFC 3339 form, in which scheduling states are shown. */
+const MAX_TIME = Date.parse('9999-12-31T23:59:59.999Z')
+
+const MAX_TAGS = 16
+const TAG = /^[\w.-]{1,64}=[^=,\p{Cc}]{0,64}$/u
+
+export type FactKind = keyof typeof BUDGETS
+type Versioned = AssignedTags | SchedulingFact
+type Entry<T> = readonly [PeerId, T]
+
+export interface MergeOptions {
+  /** True if an entry can use the reserve. @default for all peers */
+  readonly isMet?: (peer: PeerId) => boolean
+  /** Unix milliseconds, for the expiry of scheduling states. @default the current time */
+  readonly now?: number
+}
+
+/** Appends the new facts to ours, and keeps our epoch. A revocation wins over trust, tags and scheduling states. */
+export function mergeFacts(
+  ours: ClusterFacts,
+  added: Partial<ClusterFacts>,
+  { isMet = () => true, now = Date.now() }: MergeOptions = {}
+): ClusterFacts {
+  const theirs = { ...ClusterFacts.zero(), ...added }
+  const union = (kind: 'trusted' | 'followers' | 'revoked', isLive: (peer: PeerId) => boolean, isWanted = isMet) => {
+    const entries = [...new Set([...ours[kind], ...theirs[kind]])].filter(isLive).map((peer) => [peer, null] as const)
+    return withinBudget(kind, entries, { kept: new Set(ours[kind]), isWanted, isMet }).map(([peer]) => peer)
   }
+  const wasTrusted = new Set(ours.trusted)
+  const revoked = union('revoked', always, (peer) => wasTrusted.has(peer) || isMet(peer))
+  const isRevoked = new Set(revoked)
+  const isLive = (peer: PeerId): boolean => !isRevoked.has(peer)
+  const newest = <T extends Versioned>(kind: FactKind, own: Record<PeerId, T>, entries: Entry<T>[]) => {
+    const live = entries.filter(([peer]) => isLive(peer))
+    return Object.fromEntries(withinBudget(kind, live, { kept: new Set(Object.keys(own)), isWanted: isMet, isMet }))
+  }
+  const scheduling = newestOf(ours.scheduling, theirs.scheduling).filter(([, fact]) => !hasExpired(fact, now))
+  return {
+    epoch: ours.epoch,
+    trusted: union('trusted', isLive),
+    followers: union('followers', always),
+    revoked,
+    requiresInvitation: ours.requiresInvitation || theirs.requiresInvitation,
+    requiresCredentials: ours.requiresCredentials || theirs.requiresCredentials,
+    isPrivate: ours.isPrivate || theirs.isPrivate,
+    tags: newest('tags', ours.tags, newestOf(ours.tags, theirs.tags)),
+    scheduling: newest('scheduling', ours.scheduling, scheduling)
+  }
+}
+
+export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {
+  return ClusterFacts.toText(a) === ClusterFacts.toText(b)
 }
 
 /** True if a scheduling state has no effect on a peer that is online or expected back. */
@@ -34,25 +79,81 @@ export function hasEnded({ kind, until }: SchedulingFact, now: number): boolean 
   return kind === 'none' || kind === 'left' || (until !== 0 && until <= now)
 }
 
-export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {
-  return ClusterFacts.toText(a) === ClusterFacts.toText(b)
+/** True if the budget of a kind is used up, so that it may refuse entries for peers that were never met. */
+export function isFull(facts: ClusterFacts, kind: FactKind): boolean {
+  const entries = facts[kind]
+  const all = Array.isArray(entries) ? entries.map((peer) => [peer, null] as const) : Object.entries(entries)
+  return all.reduce((sum, entry) => sum + costOf(entry), 0) > BUDGETS[kind] - MAX_ENTRY
 }
 
-function newestOf<T extends AssignedTags | SchedulingFact>(
-  a: Record<PeerId, T>,
-  b: Record<PeerId, T> = {},
-  revoked: ReadonlySet<PeerId>
-): [PeerId, T][] {
-  const newest = new Map<PeerId, T>()
-  for (const [peer, fact] of [...Object.entries(a), ...Object.entries(b)]) {
-    const other = newest.get(peer)
-    if (!revoked.has(peer) && (other === undefined || isNewer(fact, other))) newest.set(peer, fact)
+export function areValidTags(tags: Readonly<Record<string, string>>): boolean {
+  const pairs = Object.entries(tags).map(([name, value]) => `${name}=${value}`)
+  return pairs.length <= MAX_TAGS && pairs.every((pair) => TAG.test(pair))
+}
+
+/** Drops the invalid entries of another peer. Refusing all its facts would also refuse its revocations. */
+export function withoutInvalid(facts: ClusterFacts): ClusterFacts {
+  // The limit grows, so that the highest version can always be replaced.
+  const maxVersion = 2 ** 52 + Date.now()
+  const valid = <T extends Versioned>(all: Record<PeerId, T>, isValid: (fact: T) => boolean): Record<PeerId, T> =>
+    Object.fromEntries(
+      Object.entries(all).filter(([peer, fact]) => isPeerId(peer) && fact.version <= maxVersion && isValid(fact))
+    )
+  return {
+    ...facts,
+    trusted: facts.trusted.filter(isPeerId),
+    followers: facts.followers.filter(isPeerId),
+    revoked: facts.revoked.filter(isPeerId),
+    tags: valid(facts.tags, ({ tags }) => areValidTags(tags)),
+    scheduling: valid(facts.scheduling, ({ at, until }) => Math.max(at, until) <= MAX_TIME)
   }
-  return [...newest].sort(([x], [y]) => compareText(x, y))
 }
 
-function isNewer<T extends AssignedTags | SchedulingFact>(a: T, b: T): boolean {
-  const textOf = (fact: AssignedTags | SchedulingFact): string =>
+/**
+ * A full reserve drops its oldest entries, and those of met peers last.
+ *
+ * @param entries - oldest first
+ */
+function withinBudget<T>(
+  kind: FactKind,
+  entries: readonly Entry<T>[],
+  { kept, isWanted, isMet }: { kept: ReadonlySet<PeerId> } & Record<'isWanted' | 'isMet', (peer: PeerId) => boolean>
+): Entry<T>[] {
+  const base = firstThatFit(entries, BUDGETS[kind])
+  const further = entries.filter((entry) => !base.has(entry) && (kept.has(entry[0]) || isWanted(entry[0]))).reverse()
+  const byPriority = [...further.filter(([peer]) => isMet(peer)), ...further.filter(([peer]) => !isMet(peer))]
+  const reserve = firstThatFit(byPriority, BUDGETS[kind])
+  return entries.filter((entry) => base.has(entry) || reserve.has(entry))
+}
+
+function firstThatFit<T>(entries: readonly Entry<T>[], budget: number): Set<Entry<T>> {
+  let left = budget
+  return new Set(entries.filter((entry) => costOf(entry) <= MAX_ENTRY && (left -= costOf(entry)) >= 0))
+}
+
+function costOf([peer, value]: Entry<unknown>): number {
+  return peer.length + 3 + (value === null ? 0 : JSON.stringify(value).length)
+}
+
+function hasExpired(fact: SchedulingFact, now: number): boolean {
+  return hasEnded(fact, now) && Math.max(fact.at, fact.until) + ENDED_STATE_TTL <= now
+}
+
+function newestOf<T extends Versioned>(ours: Record<PeerId, T>, theirs: Record<PeerId, T>): Entry<T>[] {
+  const newest = new Map(Object.entries(ours))
+  for (const [peer, fact] of Object.entries(theirs)) {
+    const other = newest.get(peer)
+    if (other === undefined || isNewer(fact, other)) newest.set(peer, fact)
+  }
+  return [...newest]
+}
+
+function isNewer(a: Versioned, b: Versioned): boolean {
+  const textOf = (fact: Versioned): string =>
     'tags' in fact ? JSON.stringify(Object.entries(fact.tags).sort()) : SchedulingFact.toText(fact)
   return a.version === b.version ? textOf(a) > textOf(b) : a.version > b.version
+}
+
+function always(): boolean {
+  return true
 }

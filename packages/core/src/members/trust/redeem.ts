@@ -8,6 +8,7 @@ import { EXTENSION_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
 import { messageOf, nullLogger, withTimeout } from '@ipfs-cluster/runtime'
 import { network } from '../../network/index.ts'
 import type { Network } from '../../network/index.ts'
+import { addressesOfInviter } from './invitation-token.ts'
 import type { InvitationToken } from './invitation-token.ts'
 import { EXTENSIONS } from '../rpc/extensions.ts'
 import { parseFacts } from './facts.ts'
@@ -29,18 +30,24 @@ export interface Joined {
  * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is on
  * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
- * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
+ * @param options.addresses - of the inviting peer, which are tried before those in the token
+ * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_MULTIADDR`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
  */
 export async function redeemInvitation(
   token: InvitationToken,
-  { directory, identity }: { directory: PeerDirectory; identity: Identity }
+  {
+    directory,
+    identity,
+    addresses = []
+  }: { directory: PeerDirectory; identity: Identity; addresses?: readonly Multiaddr[] }
 ): Promise<Joined> {
+  const candidates = [...new Set([...addressesOfInviter(token.peer, addresses), ...token.addresses])]
   const init = { secret: token.secret, listenMultiaddress: [], dialPeerTimeout: DIAL_TIMEOUT }
   const net = network(init)({ privateKey: identity.privateKey, logger: nullLogger })
   await using stack = new AsyncDisposableStack()
   await net.start?.()
   stack.defer(async () => net.stop?.())
-  const reached = await connect(net, token)
+  const reached = await connect(net, { ...token, addresses: candidates })
   const [hadDirectory, hadIdentity] = [existsSync(directory.path), existsSync(directory.identity)]
   await makeDirectory(directory.path)
   if (!hadIdentity) await saveIdentity(directory.identity, identity)
@@ -73,10 +80,11 @@ async function connect(net: Network, { peer, addresses }: InvitationToken): Prom
       failures.push(err)
     }
   }
-  if (failures.some((err) => err instanceof ClusterError && err.code === 'ERR_WRONG_SECRET')) {
+  if (failures.length > 0 && failures.every((err) => err instanceof ClusterError && err.code === 'ERR_WRONG_SECRET')) {
     const message = 'the invitation is for another cluster: the peer at its address has a different secret'
     throw new ClusterError('ERR_BAD_INVITATION', message)
   }
-  const message = `cannot reach the inviting peer at ${addresses.join(', ')}: ${messageOf(failures[0])}`
+  const tried = addresses.map((address, i) => `${address} (${messageOf(failures[i])})`)
+  const message = `cannot reach the inviting peer at ${tried.join(', ')}`
   throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause: failures[0] })
 }

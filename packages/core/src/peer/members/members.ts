@@ -48,7 +48,7 @@ import type { Facts } from '../../members/trust/facts.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 
 export interface MembersComponents
-  extends Omit<OverviewComponents, 'isSettled'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
+  extends Omit<OverviewComponents, 'isSettled' | 'listed'>, Omit<HealthWatchComponents, 'localState' | 'onState'> {
   log: Logger
   consensus: Pick<
     Consensus,
@@ -109,6 +109,11 @@ export class Members implements ClusterMembers, Startable {
 
   down(): readonly DownMember[] {
     return this.#components.peerTable.down()
+  }
+
+  listed(): readonly PeerId[] {
+    const { facts } = this.#components
+    return facts.listedPeers.filter((peer) => facts.isListed(peer))
   }
 
   apis(options?: AbortOptions): Promise<PeerApi[]> {
@@ -341,7 +346,11 @@ export class Members implements ClusterMembers, Startable {
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {
-    return readState({ ...this.#components, isSettled: () => this.#health.isSettled }, this.#init, options)
+    return readState(
+      { ...this.#components, listed: this.listed(), isSettled: () => this.#health.isSettled },
+      this.#init,
+      options
+    )
   }
 
   async *#repoGcOf(peer: PeerId, options: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {

@@ -4,6 +4,7 @@ import type { ClusterAccess } from '../../access/index.ts'
 import { refusalOf } from '../../access/admission/gate.ts'
 import type { Gate } from '../../access/admission/gate.ts'
 import { creatorFor } from '../../access/creations.ts'
+import { NO_USER } from '../../access/tokens.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { REQUESTS } from '../../consensus/records/index.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -56,6 +57,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       authorizeAccount(user, 'list-tokens')
       for await (const { name } of user === undefined ? users.list(options) : [await users.get(user)])
         yield* await tokens.list(name)
+      if (user === undefined) yield* await tokens.list(NO_USER)
     },
     async createToken(settings) {
       const { user = token?.user } = settings
@@ -69,7 +71,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       )
     },
     async createSession(lifetime = Infinity) {
-      if (token === undefined) throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
+      if (token === undefined || token.scope === 'join') throw new ClusterError('ERR_UNAUTHORIZED', 'unauthorized')
       const { user, scope } = token
       const origin = {
         ...creator,
@@ -92,7 +94,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
       call({ kind: 'revoke-token', token: id }, {}, () =>
         tokens.revoke(id, role === 'admin' ? undefined : (token?.user ?? ''))
       ),
-    revokeUserTokens: (user) => call({ kind: 'revoke-user-tokens', user }, {}, () => tokens.revokeAll(user)),
+    revokeUserTokens: (user) => call({ kind: 'revoke-user-tokens', user }, {}, () => creations.revokeTokens(user)),
     async *requests({ user = role === 'user' ? caller.user : undefined, ...options } = {}) {
       authorize(user !== undefined && user === caller.user ? 'pins:read' : 'cluster:read', 'list-requests')
       yield* listRequests(useCases, { ...options, user })

@@ -9,7 +9,7 @@ export class PeersLsCommand extends CtlCommand {
   static override summary = 'List the peers of the cluster'
   static override description = `
 Shows the ID, addresses and IPFS node of each peer. With --all, the list
-includes peers that went down in the last 30 days.
+includes peers that went down in the last 30 days, and all trusted IDs.
 
 With "--enc table", the command prints one row per peer and always includes
 peers that are down.

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { bool } from '@ipfs-cluster/cli-kit'
 import { readUser, userArg } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
-import { creationPrinter } from '../../output/access.ts'
+import { creationPrinter, invitedPeersWarning } from '../../output/access.ts'
 
 export class UserRmCommand extends CtlCommand {
   static override summary = 'Remove a user'
@@ -13,7 +13,8 @@ removal or reuse the name.
 The command lists the tokens, users, public keys and webhooks that the user has
 created for others, directly or with a token that they issued. An administrator
 could keep access through those. To revoke them, pass --revoke. The listed users
-keep their accounts and pins.
+keep their accounts and pins. The command also lists the peers that the user has
+invited. Revoke those with "peers rm --revoke".
 
 The content of the user stays pinned unless you pass --unpin. To use either
 flag later, run the command again.
@@ -35,15 +36,16 @@ flag later, run the command again.
       if (created.length === 0) return
       await output.printEach(creationPrinter, Readable.from(created.toSorted((a, b) => a.kind.localeCompare(b.kind))))
       output.flush()
-      if (created.some(({ kind }) => kind !== 'user')) {
+      if (created.some(({ kind }) => kind !== 'user' && kind !== 'peer')) {
         this.context.stderr.write(
           revoke
-            ? 'Revoked these, except for the users. Create new tokens for those who need them.\n'
+            ? 'Revoked these, except for users and peers. Create new tokens for those who need them.\n'
             : `${name} has created these, and may still have access through them. To revoke them, add --revoke.\n`
         )
       }
       if (created.some(({ kind }) => kind === 'user'))
         this.context.stderr.write(`The listed users keep the roles that ${name} gave them. Check each role.\n`)
+      this.context.stderr.write(invitedPeersWarning(name, created))
     })
   }
 }

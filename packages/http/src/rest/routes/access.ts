@@ -110,7 +110,7 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     params: { user },
     query: {
       unpin: flag('unpin', 'Also remove the pin requests of the user. By default, their content stays pinned'),
-      revoke: flag('revoke', 'Also revoke the tokens, webhooks and public keys in the response')
+      revoke: flag('revoke', 'Also revoke the tokens, webhooks and public keys in the response. Peers stay trusted')
     },
     responses: [
       {
@@ -199,14 +199,20 @@ export const accessRoutes: readonly Route<Cluster>[] = [
     path: '/users/{user}/tokens',
     access: ACTIONS['revoke-user-tokens'],
     isExtension: true,
-    summary: 'Revokes all tokens of a user on all peers. The user keeps their pins, and can get new tokens',
+    summary:
+      'Revokes all tokens and invitations of a user on all peers. The user keeps their pins, and can get new tokens',
     params: { user },
-    responses: [{ status: 204, doc: 'The tokens were revoked' }],
+    responses: [
+      {
+        status: 200,
+        doc: 'A stream of the peers that the user could have invited. They stay trusted',
+        type: Creation,
+        form: 'lines'
+      },
+      { status: 204, doc: 'The tokens were revoked, and the user has invited no trusted peer' }
+    ],
     errors: USER_ERRORS,
-    handle: async ({ access }, values) => {
-      await access.revokeUserTokens(values.user)
-      return empty()
-    }
+    handle: async ({ access }, values) => lines(mapStream(await access.revokeUserTokens(values.user), Creation.toLine))
   }),
   clusterRoute({
     name: 'pinRequests',

@@ -1,0 +1,96 @@
+import { stat } from 'node:fs/promises'
+import { parsePeerId } from '@ipfs-cluster/api'
+import type { ClusterFacts, PeerId } from '@ipfs-cluster/api'
+import { arg, ExitError, string, strings } from '@ipfs-cluster/cli-kit'
+import { loadFacts, saveFacts, withTrustedPeers } from '@ipfs-cluster/config'
+import { startEpoch } from '@ipfs-cluster/core/peer'
+import { during } from '@ipfs-cluster/daemon'
+import { editConfig, lockConfig } from '../../edit-config.ts'
+import { StateCommand } from '../../state/state-command.ts'
+
+/** Peer IDs in a message. A compromised peer can have added thousands. */
+const MAX_NAMED = 20
+
+export class AccessNewEpoch extends StateCommand {
+  static override summary = 'Replaces the trusted peers after a compromise'
+  static override usage = 'NUMBER'
+  static override description = `
+Discards the trust, revocations and scheduling states that a compromised peer
+could have changed. Stop all peers, and run the same command on each peer and
+follower that stays. The first epoch is 1.
+
+Afterward, only the peers in --trust are trusted, and those that you invite
+later. They refuse a peer of another epoch. Go peers have no epoch, and are
+trusted by their ID.
+
+Pins, users, tokens, tags and the access requirements stay.
+`
+  static override args = { number: arg({ description: 'number of the new epoch' }) }
+  static override flags = {
+    trust: strings({ summary: 'IDs of all peers that stay, separated by commas (repeatable)' }),
+    revoke: strings({ summary: 'IDs of the peers to revoke, separated by commas (repeatable)' }),
+    'earlier-revocations': string({
+      choices: ['keep', 'drop'],
+      summary: 'keep or drop the revocations of the peers that neither option names'
+    })
+  }
+
+  async run(): Promise<void> {
+    const { args, flags } = this.input(AccessNewEpoch)
+    const { directory } = this
+    if (!/^[1-9]\d{0,8}$/.test(args.number ?? '')) throw refusal('specify the number of the new epoch, such as 1')
+    const epoch = Number(args.number)
+    const [trusted, revoked] = await during(
+      'reading the peer IDs',
+      () => [idsIn(flags.trust), idsIn(flags.revoke)] as const
+    )
+    const both = trusted.filter((peer) => revoked.includes(peer))
+    if (both.length > 0) throw refusal(`${named(both)} cannot be both trusted and revoked`)
+    await this.whileLocked(async () => {
+      const { config, identity } = await this.load()
+      const old = await during('reading the cluster facts', () => loadFacts(directory.facts))
+      if (epoch <= old.epoch)
+        throw refusal(`this peer is already in epoch ${old.epoch}. Use a higher number on all peers`)
+      if (trusted.length === 0 || (!config.cluster.followerMode && !trusted.includes(identity.id)))
+        throw refusal(`--trust must name all peers that stay. The ID of this peer is ${identity.id}`)
+      const earlier = confirmedRevocations(old, [...trusted, ...revoked], flags['earlier-revocations'])
+      const facts = startEpoch(old, { epoch, trusted, revoked: [...revoked, ...earlier] })
+      await during('starting the epoch', async () => {
+        await using _lock = await lockConfig(directory)
+        // The configuration decides if the facts are ever lost. It is first, so that an interrupted command can be repeated.
+        await editConfig(directory.service, (text) => withTrustedPeers(text, trusted, directory.service))
+        await saveFacts(directory.facts, facts, await stat(directory.service))
+      })
+      const dropped = old.trusted.filter((peer) => !trusted.includes(peer) && !facts.revoked.includes(peer))
+      this.context.stderr.write(
+        `this peer is now in epoch ${epoch}, with ${trusted.length} trusted and ${facts.revoked.length} revoked peers\n` +
+          (dropped.length === 0 ? '' : `no longer trusted: ${named(dropped)}\n`)
+      )
+    })
+  }
+}
+
+/** A compromised peer can have revoked honest ones, so no revocation is kept or dropped without a decision. */
+function confirmedRevocations({ revoked }: ClusterFacts, decided: readonly PeerId[], choice: string): PeerId[] {
+  const others = revoked.filter((peer) => !decided.includes(peer))
+  if (choice === 'keep') return others
+  if (choice === 'drop' || (choice === '' && others.length === 0)) return []
+  if (choice !== '') throw refusal('--earlier-revocations must be keep or drop')
+  throw refusal(
+    `these peers were revoked earlier: ${named(others)}. Add each to --revoke or --trust, or pass --earlier-revocations with keep or drop`
+  )
+}
+
+function idsIn(lists: readonly string[]): PeerId[] {
+  return [...new Set(lists.flatMap((list) => list.split(',')).map((text) => parsePeerId(text.trim())))]
+}
+
+function named(peers: readonly PeerId[]): string {
+  return (
+    peers.slice(0, MAX_NAMED).join(', ') + (peers.length > MAX_NAMED ? ` and ${peers.length - MAX_NAMED} more` : '')
+  )
+}
+
+function refusal(reason: string): ExitError {
+  return new ExitError(`error : ${reason}`)
+}
