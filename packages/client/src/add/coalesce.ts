@@ -13,7 +13,10 @@ export async function* coalesce(source: AsyncIterable<Uint8Array>): AsyncGenerat
   let chunk = new Uint8Array(0)
   let used = 0
   let turn = Promise.resolve(undefined)
+  let timer: ReturnType<typeof setTimeout> | undefined
   const flush = (): Uint8Array => {
+    // A pending timer retains every piece that has won the race against it.
+    clearTimeout(timer)
     const joined = chunk.subarray(0, used)
     chunk = chunk.subarray(used)
     used = 0
@@ -40,7 +43,7 @@ export async function* coalesce(source: AsyncIterable<Uint8Array>): AsyncGenerat
       }
       if (used === 0) {
         if (chunk.length < LARGE) chunk = new Uint8Array(CHUNK)
-        turn = new Promise((resolve) => setTimeout(resolve, 0, undefined))
+        turn = new Promise((resolve) => (timer = setTimeout(resolve, 0, undefined)))
       }
       chunk.set(piece, used)
       used += piece.length

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { coalesce } from '../../src/add/coalesce.ts'
 
@@ -37,6 +37,16 @@ describe('coalesce', () => {
     more.resolve()
     expect(Buffer.from((await chunks.next()).value!).toString()).toBe('c')
     expect((await chunks.next()).done).toBe(true)
+  })
+
+  it('leaves no timers that retain the pieces of a source that never waits', async () => {
+    jest.useFakeTimers()
+    try {
+      await Array.fromAsync(coalesce(from([10, 40_000, 10, 40_000].map((size) => new Uint8Array(size)))))
+      expect(jest.getTimerCount()).toBe(0)
+    } finally {
+      jest.useRealTimers()
+    }
   })
 
   it('passes on errors of the source, also between two reads', async () => {
