@@ -1,5 +1,6 @@
 import { directoryBlocks, FileBuilder, NodeBuilder, sortByName } from '@ipfs-cluster/dag'
 import type { Block, BlockTarget, ImportProfile } from '@ipfs-cluster/dag'
+import { yieldIfDue } from '@ipfs-cluster/runtime'
 import type { Link } from '../cache/upload-cache.ts'
 
 /** Builds the DAGs that a peer would build from the same entries, because an index names its pages by their CIDs. */
@@ -21,6 +22,8 @@ export class DagBuilder {
     const store = (chunk: Uint8Array): Promise<void> => this.#store(file.push([chunk]))
     async function* content(): AsyncGenerator<Uint8Array, void, void> {
       for await (const chunk of source) {
+        // Reading, encrypting and sending can all finish without waiting, which would starve timers and responses.
+        await yieldIfDue()
         await store(chunk)
         yield chunk
       }
