@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { everyPin, shardPins } from '../harness/replicas.ts'
@@ -168,8 +169,13 @@ for (const { nodes, name, limit } of KINDS) {
     }
 
     async function readByCtl(peer: Peer): Promise<string> {
-      expect(await peer.ctl('get', root, '-o', copy)).toMatchObject({ code: 0, stderr: '' })
-      return digestOfFile(copy)
+      try {
+        expect(await peer.ctl('get', root, '-o', copy)).toMatchObject({ code: 0, stderr: '' })
+        return await digestOfFile(copy)
+      } finally {
+        // The next `get` would keep an identical file instead of downloading it.
+        rmSync(copy, { force: true })
+      }
     }
 
     async function readByProxy(peer: Peer): Promise<string> {
