@@ -18,30 +18,10 @@ import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import { ipfsPins } from '../harness/pins.ts'
+import { accept, ctl, invite, tryCtl, untilHealthy } from './production.shared.ts'
 
 /** Only the commands of the operator move replicas. */
 const ENV = { ...LONG_GRACE_PERIOD, CLUSTER_PEERWATCHINTERVAL: '1s' }
-
-/** Runs `ipfs-cluster-ctl` as the account of a peer, without a host or credentials. */
-function tryCtl(peer: Peer, ...args: string[]): Promise<Outcome> {
-  return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: peer.env, prefix: peer.prefix })
-}
-
-async function ctl(peer: Peer, ...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await tryCtl(peer, ...args)
-  if (code !== 0) throw new Error(`${args.join(' ')} has failed:\n${stdout}${stderr}`)
-  return stdout.trim()
-}
-
-async function invite(peer: Peer, ...args: string[]): Promise<string> {
-  return (await ctl(peer, 'peers', 'invite', ...args)).split(' ').at(-1) ?? ''
-}
-
-async function accept(cluster: TestCluster, token: string, options: Partial<PeerOptions> = {}): Promise<Peer> {
-  const peer = await cluster.make(OUR_BINS, { ...options, init: ['--join', token] })
-  await peer.start()
-  return peer
-}
 
 /** Calls {@link discardUnpinned} with the token of a new user. */
 async function discardAsAdministrator(peers: readonly [Peer, ...Peer[]]): Promise<void> {
@@ -50,10 +30,6 @@ async function discardAsAdministrator(peers: readonly [Peer, ...Peer[]]): Promis
   const headers = { authorization: `Bearer ${token}` }
   for (const { rest } of peers) await until(async () => (await fetch(`${rest}/whoami`, { headers })).ok)
   await discardUnpinned(peers, token)
-}
-
-function untilHealthy(peer: Peer): Promise<void> {
-  return until(async () => (await tryCtl(peer, 'health', 'checks')).code === 0)
 }
 
 function untilListed(peer: Peer, cid: string): Promise<void> {
