@@ -172,6 +172,12 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     'Connect from another machine': () => copy('/etc/ipfs-cluster/api.crt', 'api.crt'),
     'Save a context': () => copy('ops.token', 'ops.token'),
     'Serve the REST API through a reverse proxy': () => machines.run('node2', PROXY_HOST),
+    'Recover from a compromised peer': async () => {
+      const ids = await Promise.all(
+        NODES.map((name) => machines.run(name, 'jq -r .id /var/lib/ipfs-cluster/identity.json'))
+      )
+      for (const name of NODES) await machines.run(name, `STAYING_IDS=${ids.map((id) => id.trim()).join()}`)
+    },
     'Install the key': () => copy('swarm.key', 'swarm.key')
   },
   'how-to/networks': { 'Create the parent peers': () => deployAlone('node4') },

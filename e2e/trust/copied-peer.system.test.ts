@@ -19,6 +19,10 @@ describe('a cloned peer with a duplicate identity', () => {
       const alerts = (await (await fetch(`${peer.rest}/health/alerts`)).json()) as { name: string; peer: string }[]
       expect(alerts).toContainEqual(expect.objectContaining({ name: 'duplicate_identity', peer: original.id }))
     }
+    expect(await witness.ctl('health', 'checks')).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('same peer ID')
+    })
 
     const cid = rawCid('acknowledged by the copy').toString()
     expect((await fetch(`${copy.rest}/pins/${cid}`, { method: 'POST' })).status).toBe(200)

@@ -40,7 +40,7 @@ consensus with a list of trusted peers, as in a production cluster.
       const invitation = await client.peerInvite(settings)
       const next = `Run this command on the new machine before ${invitation.expires.toString()}. Keep it private.`
       const summary = `Invitation ${invitation.id} has these addresses: ${invitation.addresses.join(', ')}. To add one, use --address.`
-      for (const line of [summary, ...invitation.notes, next]) this.context.stderr.write(`${escapeControls(line)}\n`)
+      for (const line of [...invitation.notes, next, summary]) this.context.stderr.write(`${escapeControls(line)}\n`)
       output.print(invitationPrinter, invitation)
     })
   }
