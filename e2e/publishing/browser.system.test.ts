@@ -30,6 +30,10 @@ window.widthOf = async (router, url) => {
   await image.decode()
   return image.naturalWidth
 }
+window.embed = (tag, src) => new Promise((resolve) => {
+  const element = Object.assign(document.createElement(tag), { src, onload: () => resolve(true), onerror: () => resolve(false) })
+  document.body.append(element)
+})
 window.upload = async (proxy, token) => {
   const body = new FormData()
   body.append('file', new Blob(['from a browser']), 'note.txt')
@@ -66,7 +70,11 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
     const site = `root ${path}; types { text/html html; text/javascript js; }`
     app = `http://localhost:${await runNginx((listen) => `server { listen ${listen}; ${site} }`, resources)}`
 
-    const env = { CLUSTER_IPFSPROXY_CORSALLOWEDORIGINS: app, CLUSTER_IPFSPROXY_BASICAUTHCREDENTIALS: 'ops:secret' }
+    const env = {
+      CLUSTER_IPFSPROXY_CORSALLOWEDORIGINS: app,
+      CLUSTER_IPFSPROXY_BASICAUTHCREDENTIALS: 'ops:secret',
+      CLUSTER_IPFSNODE_GATEWAY_CROSSORIGIN: 'true'
+    }
     peer = await Peer.init({ directory: path, env })
     resources.defer(() => peer.dispose())
     await peer.start()
@@ -125,6 +133,42 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
       await page.goto(`${peer.rest}/content/${album}/image${query}`)
     await page.goto(`${peer.rest}/version`)
     expect(await page.evaluate('localStorage.ran')).toBeUndefined()
+  })
+
+  it('gets nothing from a private gateway, unlike from an open one', async () => {
+    const env = { CLUSTER_IPFSNODE_GATEWAY_ALLOWEDHOSTS: 'closed.test' }
+    const closed = await Peer.init({ directory: join(path, 'closed'), env })
+    resources.defer(() => closed.dispose())
+    await closed.start()
+    const files = Object.entries({
+      'image.svg': SVG,
+      'code.js': '1',
+      'page.html': '<!doctype html><img src=image.svg><script>document.title = "ran"</script>'
+    }).map(([name, text]) => (writeFileSync(join(path, name), text), join(path, name)))
+    const add = async (to: Peer): Promise<string> =>
+      `${to.gateway}/ipfs/${(await to.ctl('add', '-Q', '-w', '--wait', ...files)).stdout.trim()}`
+    const attempt = async (root: string): Promise<Record<string, boolean>> => {
+      const page = await open(app)
+      const fetched = await page.evaluate<boolean>(`fetch('${root}/code.js').then(({ ok }) => ok, () => false)`)
+      const image = await page.evaluate<boolean>(`embed('img', '${root}/image.svg')`)
+      const script = await page.evaluate<boolean>(`embed('script', '${root}/code.js')`)
+      await page.evaluate(`embed('iframe', '${root}/page.html')`)
+      const frame = (await page.frames()[1]?.locator('img').count()) === 1
+      // A link opens the document with its images.
+      await page.evaluate(`location = '${root}/page.html'`)
+      await page.waitForURL(`${root}/page.html`)
+      expect(await page.evaluate('document.images[0].naturalWidth')).toBe(42)
+      const storedScript = (await page.title()) === 'ran'
+      const rebound = (await page.goto(`${root.replace(/\/\/[^:]+/, '//rebound.test')}/code.js`))?.ok() === true
+      return { fetched, image, script, frame, storedScript, rebound }
+    }
+    expect(Object.values(await attempt(await add(peer)))).not.toContain(false)
+    const root = await add(closed)
+    // Browsers send `Sec-Fetch-Site` to the first host only.
+    for (const host of ['127.0.0.1', 'closed.test']) {
+      const results = await attempt(root.replace('127.0.0.1', host))
+      expect(Object.keys(results).filter((way) => results[way])).toEqual([])
+    }
   })
 
   it('uploads through the proxy with a token', async () => {

@@ -18,13 +18,17 @@ describe('ipfs_node.gateway', () => {
       CLUSTER_IPFSNODE_GATEWAY_SERVE: 'pinned',
       CLUSTER_IPFSNODE_GATEWAY_HOSTS: 'a.test:alias:ann:www, b.test:/ipfs/bafkqaaa/dist,c.test:/ipns/docs.test',
       CLUSTER_IPFSNODE_GATEWAY_SUBDOMAINHOSTS: 'localhost',
-      CLUSTER_IPFSNODE_GATEWAY_TRUSTLESSONLY: 'true'
+      CLUSTER_IPFSNODE_GATEWAY_TRUSTLESSONLY: 'true',
+      CLUSTER_IPFSNODE_GATEWAY_CROSSORIGIN: 'true',
+      CLUSTER_IPFSNODE_GATEWAY_ALLOWEDHOSTS: 'node1'
     })
     expect(parseServiceConfig(formatServiceConfig(config), 'service.json').ipfsNode?.gateway).toEqual({
       serve: 'pinned',
       hosts: { 'a.test': 'alias:ann:www', 'b.test': '/ipfs/bafkqaaa/dist', 'c.test': '/ipns/docs.test' },
       subdomainHosts: ['localhost'],
-      trustlessOnly: true
+      trustlessOnly: true,
+      crossOrigin: true,
+      allowedHosts: ['node1']
     })
     expect(applyEnvironment(config, { CLUSTER_IPFSNODE_GATEWAY_HOSTS: '' }).ipfsNode?.gateway.hosts).toEqual({})
   })

@@ -246,6 +246,8 @@ export function ipfsNodeProcess(
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
   const repo = resolve(directory.path, config.repo)
+  const withoutKey = config.profile === 'online' ? 'public' : 'private'
+  const network = existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey
   const flags = {
     '--repo': repo,
     '--api': config.apiMultiaddress,
@@ -264,16 +266,15 @@ export function ipfsNodeProcess(
   const args = [
     ...ipfsNodeProgram(),
     ...Object.entries(flags).flat(),
-    ...gatewayFlags(config.gateway),
+    ...gatewayFlags(config.gateway, network),
     ...s3Flags(config.s3)
   ]
-  const withoutKey = config.profile === 'online' ? 'public' : 'private'
   return new IpfsNodeProcess(components, {
     args,
     // Other accounts can read the arguments of a process, but not its environment. The node hides its arguments, so
     // IPFS_NODE_REPO identifies it.
     env: { ...env, IPFS_NODE_AUTH_SECRET: authSecret, IPFS_NODE_REPO: repo },
-    network: existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey,
+    network,
     explainFailure: (lastLine) => addressInUse(lastLine, repo)
   })
 }
@@ -289,12 +290,14 @@ function s3Flags({ bucket, prefix, endpoint, region, cacheSize, takeOver }: Ipfs
   ]
 }
 
-function gatewayFlags({ serve, hosts, subdomainHosts, trustlessOnly }: IpfsNodeConfig['gateway']): string[] {
+function gatewayFlags(gateway: IpfsNodeConfig['gateway'], network: NodeNetwork): string[] {
+  const { serve, hosts, subdomainHosts, trustlessOnly, crossOrigin, allowedHosts } = gateway
   return [
     `--serve=${serve}`,
     `--subdomains=${subdomainHosts.join(',')}`,
     ...Object.entries(hosts).map(([host, target]) => `--host=${host}=${target}`),
-    ...(trustlessOnly ? ['--trustless-only'] : [])
+    ...(trustlessOnly ? ['--trustless-only'] : []),
+    ...(crossOrigin || network === 'public' ? [] : ['--same-origin', `--allowed-hosts=${allowedHosts.join(',')}`])
   ]
 }
 

@@ -12,7 +12,14 @@ import { RecordingLog } from './helpers/recording-log.ts'
 
 const NO_NETWORK = {
   s3: { bucket: '', prefix: '', endpoint: '', region: '', takeOver: '', cacheSize: 1 << 30 },
-  gateway: { serve: 'auto' as const, hosts: {}, subdomainHosts: [], trustlessOnly: false },
+  gateway: {
+    serve: 'auto' as const,
+    hosts: {},
+    subdomainHosts: [],
+    trustlessOnly: false,
+    crossOrigin: false,
+    allowedHosts: []
+  },
   uploadRate: 0,
   downloadRate: 0,
   announceMultiaddress: [],

@@ -21,6 +21,8 @@ const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
   --host HOST=PATH       serve a website, such as www.example.org=/ipfs/CID; can be repeated
   --subdomains HOST[,…]  hosts that act as subdomain gateways
   --trustless-only       serve only responses that clients can verify, except on the hosts of --host
+  --same-origin          refuse web pages of other origins and unknown host names, except on the hosts of --host
+  --allowed-hosts HOSTS  host names that --same-origin allows, separated by commas
   --swarm MADDR[,MADDR]  libp2p listen addresses (default /ip4/127.0.0.1/tcp/4001)
   --announce MADDR[,…]   addresses to advertise to other nodes (default: same as --swarm)
   --bootstrap MADDR[,…]  nodes to connect to first (default: Bootstrap in the configuration)
@@ -93,6 +95,8 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
       host: { type: 'string', multiple: true, default: [] },
       subdomains: { type: 'string' },
       'trustless-only': { type: 'boolean' },
+      'same-origin': { type: 'boolean' },
+      'allowed-hosts': { type: 'string' },
       swarm: { type: 'string' },
       announce: { type: 'string' },
       bootstrap: { type: 'string' },
@@ -126,6 +130,8 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
       hosts: Object.fromEntries(values.host.map(readHost)),
       subdomainHosts: readList(values.subdomains?.toLowerCase()),
       trustlessOnly: values['trustless-only'],
+      sameOrigin: values['same-origin'],
+      allowedHosts: readList(values['allowed-hosts']),
       catalog: parent
     },
     swarm: readList(values.swarm),

@@ -52,6 +52,20 @@ export const gatewayGroup = group({
     doc:
       'If true, the gateway sends only responses that clients can verify, such as blocks and CAR files. This ' +
       'option does not apply to the websites in `hosts`.'
+  }),
+  cross_origin: option(bool, {
+    default: false,
+    written: 'changed',
+    doc:
+      'If true, any web page can read content from the gateway of a private node, under any host name. A node is ' +
+      'private unless it has the `online` profile and no swarm key. The websites in `hosts` are always readable.'
+  }),
+  allowed_hosts: option(list, {
+    default: [],
+    written: 'changed',
+    doc:
+      'Host names under which the gateway of a private node serves `/ipfs/` paths. `localhost` and IP addresses are ' +
+      'always allowed. The check protects against DNS rebinding. Use `*` to allow all names.'
   })
 })
 

@@ -77,6 +77,6 @@ async function withLocalGateway(config: IpfsNodeConfig): Promise<IpfsNodeConfig>
   return {
     ...config,
     gatewayMultiaddress: await ports.replace('/ip4/127.0.0.1/tcp/8080'),
-    gateway: { serve: 'auto', hosts: {}, subdomainHosts: [], trustlessOnly: false }
+    gateway: { ...config.gateway, serve: 'auto', hosts: {}, subdomainHosts: [], trustlessOnly: false }
   }
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { checkBrowserHost } from '@ipfs-cluster/runtime'
+import { checkBrowserHost, isCrossOrigin } from '@ipfs-cluster/runtime'
 import type { Auth } from './auth.ts'
 import type { Cors } from './cors.ts'
 import type { RouteDoc } from '../routing/route.ts'
@@ -63,17 +63,4 @@ export class BrowserGuard {
       'to allow it'
     )
   }
-}
-
-/** Compares origins in browsers that send no `Sec-Fetch-Site`, which they do only to HTTPS and local hosts. */
-function isCrossOrigin({ headers }: IncomingMessage): boolean {
-  const site = headers['sec-fetch-site']
-  if (site !== undefined) return site !== 'same-origin' && site !== 'none'
-  const { origin, host = '' } = headers
-  if (origin === undefined) return false
-  if (!URL.canParse(origin)) return true
-  // A proxy in front may have terminated TLS, so the scheme only determines the default port.
-  const { protocol, host: originHost } = new URL(origin)
-  const requested = `${protocol}//${host}`
-  return !URL.canParse(requested) || new URL(requested).host !== originHost
 }

@@ -2,9 +2,16 @@ import type { Denylist } from '@ipfs-cluster/denylist'
 import type { Account } from '@ipfs-cluster/runtime'
 import type { NodeComponents } from '../components.ts'
 import type { AdmissionRequest, ContentRoot, GatewayInit } from './interface.ts'
-import type { GatewayRequest } from './request.ts'
+import type { GatewayRequest, Host } from './request.ts'
+import type { Subdomain } from './subdomains.ts'
 
 export type GatewayComponents = Pick<NodeComponents, 'blocks' | 'names'> & { denylist: Denylist }
+
+/** A host that the operator has configured: a site with its path, a subdomain gateway, or one of its subdomains. */
+export type ConfiguredHost =
+  | { kind: 'site'; host: Host; path: string }
+  | { kind: 'gateway'; host: Host }
+  | { kind: 'subdomain'; host: Host; subdomain: Subdomain }
 
 /** Content that a URL refers to. */
 export interface Route {

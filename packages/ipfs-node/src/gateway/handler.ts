@@ -7,10 +7,11 @@ import { blockReply, codecReply } from './codecs.ts'
 import { isKnownTag } from './conditions.ts'
 import { admitName, Content, maxAge } from './content.ts'
 import type { Entry } from './content.ts'
-import type { RequestContext, Route } from './context.ts'
+import type { ConfiguredHost, RequestContext, Route } from './context.ts'
 import { GatewayError } from './errors.ts'
 import { fallbackReply } from './fallback.ts'
 import { isWebFormat } from './formats.ts'
+import { checkOrigin } from './origins.ts'
 import type { Reply } from './reply.ts'
 import { bytesReply, formatHeaders } from './representation.ts'
 import type { GatewayRequest } from './request.ts'
@@ -22,10 +23,11 @@ const ALLOW = { Allow: 'GET, HEAD, OPTIONS' }
 const VALIDATION_HEADERS = new Set(['Cache-Control', 'Content-Location', 'ETag', 'X-Ipfs-Path', 'X-Ipfs-Roots'])
 
 /** Routes, admits and resolves a request. The body of the reply is read later. */
-export async function handleRequest(context: RequestContext): Promise<Reply> {
+export async function handleRequest(context: RequestContext, configured: ConfiguredHost | undefined): Promise<Reply> {
   const { request, init } = context
+  checkOrigin(context, configured)
   if (request.method === 'OPTIONS') return { status: 204, headers: ALLOW }
-  const route = await findRoute(context)
+  const route = await findRoute(context, configured)
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     throw new GatewayError(405, `method ${request.method} not allowed: the gateway is read-only`, { headers: ALLOW })
   }

@@ -27,6 +27,19 @@ export interface GatewayOptions {
    */
   trustlessOnly?: boolean | undefined
   /**
+   * Keeps content from web pages of other origins: refuses their requests and unknown hosts with status 403, and runs no
+   * scripts on `/ipfs/` and `/ipns/` paths. Does not apply to the sites of `GatewayHooks.site`.
+   *
+   * @default false
+   */
+  sameOrigin?: boolean | undefined
+  /**
+   * Hosts that `sameOrigin` allows besides `localhost`, IP addresses and `subdomainHosts`. `*` allows all.
+   *
+   * @default []
+   */
+  allowedHosts?: readonly string[] | undefined
+  /**
    * Milliseconds without progress after which a request ends, because a block is missing or the client does not read.
    *
    * @default 60_000

@@ -5,20 +5,7 @@ import { heapGrowth } from '@ipfs-cluster/runtime'
 /** Maximum bytes per write, so that a slow client makes progress within a large block. */
 const MAX_WRITE = 256 * 1024
 
-/** Lists have one header line per value, which the conformance suite requires. */
 const COMMON_HEADERS: OutgoingHttpHeaders = {
-  'Access-Control-Allow-Origin': '*',
-  'Access-Control-Allow-Methods': ['GET', 'HEAD', 'OPTIONS'],
-  'Access-Control-Allow-Headers': ['Content-Type', 'Range', 'User-Agent', 'X-Requested-With'],
-  'Access-Control-Expose-Headers': [
-    'Content-Length',
-    'Content-Range',
-    'ETag',
-    'X-Chunked-Output',
-    'X-Ipfs-Path',
-    'X-Ipfs-Roots',
-    'X-Stream-Output'
-  ],
   'X-Content-Type-Options': 'nosniff',
   Vary: 'Accept, X-Forwarded-Host, X-Forwarded-Proto'
 }

@@ -3,7 +3,7 @@ import { splitIpfsPath } from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import { NameError } from '../names/errors.ts'
 import { isBase58Name, isDomain } from '../names/ipns.ts'
-import type { RequestContext, Route } from './context.ts'
+import type { ConfiguredHost, RequestContext, Route } from './context.ts'
 import { GatewayError } from './errors.ts'
 import { assertKnownFormat } from './formats.ts'
 import type { ContentRoot } from './interface.ts'
@@ -19,30 +19,35 @@ import type { Subdomain } from './subdomains.ts'
 /** Milliseconds to wait for the DNSLink of a `Host`. Without DNS, the path gateway must remain usable. */
 const HOST_LOOKUP_TIMEOUT = 5000
 
-/** Finds the content for the host and path of a request. @returns a reply for redirects, routing and the welcome page */
-export async function findRoute(context: RequestContext): Promise<Route | Reply> {
-  const { request } = context
-  // `X-Forwarded-Host` can be forged, so it only selects among configured hosts, and never overrides one.
-  return (
-    (await routeConfigured(context, request.host)) ??
-    (request.forwardedHost && (await routeConfigured(context, request.forwardedHost))) ??
-    (await routeDnslink(context)) ??
-    routePath(context)
-  )
+/** `X-Forwarded-Host` can be forged, so it only selects among configured hosts, and never overrides one. */
+export async function findHost(context: RequestContext): Promise<ConfiguredHost | undefined> {
+  const { host, forwardedHost } = context.request
+  return (await matchHost(context, host)) ?? (forwardedHost && matchHost(context, forwardedHost))
 }
 
-async function routeConfigured(context: RequestContext, host: Host): Promise<Route | Reply | undefined> {
-  const { init, request, signal } = context
-  const site = await init.site?.(host.name, { signal })
-  if (site !== undefined) {
-    const prefix = splitIpfsPath(site)
-    const root = parseRoot(prefix[0] === 'ipns' ? 'ipns' : 'ipfs', prefix[1] ?? '')
-    return { via: 'site', root, prefix, segments: request.segments, authority: host.name + host.port }
-  }
+async function matchHost({ init, signal }: RequestContext, host: Host): Promise<ConfiguredHost | undefined> {
+  const path = await init.site?.(host.name, { signal })
+  if (path !== undefined) return { kind: 'site', host, path }
   const { subdomainHosts = [] } = init
-  if (subdomainHosts.includes(host.name)) return routePath(context, host.name + host.port)
+  if (subdomainHosts.includes(host.name)) return { kind: 'gateway', host }
   const subdomain = parseSubdomain(host.name, subdomainHosts)
-  return subdomain && routeSubdomain(request, subdomain, subdomain.gateway + host.port)
+  return subdomain && { kind: 'subdomain', host, subdomain }
+}
+
+/** Finds the content for the host and path of a request. @returns a reply for redirects, routing and the welcome page */
+export async function findRoute(
+  context: RequestContext,
+  configured: ConfiguredHost | undefined
+): Promise<Route | Reply> {
+  if (configured === undefined) return (await routeDnslink(context)) ?? routePath(context)
+  const { request } = context
+  const { name, port } = configured.host
+  if (configured.kind === 'gateway') return routePath(context, name + port)
+  if (configured.kind === 'subdomain')
+    return routeSubdomain(request, configured.subdomain, configured.subdomain.gateway + port)
+  const prefix = splitIpfsPath(configured.path)
+  const root = parseRoot(prefix[0] === 'ipns' ? 'ipns' : 'ipfs', prefix[1] ?? '')
+  return { via: 'site', root, prefix, segments: request.segments, authority: name + port }
 }
 
 function routeSubdomain(request: GatewayRequest, { namespace, label }: Subdomain, authority: string): Route | Reply {

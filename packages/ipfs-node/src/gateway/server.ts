@@ -6,13 +6,15 @@ import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
 import { BlockNotFoundError, BucketError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'
 import { NameError } from '../names/errors.ts'
-import type { GatewayComponents } from './context.ts'
+import type { ConfiguredHost, GatewayComponents } from './context.ts'
 import { GatewayError, NotServedError } from './errors.ts'
 import { handleRequest } from './handler.ts'
 import type { GatewayInit } from './interface.ts'
+import { originHeaders } from './origins.ts'
 import { sendReply } from './reply.ts'
 import type { Reply } from './reply.ts'
 import { isOnlyIfCached, parseRequest } from './request.ts'
+import { findHost } from './routes.ts'
 
 const MAX_HEADER_SIZE = 32 * 1024
 /** Bytes of memory for all requests. One client can use half. */
@@ -30,15 +32,21 @@ export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): 
   const budget = memoryBudget(maxMemory, maxMemory / 2)
   const server = httpServer(async (request, response) => {
     const { signal, onProgress, abort } = watch(response, stallTimeout)
+    let configured: ConfiguredHost | undefined
+    const withOrigin = (reply: Reply): Reply => ({
+      ...reply,
+      headers: { ...originHeaders(init, configured), ...reply.headers }
+    })
     try {
       const memory = responseAccount(budget, clientOf(request), response, abort)
       memory.charge(REQUEST_BYTES)
-      const reply = await handleRequest({ node, init, request: parseRequest(request), signal, memory })
-      await sendReply(response, reply, { signal, onProgress })
+      const context = { node, init, request: parseRequest(request), signal, memory }
+      configured = await findHost(context)
+      await sendReply(response, withOrigin(await handleRequest(context, configured)), { signal, onProgress })
     } catch (err) {
       // Once the status is sent, only an aborted connection shows that the body is incomplete.
       if (response.headersSent) response.destroy()
-      else await sendReply(response, errorReply(request, signal.aborted ? signal.reason : err))
+      else await sendReply(response, withOrigin(errorReply(request, signal.aborted ? signal.reason : err)))
     }
   }, MAX_HEADER_SIZE)
   if (subdomainHosts.length > 0) acceptTunnels(server)

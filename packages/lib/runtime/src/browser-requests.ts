@@ -17,9 +17,35 @@ export function checkBrowserHost(
 ): string | undefined {
   if (!isBrowser(headers)) return undefined
   const name = hostName(headers.host ?? '')
-  if (/^(.+\.)?localhost$/.test(name) || isIP(name.replace(/^\[|\]$/g, '')) !== 0) return undefined
-  if (allowedHosts.some((host) => host === '*' || hostName(host) === name)) return undefined
+  if (isAllowedHost(name, allowedHosts)) return undefined
   return `refused a browser request for the host ${name}: add the name to ${section}.allowed_hosts to allow it`
+}
+
+/**
+ * True for a host that DNS rebinding cannot produce: `localhost`, an IP address or an allowed name.
+ *
+ * @param name - in lower case, without port and final dot
+ * @param allowedHosts - see {@link checkBrowserHost}
+ */
+export function isAllowedHost(name: string, allowedHosts: readonly string[]): boolean {
+  if (/^(.+\.)?localhost$/.test(name) || isIP(name.replace(/^\[|\]$/g, '')) !== 0) return true
+  return allowedHosts.some((host) => host === '*' || hostName(host) === name)
+}
+
+/**
+ * True if a browser sent the request for a page of another origin. Without `Sec-Fetch-Site`, which browsers send only to
+ * HTTPS and local hosts, it compares `Origin` with `Host`.
+ */
+export function isCrossOrigin({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+  const site = headers['sec-fetch-site']
+  if (site !== undefined) return site !== 'same-origin' && site !== 'none'
+  const { origin, host = '' } = headers
+  if (origin === undefined) return false
+  if (!URL.canParse(origin)) return true
+  // A proxy in front may have terminated TLS, so the scheme only determines the default port.
+  const { protocol, host: originHost } = new URL(origin)
+  const requested = `${protocol}//${host}`
+  return !URL.canParse(requested) || new URL(requested).host !== originHost
 }
 
 function isBrowser({ origin, 'sec-fetch-site': site, 'user-agent': agent = '' }: IncomingMessage['headers']): boolean {
