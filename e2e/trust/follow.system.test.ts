@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
@@ -40,6 +40,7 @@ describe('a collaborative cluster', () => {
     // On one machine the port is in use, and who waited for this time would get nothing.
     template.cluster['listen_multiaddress'] = [trusted.swarmAddress.replace(/\/p2p\/.*/, '')]
     template.ipfs_connector.ipfshttp['connect_swarms_delay'] = '1h'
+    template.ipfs_connector.ipfshttp['auth_secret'] = 'bearer:published'
     url = publisher.publish('service.json', template)
     node = await mockIpfs(undefined)
     otherNode = await mockIpfs(undefined)
@@ -93,6 +94,18 @@ describe('a collaborative cluster', () => {
     await alone.program.waitFor(/3 of 3 CIDs are pinned/)
     const answer = await fetch(`${gatewayOf(alone)}/ipfs/${templateCid}`)
     expect(await answer.text()).toBe(readFileSync(join(directory.path, 'published/service.json'), 'utf8'))
+  })
+
+  it('protects the embedded node of a follower with a password that only its owner can read', async () => {
+    const port = readFileSync(join(alone.home, 'ipfs/api'), 'utf8').split('/').at(-1)
+    const statusWith = async (headers: Record<string, string>): Promise<number> =>
+      (await fetch(`http://127.0.0.1:${port}/api/v0/pin/ls`, { method: 'POST', headers })).status
+    const path = join(alone.home, 'service.json')
+    const [, token] = /"auth_secret": "bearer:(\w{64})"/.exec(readFileSync(path, 'utf8')) ?? []
+    expect(await statusWith({})).toBe(403)
+    expect(await statusWith({ authorization: 'Bearer published' })).toBe(403)
+    expect(await statusWith({ authorization: `Bearer ${token}` })).toBe(200)
+    expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
   it('rejects pinset changes from followers', async () => {

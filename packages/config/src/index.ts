@@ -35,7 +35,7 @@ export { noticesOf } from './notices.ts'
 export { settingsOf } from './origins.ts'
 export { requireOwnPaths, resetForeignPaths } from './own-paths.ts'
 export { withLeveldb } from './replace-datastore.ts'
-export { decodeSecret, encodeSecret } from './secret.ts'
+export { createAuthSecret, decodeSecret, encodeSecret } from './secret.ts'
 export {
   applyEnvironment,
   consensusOf,

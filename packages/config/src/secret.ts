@@ -1,3 +1,5 @@
+import { randomBytes } from 'node:crypto'
+
 const SECRET_BYTES = 32
 
 /**
@@ -36,4 +38,9 @@ function describe(char: string): string {
   return /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u.test(String.fromCodePoint(byte))
     ? `${code} '${String.fromCodePoint(byte)}'`
     : code
+}
+
+/** Generates a value for `ipfs_connector.ipfshttp.auth_secret`, which is the password of the embedded IPFS node. */
+export function createAuthSecret(): string {
+  return `bearer:${randomBytes(32).toString('hex')}`
 }

@@ -235,14 +235,14 @@ export function describeProfile(profile: IpfsNodeConfig['profile']): string {
 interface NodePlace extends Pick<IpfsNodeProcessInit, 'env'> {
   directory: PeerDirectory
   limits: LimitsConfig
-  /** Credentials that the RPC API requires. @default none */
-  authSecret?: string
+  /** Credentials that the RPC API requires; empty for none. */
+  authSecret: string
 }
 
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
-  { directory, env, limits, authSecret = '' }: NodePlace,
+  { directory, env, limits, authSecret }: NodePlace,
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
   const repo = resolve(directory.path, config.repo)

@@ -21,6 +21,8 @@ export interface FollowerSettings {
   readonly source: string
   /** The embedded IPFS node, once it has been chosen. Go peers ignore it. */
   readonly ipfsNode?: IpfsNodeConfig | undefined
+  /** Password of the embedded node, under the same key as in the configuration of other peers. */
+  readonly authSecret?: string | undefined
   /** Listen addresses that replace the published ones, whose ports were in use. */
   readonly listenMultiaddress?: readonly Multiaddr[] | undefined
   /** Storage budget in bytes. Absent: the follower stores every pin. */
@@ -37,12 +39,15 @@ export async function readSettings({ service }: PeerDirectory): Promise<Follower
   const {
     source,
     ipfs_node: ipfsNode,
+    ipfs_connector: connector,
     listen_multiaddress: listen,
     storage_budget: budget
   } = await readDocument(service)
+  const secret = ipfshttpOf(connector)['auth_secret']
   return {
     source: typeof source === 'string' ? source : '',
     ...(ipfsNode !== undefined && { ipfsNode: parseWith({ ipfs_node: ipfsNode }, service).ipfsNode }),
+    ...(secret !== undefined && { authSecret: readAuthSecret(secret, service) }),
     ...(listen !== undefined && { listenMultiaddress: readListen(listen, service) }),
     ...(budget !== undefined && { budget: readBudget(budget, service) })
   }
@@ -50,14 +55,18 @@ export async function readSettings({ service }: PeerDirectory): Promise<Follower
 
 /**
  * Writes settings into service.json, and keeps its other content: it may be the configuration itself. Only the owner
- * can read the file, since the URL may contain a password.
+ * can read the file, since it contains passwords.
  */
 export async function writeSettings({ service }: PeerDirectory, settings: Partial<FollowerSettings>): Promise<void> {
-  const { source, ipfsNode, listenMultiaddress: listen, budget } = settings
+  const { source, ipfsNode, authSecret, listenMultiaddress: listen, budget } = settings
+  const stored = (await exists(service)) ? await readDocument(service) : {}
   const document = {
-    ...((await exists(service)) && (await readDocument(service))),
+    ...stored,
     ...(source !== undefined && { source }),
     ...(ipfsNode && { ipfs_node: ipfsNodeToJson(ipfsNode) }),
+    ...(authSecret !== undefined && {
+      ipfs_connector: { ipfshttp: { ...ipfshttpOf(stored['ipfs_connector']), auth_secret: authSecret } }
+    }),
     ...(listen && { listen_multiaddress: [...listen] }),
     ...(budget !== undefined && { storage_budget: formatByteSize(budget) })
   }
@@ -88,6 +97,16 @@ function notSettings(message: string, cause?: unknown): ConfigError {
 
 function isObject(value: JsonValue): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function ipfshttpOf(connector: JsonValue = null): JsonObject {
+  const section = isObject(connector) ? (connector['ipfshttp'] ?? null) : null
+  return isObject(section) ? section : {}
+}
+
+function readAuthSecret(value: JsonValue, file: string): string {
+  const ipfshttp = { ...ipfshttpOf(defaultDocument()['ipfs_connector']), auth_secret: value }
+  return parseWith({ ipfs_connector: { ipfshttp } }, file).ipfsConnector.ipfshttp.authSecret
 }
 
 function readBudget(value: JsonValue, file: string): number {

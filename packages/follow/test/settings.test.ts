@@ -34,7 +34,18 @@ describe('the service.json of a follower', () => {
     expect(await readSettings(place.directory)).toEqual(settings)
   })
 
+  it('stores the password of the embedded node beside the other options of the connector', async () => {
+    await using place = await temporaryFollower()
+    await mkdir(place.directory.path)
+    const text = formatServiceConfig({ ...baseConfig(), ipfsNode: undefined })
+    await writeFile(place.directory.service, text)
+    await writeSettings(place.directory, { authSecret: 'bearer:mine' })
+    expect(JSON.parse(await readFile(place.directory.service, 'utf8'))).toMatchObject(JSON.parse(text) as object)
+    expect(await readSettings(place.directory)).toEqual({ source: '', authSecret: 'bearer:mine' })
+  })
+
   it.each([
+    ['has an invalid password', '{"ipfs_connector": {"ipfshttp": {"auth_secret": "unknown:kind"}}}', 'auth_secret'],
     ['is not there', undefined, 'no such file or directory'],
     ['is no JSON', '{nope', 'service.json: '],
     ['is no object', '[]', 'is not a JSON object'],

@@ -69,7 +69,9 @@ the URL.
 
 If Kubo is set up on this machine, the follower waits up to two minutes for
 Kubo to respond. Otherwise, the follower starts an embedded IPFS node and
-continues to use that node in later runs.
+continues to use that node in later runs. Its RPC API requires the password
+in ipfs_connector.ipfshttp.auth_secret, which the follower generates and
+saves in its service.json.
 
 If a configured port is in use, the follower selects a free port and saves it
 for later runs.
@@ -175,6 +177,7 @@ your own.
       return { config, identity: await this.#identity(), published: template.config }
     })
     const node = await embedded?.start(published)
+    if (embedded !== undefined) loaded.config.ipfsConnector.ipfshttp.authSecret = await embedded.authSecret()
     const log = logger.forComponent('cluster')
     for (const warning of warningsOf(loaded.config)) log.warn(warning)
     for (const warning of variableWarnings({ ...loaded.config, ipfsNode }, env)) log.warn(warning)

@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isLocalAddress } from '@ipfs-cluster/api'
-import { applyEnvironment } from '@ipfs-cluster/config'
+import { applyEnvironment, createAuthSecret } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { describeProfile, during, ipfsNodeProcess } from '@ipfs-cluster/daemon'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import type { IpfsNodeProcess } from '@ipfs-cluster/daemon'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
-import { baseConfig, writeSettings } from '../settings.ts'
+import { baseConfig, readSettings, writeSettings } from '../settings.ts'
 import { readCopy } from '../template/load.ts'
 import { isOnDefaultGateway, throughGateway } from '../template/source.ts'
 import { gatewayOf, withProfileOf } from './node.ts'
@@ -30,6 +30,21 @@ export class EmbeddedNode implements AsyncDisposable {
   constructor(components: EmbeddedNodeComponents, choice: EmbeddedChoice) {
     this.#components = components
     this.#choice = choice
+  }
+
+  /**
+   * The password of the RPC API: that of the environment, or else one that is generated once and saved in the settings.
+   * Never that of the template, which all followers can read.
+   */
+  async authSecret(): Promise<string> {
+    const { directory, env } = this.#components
+    const known =
+      applyEnvironment(baseConfig(), env).ipfsConnector.ipfshttp.authSecret ||
+      (await readSettings(directory)).authSecret
+    if (known !== undefined && known !== '') return known
+    const authSecret = createAuthSecret()
+    await writeSettings(directory, { authSecret })
+    return authSecret
   }
 
   /** Starts the node if the template is on IPFS. @returns the URL to fetch the template from */
@@ -56,7 +71,8 @@ export class EmbeddedNode implements AsyncDisposable {
     await this.#running?.child.stop()
     const { directory, env, logger, signal } = this.#components
     const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
-    const child = ipfsNodeProcess(config, { directory, env, limits }, { logger })
+    const authSecret = await during('saving the password of the embedded IPFS node', () => this.authSecret())
+    const child = ipfsNodeProcess(config, { directory, env, limits, authSecret }, { logger })
     this.#running = { config, child }
     await during('starting the embedded IPFS node', () => child.start({ signal }))
     // Content will be pinned there, so use the same node in later runs.

@@ -1,8 +1,7 @@
 /** The groups of settings that `init --embedded-ipfs` and `init --production` select. */
-import { randomBytes } from 'node:crypto'
 import type { PeerId } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { defaultAccess } from '@ipfs-cluster/config'
+import { createAuthSecret, defaultAccess } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 
 /** Milliseconds: longer than a reboot. */
@@ -23,7 +22,7 @@ export function refuseOtherOrigins({ api }: ServiceConfig): void {
 
 /** Closes the RPC API of the embedded node to the other accounts on the machine. */
 export function protectNode({ ipfsNode, ipfsConnector: { ipfshttp } }: ServiceConfig): void {
-  if (ipfsNode?.enabled === true) ipfshttp.authSecret ||= `bearer:${randomBytes(32).toString('hex')}`
+  if (ipfsNode?.enabled === true) ipfshttp.authSecret ||= createAuthSecret()
 }
 
 /**
