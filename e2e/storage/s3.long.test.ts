@@ -1,3 +1,4 @@
+import { createIdentity, saveIdentity } from '@ipfs-cluster/config'
 import { expect, it } from '@jest/globals'
 import { createHash, randomBytes } from 'node:crypto'
 import { readdirSync, rmSync, statSync } from 'node:fs'
@@ -80,6 +81,20 @@ function sizeOf(directory: string): number {
 }
 
 needs('garage', 'minio').describe('blocks in S3', () => {
+  it('keeps the prefix when a new identity of the peer renews the key of the node', async () => {
+    await using garage = await Garage.start()
+    await using cluster = new TestCluster()
+    const peer = await makePeer(cluster, garage)
+    await peer.start()
+    const file = await add(peer, MIB)
+    await untilUploaded(peer)
+    await peer.stop()
+    await saveIdentity(join(peer.directory, 'peer/identity.json'), await createIdentity())
+    await peer.start()
+    expect(peer.daemon.stderr).toContain('replaced the node ID')
+    await expectReadable(peer, [file])
+  })
+
   it(
     `stores ${TOTAL_MIB} MiB with a cache of 256 MiB, and survives the loss of the disk`,
     async () => {

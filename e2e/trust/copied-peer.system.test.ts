@@ -3,6 +3,7 @@ import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
@@ -11,7 +12,7 @@ describe('a cloned peer with a duplicate identity', () => {
     await using cluster = new TestCluster()
     const witness = await cluster.add()
     const original = await cluster.add()
-    const copy = await cluster.make()
+    const copy = await cluster.make(OUR_BINS, { ipfsPort: undefined })
     await copyFile(fileOf(original, 'identity.json'), fileOf(copy, 'identity.json'))
     await copy.start('ready', ['--bootstrap', witness.swarmAddress])
     for (const peer of [witness, original, copy]) {
@@ -26,6 +27,7 @@ describe('a cloned peer with a duplicate identity', () => {
 
     const cid = rawCid('acknowledged by the copy').toString()
     expect((await fetch(`${copy.rest}/pins/${cid}`, { method: 'POST' })).status).toBe(200)
+    const nodeId = await nodeIdOf(copy)
     await copy.stop()
 
     // Follow the remedy in the error message.
@@ -33,6 +35,7 @@ describe('a cloned peer with a duplicate identity', () => {
     expect(await copy.service(['--config', fresh, 'init'])).toMatchObject({ code: 0 })
     await copyFile(join(fresh, 'identity.json'), fileOf(copy, 'identity.json'))
     await copy.start()
+    expect(await nodeIdOf(copy)).not.toBe(nodeId)
     await cluster.settled()
     await until(async () => {
       const answers = await Promise.all([witness, original].map((peer) => fetch(`${peer.rest}/allocations/${cid}`)))
@@ -40,6 +43,10 @@ describe('a cloned peer with a duplicate identity', () => {
     })
   })
 })
+
+async function nodeIdOf(peer: Peer): Promise<string> {
+  return ((await (await peer.callNode('id')).json()) as { ID: string }).ID
+}
 
 function fileOf(peer: Peer, name: string): string {
   return join(peer.directory, 'peer', name)

@@ -9,6 +9,7 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { Channel } from '@ipfs-cluster/ipfs-node/channel'
@@ -234,6 +235,8 @@ export function describeProfile(profile: IpfsNodeConfig['profile']): string {
 /** The settings of a peer, outside `ipfs_node`, that apply to its node. */
 interface NodePlace extends Pick<IpfsNodeProcessInit, 'env'> {
   directory: PeerDirectory
+  /** ID of the peer. When it changes, the node gets a new key. */
+  owner: PeerId
   limits: LimitsConfig
   /** Credentials that the RPC API requires; empty for none. */
   authSecret: string
@@ -242,7 +245,7 @@ interface NodePlace extends Pick<IpfsNodeProcessInit, 'env'> {
 /** Creates the process for the configuration of a peer. */
 export function ipfsNodeProcess(
   config: IpfsNodeConfig,
-  { directory, env, limits, authSecret }: NodePlace,
+  { directory, owner, env, limits, authSecret }: NodePlace,
   components: IpfsNodeProcessComponents
 ): IpfsNodeProcess {
   const repo = resolve(directory.path, config.repo)
@@ -250,6 +253,7 @@ export function ipfsNodeProcess(
   const network = existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey
   const flags = {
     '--repo': repo,
+    '--owner': owner,
     '--api': config.apiMultiaddress,
     '--gateway': config.gatewayMultiaddress,
     '--swarm': config.swarmMultiaddress.join(','),

@@ -114,9 +114,10 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
       dropped
     })
   const { authSecret } = config.ipfsConnector.ipfshttp
+  const place = { directory, owner: identity.id, env: io.env, limits: config.limits, authSecret }
   const ownNode =
     init.node === undefined && config.ipfsNode?.enabled === true
-      ? ipfsNodeProcess(config.ipfsNode, { directory, env: io.env, limits: config.limits, authSecret }, { logger })
+      ? ipfsNodeProcess(config.ipfsNode, place, { logger })
       : undefined
   const node = init.node ?? ownNode
   const peer = await during('starting cluster', () =>

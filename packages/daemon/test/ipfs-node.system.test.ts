@@ -179,7 +179,7 @@ describe('the process of the embedded IPFS node', () => {
         ...NO_NETWORK,
         gcWatermark: 90
       },
-      { directory: peerDirectory(directory), env: process.env, limits: { storage: 0 }, authSecret: '' },
+      { directory: peerDirectory(directory), env: process.env, limits: { storage: 0 }, authSecret: '', owner: 'peer' },
       { logger: log }
     )
     await expect(node.start()).rejects.toThrow(`${taken}: address in use by process ${process.pid} (`)
@@ -192,7 +192,13 @@ describe('the process of the embedded IPFS node', () => {
     const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }
     const node = ipfsNodeProcess(
       { enabled: true, repo: 'limited', profile: 'offline', ...addresses, ...NO_NETWORK, gcWatermark: 80 },
-      { directory: peerDirectory(directory), env: process.env, limits: { storage: 1_234_567 }, authSecret: '' },
+      {
+        directory: peerDirectory(directory),
+        env: process.env,
+        limits: { storage: 1_234_567 },
+        authSecret: '',
+        owner: 'peer'
+      },
       { logger: log }
     )
     try {

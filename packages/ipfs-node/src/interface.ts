@@ -17,6 +17,13 @@ export interface IpfsNodeInit {
   /** Directory of the node, created if missing. Only one node can use it at a time. */
   repo: string
   /**
+   * ID of the cluster peer that uses the node. If the repo has recorded another one, it may be a copy, so the node gets a
+   * new key. Its blocks and pins stay.
+   *
+   * @default the node keeps its key
+   */
+  owner?: string | undefined
+  /**
    * Networks that the node connects to.
    *
    * @default `Profile` in the configuration; `loopback` for a new repo

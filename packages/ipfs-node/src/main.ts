@@ -13,6 +13,7 @@ import { ANNOUNCE_STRATEGIES, PROFILES } from './repo/config.ts'
 const HELP = `Runs an IPFS node with a Kubo-compatible RPC API.
 
   --repo DIR             repository directory, created if missing (required)
+  --owner PEER_ID        cluster peer that uses the node; when it changes, the node gets a new key
   --profile PROFILE      networks to connect to: offline (none), loopback (nodes on this machine; default for a
                          new repo), private (the nodes of the cluster) or online (the public IPFS network)
   --api MULTIADDR        address of the RPC API (default /ip4/127.0.0.1/tcp/5001); port 0 selects a free port
@@ -88,6 +89,7 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
     args,
     options: {
       repo: { type: 'string' },
+      owner: { type: 'string' },
       profile: { type: 'string' },
       api: { type: 'string' },
       gateway: { type: 'string' },
@@ -121,6 +123,7 @@ function readArguments(args: string[], parent: Parent | undefined): IpfsNodeInit
   if (values.repo === undefined) throw new StartError('--repo is missing: set it to the repository directory')
   return {
     repo: values.repo,
+    owner: values.owner,
     profile: readChoice('--profile', values.profile, PROFILES),
     log,
     api: values.api,

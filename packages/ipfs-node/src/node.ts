@@ -113,7 +113,7 @@ export class Node implements IpfsNode {
 
 async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<NodeComponents> {
   const log = init.log ?? (() => {})
-  const repo = await Repo.open(init.repo, { profile: init.profile ?? 'loopback', log })
+  const repo = await Repo.open(init.repo, { profile: init.profile ?? 'loopback', owner: init.owner, log })
   cleanups.push(() => repo.close())
   const identity = loadIdentity(repo.config.Identity)
   const denylist = new DenylistFiles({
@@ -124,7 +124,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   cleanups.push(() => denylist.stop())
   // Before the node listens on any port.
   await denylist.start()
-  const bucket = await openBucket({ ...init, log }, { repo, identity }, cleanups)
+  const bucket = await openBucket({ ...init, log }, repo, cleanups)
   const segments = new Segments({
     directory: repo.blocksPath,
     segmentSize: init.segmentSize ?? bucket?.segmentSize ?? SEGMENT_SIZE,
@@ -226,7 +226,7 @@ function watchRestore(
 
 async function openBucket(
   { s3, storageLimit = 0, log }: LoggingInit,
-  { repo, identity }: Pick<NodeComponents, 'repo' | 'identity'>,
+  repo: Repo,
   cleanups: Cleanups
 ): Promise<BucketStorage | undefined> {
   if (s3 === undefined) {
@@ -241,7 +241,7 @@ async function openBucket(
   const { BucketStorage } = await import('./bucket/bucket-storage.ts')
   const storage = new BucketStorage(
     { bucket: new S3Bucket(s3, log), repo },
-    { node: identity.peerId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, log }
+    { node: repo.storageId, cacheSize: s3.cacheSize, takeOver: s3.takeOver, log }
   )
   cleanups.push(() => storage.stop())
   await storage.open()

@@ -165,7 +165,8 @@ your own.
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
     const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
     checkSandbox(env, logger.forComponent('service'))
-    await using embedded = this.#embeddedNode(choice, logger, stop)
+    const identity = await this.reading(() => this.#identity())
+    await using embedded = this.#embeddedNode(choice, identity, logger, stop)
     const given = source === '' ? '' : withScheme(source)
     const url = (await embedded?.prepareSource(given)) ?? given
     const { published, ...loaded } = await this.reading(async () => {
@@ -174,7 +175,7 @@ your own.
       await saveCopy(directory, template)
       this.printStale(template)
       const config = followerConfig(template.config, { directory, env, ipfsNode, listenMultiaddress })
-      return { config, identity: await this.#identity(), published: template.config }
+      return { config, identity, published: template.config }
     })
     const node = await embedded?.start(published)
     if (embedded !== undefined) loaded.config.ipfsConnector.ipfshttp.authSecret = await embedded.authSecret()
@@ -209,11 +210,16 @@ your own.
     }
   }
 
-  #embeddedNode(choice: NodeChoice, logger: LineLog, { signal }: StopSignals): EmbeddedNode | undefined {
+  #embeddedNode(
+    choice: NodeChoice,
+    { id }: Identity,
+    logger: LineLog,
+    { signal }: StopSignals
+  ): EmbeddedNode | undefined {
     if (choice.kind === 'kubo') return undefined
     const { directory } = this
     if (choice.isNew) this.print(`Using an embedded IPFS node in ${resolve(directory.path, choice.node.repo)}.`)
-    return new EmbeddedNode({ directory, env: this.context.env, logger, signal }, choice)
+    return new EmbeddedNode({ directory, owner: id, env: this.context.env, logger, signal }, choice)
   }
 
   async #identity(): Promise<Identity> {

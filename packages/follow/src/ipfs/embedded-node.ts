@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isLocalAddress } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { applyEnvironment, createAuthSecret } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { describeProfile, during, ipfsNodeProcess } from '@ipfs-cluster/daemon'
@@ -15,6 +16,8 @@ import type { NodeChoice } from './node.ts'
 
 interface EmbeddedNodeComponents extends AbortOptions {
   directory: FollowerDirectory
+  /** ID of the follower. */
+  owner: PeerId
   env: Environment
   logger: ComponentLogger
 }
@@ -69,10 +72,10 @@ export class EmbeddedNode implements AsyncDisposable {
   async #run(config: IpfsNodeConfig): Promise<IpfsNodeProcess> {
     if (this.#running !== undefined && isDeepStrictEqual(this.#running.config, config)) return this.#running.child
     await this.#running?.child.stop()
-    const { directory, env, logger, signal } = this.#components
+    const { directory, owner, env, logger, signal } = this.#components
     const { limits } = await during('applying environment variables', () => applyEnvironment(baseConfig(), env))
     const authSecret = await during('saving the password of the embedded IPFS node', () => this.authSecret())
-    const child = ipfsNodeProcess(config, { directory, env, limits, authSecret }, { logger })
+    const child = ipfsNodeProcess(config, { directory, owner, env, limits, authSecret }, { logger })
     this.#running = { config, child }
     await during('starting the embedded IPFS node', () => child.start({ signal }))
     // Content will be pinned there, so use the same node in later runs.

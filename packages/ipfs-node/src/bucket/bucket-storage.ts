@@ -44,7 +44,7 @@ const TIMES = {
 }
 
 export interface BucketStorageInit {
-  /** Peer ID of this node. */
+  /** See `Repo.storageId`. */
   node: string
   /** See `S3Init.cacheSize`. */
   cacheSize?: number | undefined

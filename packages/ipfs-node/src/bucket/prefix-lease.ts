@@ -22,7 +22,7 @@ const MISSED_RENEWALS = 3
 const SKIPPED_RENEWALS = 359
 
 export interface PrefixLeaseInit {
-  /** Peer ID of this node. */
+  /** See `Repo.storageId`. */
   node: string
   /** Directory of the repo. */
   path: string

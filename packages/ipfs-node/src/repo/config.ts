@@ -19,6 +19,10 @@ export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['auto', 'pinned
 /** Contents of the file `config`. Keys that Kubo has, too, have the same meaning. */
 export interface NodeConfig {
   Identity: { PeerID: string; PrivKey: string }
+  /** See `IpfsNodeInit.owner`. */
+  Owner?: string
+  /** The first peer ID, if the key was renewed since. */
+  StorageID?: string
   Addresses: { API: string; Gateway: string; Swarm: string[] }
   /** Multiaddrs of the first nodes to connect to. With the profile `online`, `auto` stands for those of the public network. */
   Bootstrap: string[] | null

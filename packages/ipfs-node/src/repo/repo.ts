@@ -25,6 +25,8 @@ const STAMP_INTERVAL = 60_000
 export interface RepoInit {
   /** Profile of a new repo. */
   profile: Profile
+  /** See `IpfsNodeInit.owner`. */
+  owner?: string | undefined
   log: (message: string) => void
 }
 
@@ -58,7 +60,7 @@ export class Repo {
   }
 
   /** Opens a repo, which is created if missing. @throws StartError */
-  static async open(path: string, { profile, log }: RepoInit): Promise<Repo> {
+  static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {
     const kubo = findKuboRepo(path)
     if (kubo !== undefined) throw new StartError(`${REFUSAL}${kubo.problem}. ${kubo.advice}`)
     await mkdir(path, { recursive: true, mode: 0o700 })
@@ -75,6 +77,7 @@ export class Repo {
     try {
       if (Object.keys(repo.#config).length === 0) repo.#config = await readConfig(path)
       if (Object.keys(repo.#config).length === 0) await repo.#saveConfig(newConfig(await newIdentity(), profile))
+      if (owner !== undefined) await repo.#assignTo(owner, log)
       await repo.#startStamping(log)
     } catch (err) {
       await repo.database.close()
@@ -85,6 +88,11 @@ export class Repo {
 
   get config(): NodeConfig {
     return this.#config
+  }
+
+  /** Identifies the node in its stamp and on its bucket. It outlives the key, so that a renewal is a single write. */
+  get storageId(): string {
+    return this.#config.StorageID ?? this.#config.Identity.PeerID
   }
 
   get blocksPath(): string {
@@ -105,6 +113,20 @@ export class Repo {
     this.#config = config
   }
 
+  async #assignTo(owner: string, log: RepoInit['log']): Promise<void> {
+    const { Owner: previous, Identity: old } = this.#config
+    if (previous === owner) return
+    const config = { ...this.#config, Owner: owner }
+    if (previous === undefined) {
+      // A full disk must not prevent a start.
+      return this.#saveConfig(config).catch((err: unknown) =>
+        log(`cannot record the peer of the node: ${messageOf(err)}`)
+      )
+    }
+    await this.#saveConfig({ ...config, Identity: await newIdentity(), StorageID: this.storageId })
+    log(`the identity of the peer has changed: replaced the node ID ${old.PeerID}. The blocks and pins stay`)
+  }
+
   /** Writes the multiaddrs of the running node to files, for other programs. */
   async announce(addresses: { api: string; gateway?: string }): Promise<void> {
     this.addresses = addresses
@@ -121,7 +143,7 @@ export class Repo {
   }
 
   async #startStamping(log: RepoInit['log']): Promise<void> {
-    const stamp = new Stamp(this.database, this.blocksPath, this.#config.Identity.PeerID)
+    const stamp = new Stamp(this.database, this.blocksPath, this.storageId)
     // A full disk must not prevent a start or a shutdown.
     const onError = (err: unknown): void => log(`cannot renew the stamp of the blocks: ${messageOf(err)}`)
     if (await stamp.check()) {

@@ -107,3 +107,19 @@ it('does not stamp a directory that was replaced while the node runs', async () 
   await expect(stamp.renew()).rejects.toThrow('unmounted or replaced')
   expect(await readFile(join(repo.blocksPath, 'stamp'), 'utf8')).toBe('other node')
 })
+
+it('renews the key when the owner changes, and keeps the blocks and pins', async () => {
+  const first = await startNode()
+  const { repo } = first
+  const cid = await add(first, 1)
+  await first.node.stop()
+  const ids = [first.node.peerId]
+  for (const owner of ['a', 'a', 'b', undefined, 'b', 'c']) {
+    const next = await startNode({ repo, owner })
+    ids.push(next.node.peerId)
+    expect(await collectGarbage(next)).toBe('')
+    expect(await has(next, cid)).toBe(true)
+    await next.node.stop()
+  }
+  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 0, 3, 3, 3, 6])
+})
