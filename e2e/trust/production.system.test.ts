@@ -7,12 +7,13 @@ import { describe, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import { discardUnpinned } from '../harness/garbage.ts'
 import { Machines } from '../harness/machines.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
-import { runProgram } from '../harness/process.ts'
+import { Program, runProgram } from '../harness/process.ts'
 import type { Outcome } from '../harness/process.ts'
 import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
@@ -131,6 +132,41 @@ for (const consensus of ['crdt', 'raft'])
       expect((await fetch(`${outsider.rest}/pins`)).status).toBe(401)
     })
   })
+
+needs('namespaces').describe('a production cluster with the default addresses', () => {
+  it('listens on IPv6 too, and restarts on a machine that has lost it', async () => {
+    using directory = temporaryDirectory()
+    await using machines = await Machines.open()
+    await using stack = new AsyncDisposableStack()
+    const service = join(OUR_BINS, 'ipfs-cluster-service')
+    const start = async (options: Parameters<typeof runProgram>[2]): Promise<Program> => {
+      const daemon = new Program(service, ['daemon'], options)
+      stack.defer(async () => void (await daemon.stop()))
+      await daemon.waitFor(/PINSVCAPI/, 60_000)
+      await daemon.waitFor(/IPFS Cluster is READY/, 60_000)
+      return daemon
+    }
+    let kind = ['--production', '--embedded-ipfs']
+    for (const name of ['first', 'invited']) {
+      const { namespace } = await machines.add()
+      const options = { env: { IPFS_CLUSTER_PATH: join(directory.path, name) }, prefix: namespace.prefix }
+      const init = await runProgram(service, ['init', ...kind, '--api-address', '0.0.0.0:9094'], options)
+      expect(init).toMatchObject({ code: 0 })
+      const daemon = await start(options)
+      const listening = namespace.run('ss', '-Hltn6').match(/(?<=\[::\]:)\d+/g)
+      expect(listening?.sort()).toEqual(['4001', '9094', '9096'])
+      if (name === 'first') {
+        const { stdout } = await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), ['peers', 'invite'], options)
+        kind = ['--join', /icj_[\w-]+/.exec(stdout)?.[0] ?? '']
+        continue
+      }
+      await daemon.stop()
+      namespace.run('sh', '-c', 'echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6')
+      await start(options)
+      expect((await runProgram(service, ['doctor'], options)).stdout).not.toMatch(/^(warn|fail) +(ports|peers)/m)
+    }
+  })
+})
 
 describe('a revocation', () => {
   it.each(['crdt', 'raft'])(

@@ -1,4 +1,4 @@
-import { formatServiceConfig, writeFileAtomic } from '@ipfs-cluster/config'
+import { formatServiceConfig, withIpv6, writeFileAtomic } from '@ipfs-cluster/config'
 import { openInvitation } from '@ipfs-cluster/daemon'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { doing } from './command.ts'
@@ -25,6 +25,7 @@ export async function join(
   // A Kubo on this machine would publish private content, so it must not be chosen by default.
   const ipfsNode = isPublic ? undefined : { ...(await onFreePorts()), profile: 'private' as const }
   config.cluster.peerAddresses = [...addresses]
+  config.cluster.listenMultiaddress = withIpv6(config.cluster.listenMultiaddress)
   config.cluster.followerMode = true
   const text = formatServiceConfig({ ...config, ipfsNode, api: {}, access: undefined })
   await doing(`saving ${directory.service}`, () => writeFileAtomic(directory.service, text, 0o600))

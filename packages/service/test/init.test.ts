@@ -197,6 +197,19 @@ describe('init', () => {
     }
   )
 
+  it('listens on IPv6 too with --production, unless the addresses are specific', async () => {
+    const flags = ['--api-address', '0.0.0.0:9094']
+    const dual = await initialized(['--production', ...flags])
+    expect(dual.cluster.listenMultiaddress).toEqual(
+      expect.arrayContaining(['/ip4/0.0.0.0/tcp/9096', '/ip6/::/tcp/9096'])
+    )
+    expect(dual.api.restapi?.httpListenMultiaddress).toEqual(['/ip4/0.0.0.0/tcp/9094', '/ip6/::/tcp/9094'])
+    const env = { CLUSTER_LISTENMULTIADDRESS: '/ip4/0.0.0.0/tcp/1' }
+    const specific = await initialized(['--production', '--api-address', '10.0.0.1:9094'], env)
+    for (const { cluster, api } of [specific, await initialized(flags)])
+      expect(JSON.stringify([cluster.listenMultiaddress, api])).not.toContain('/ip6/')
+  })
+
   it('reports the name and the error of an invalid variable', async () => {
     const run = await runHere(['-c', join(root, 'bad'), 'init'], { HOME: home, CLUSTER_STATESYNCINTERVAL: 'often' })
     expect(run).toMatchObject({ status: 1, stdout: '' })

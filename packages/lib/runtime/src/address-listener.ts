@@ -45,17 +45,21 @@ export class AddressListener implements Startable {
   /** @throws the error of `listen` for an address with an interface, or if no address has one */
   async start(): Promise<void> {
     const { addresses, log } = this.#init
-    const warnings: string[] = []
+    const skipped = new Map<string, unknown>()
     for (const address of addresses) {
       try {
         await this.#init.listen(address)
       } catch (err) {
-        if (!isMissing(err) || warnings.length === addresses.length - 1) throw err
+        if (!isMissing(err) || skipped.size === addresses.length - 1) throw err
         this.#missing.add(address)
-        warnings.push(`${messageOf(err)}; skipping this address until it is assigned to a network interface`)
+        skipped.set(address, err)
       }
     }
-    for (const warning of warnings) log.warn(warning)
+    for (const [address, err] of skipped) {
+      // Production peers have this address by default, so a machine without IPv6 is no fault.
+      if (address.startsWith('/ip6/::/')) log.info(`not listening on ${address}: this machine has no IPv6`)
+      else log.warn(`${messageOf(err)}; skipping this address until it is assigned to a network interface`)
+    }
     if (this.#missing.size > 0) this.#retry.start()
   }
 

@@ -3,7 +3,7 @@ import { AddressListener } from '../src/address-listener.ts'
 import type { Logger } from '../src/logging/logger.ts'
 
 /** Available addresses, or the error code for others. */
-function listenerOn(states: Record<string, 'free' | 'EADDRNOTAVAIL' | 'EADDRINUSE'>): {
+function listenerOn(states: Record<string, 'free' | 'EADDRNOTAVAIL' | 'EAFNOSUPPORT' | 'EADDRINUSE'>): {
   listener: AddressListener
   listening: string[]
   lines: string[]
@@ -36,6 +36,13 @@ describe('AddressListener', () => {
     await until(() => lines.length > 1)
     expect(listening).toEqual(['lan', 'vpn'])
     await listener.stop()
+  })
+
+  it('starts on a machine without IPv6', async () => {
+    const { listener, lines } = listenerOn({ '/ip4/0.0.0.0/tcp/1': 'free', '/ip6/::/tcp/1': 'EAFNOSUPPORT' })
+    await listener.start()
+    await listener.stop()
+    expect(lines).toEqual(['not listening on /ip6/::/tcp/1: this machine has no IPv6'])
   })
 
   it('fails when all addresses are missing, or one is taken', async () => {

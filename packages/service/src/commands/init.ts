@@ -21,7 +21,13 @@ import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { join } from '../init/join.ts'
 import { configureMachine, machineFlags } from '../init/machine-flags.ts'
-import { enableRepairAndTrash, protectNode, refuseOtherOrigins, requireInvitations } from '../init/presets.ts'
+import {
+  enableRepairAndTrash,
+  listenOnIpv6,
+  protectNode,
+  refuseOtherOrigins,
+  requireInvitations
+} from '../init/presets.ts'
 import { peersOf, readPeerAddress } from '../peer-address.ts'
 import type { PeerAddress } from '../peer-address.ts'
 
@@ -75,6 +81,9 @@ Use --join to create a peer from an invitation. It gets the secret and the
 shared settings of the cluster, and the same kind of IPFS node as the inviting
 peer. If the command is interrupted, repeat it. If the invitation lacks an
 address at which this machine can reach that peer, add one with --peers.
+
+With either flag, the peer also listens on IPv6 if the machine has it. So does
+the REST API at --api-address 0.0.0.0:PORT, if it requires credentials.
 
 If you pass a URL, service.json contains only that URL. The peer then
 downloads its configuration each time it starts.
@@ -155,7 +164,8 @@ generate a new identity, delete identity.json first.
     const { directory, context: io } = this
     const log = this.openLog()
     const isEmbedded = given.has('embedded-ipfs') ? flags['embedded-ipfs'] : given.has('ipfs-profile') || undefined
-    const configure = (base: ServiceConfig): Promise<ServiceConfig> => configureMachine(base, flags, io.env)
+    const configure = (base: ServiceConfig, requiresCredentials: boolean): Promise<ServiceConfig> =>
+      configureMachine(base, flags, { env: io.env, requiresCredentials })
     const { config, addresses, requiresCredentials } = await join(flags.join, {
       directory,
       io,
@@ -178,7 +188,11 @@ generate a new identity, delete identity.json first.
       refuseOtherOrigins(defaults)
     }
     if (flags.production && defaults.ipfsNode !== undefined) defaults.ipfsNode.profile = 'private'
-    const config = await configureMachine(defaults, flags, this.context.env)
+    if (flags.production) listenOnIpv6(defaults)
+    const config = await configureMachine(defaults, flags, {
+      env: this.context.env,
+      requiresCredentials: flags.production
+    })
     if (flags.production) protectNode(config)
     if (flags['custom-secret'] && source === '') {
       const text = await prompt.ask('Enter cluster secret (32-byte hex string): ')

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer, connect } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import { describeHolder, portHolder } from '@ipfs-cluster/daemon'
@@ -74,8 +75,13 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
 function at(name: string, setting: string, addresses: readonly Multiaddr[] = []): Listener[] {
   return addresses.flatMap((address) => {
     const tcp = tcpAddress(address)
-    return tcp === undefined || tcp.port === 0 ? [] : [{ name, setting, address, ...tcp }]
+    const isSkipped = tcp?.host === '::' && addresses.length > 1 && !hasIpv6()
+    return tcp === undefined || tcp.port === 0 || isSkipped ? [] : [{ name, setting, address, ...tcp }]
   })
+}
+
+function hasIpv6(): boolean {
+  return Object.values(networkInterfaces()).some((found = []) => found.some(({ family }) => family === 'IPv6'))
 }
 
 /** The loopback address for a listener on all interfaces; otherwise the host itself. */

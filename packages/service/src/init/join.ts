@@ -5,7 +5,7 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { defaultAccess, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
 import { findInvitation, GO_ENGINES, openInvitation } from '@ipfs-cluster/daemon'
-import { protectNode, refuseOtherOrigins } from './presets.ts'
+import { listenOnIpv6, protectNode, refuseOtherOrigins } from './presets.ts'
 
 const STEP = 'joining the cluster'
 
@@ -20,7 +20,7 @@ export interface JoinInit {
   /** The value of `--peers`. */
   readonly peers: string
   /** Applies the settings of this machine. */
-  readonly configure: (base: ServiceConfig) => Promise<ServiceConfig>
+  readonly configure: (base: ServiceConfig, requiresCredentials: boolean) => Promise<ServiceConfig>
 }
 
 /**
@@ -48,7 +48,7 @@ export async function join(
     if (invitation.isPrivate && config.ipfsNode !== undefined) config.ipfsNode.profile = 'private'
     return config
   }
-  const trial = await configure(local())
+  const trial = await configure(local(), false)
   if (invitation.isPrivate && trial.ipfsNode?.profile === 'online')
     throw ExitError.during(STEP, 'the cluster is private, but the profile "online" would publish its content. Omit it')
 
@@ -60,5 +60,7 @@ export async function join(
     protectNode(shared)
   }
   refuseOtherOrigins(shared)
-  return { config: await configure(shared), addresses, requiresCredentials: facts.requiresCredentials }
+  listenOnIpv6(shared)
+  const { requiresCredentials } = facts
+  return { config: await configure(shared, requiresCredentials), addresses, requiresCredentials }
 }

@@ -5,7 +5,7 @@ import { parseByteSize, parseTags } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { bool, ExitError, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagMap, FlagValues } from '@ipfs-cluster/cli-kit'
-import { applyEnvironment, IPFS_NODE_PROFILES } from '@ipfs-cluster/config'
+import { applyEnvironment, IPFS_NODE_PROFILES, withIpv6 } from '@ipfs-cluster/config'
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { tcpAddress } from '@ipfs-cluster/p2p/multiaddr'
@@ -35,7 +35,7 @@ type MachineFlags = FlagValues<typeof machineFlags>
 export async function configureMachine(
   base: ServiceConfig,
   flags: MachineFlags,
-  env: Environment
+  { env, requiresCredentials }: { env: Environment; requiresCredentials: boolean }
 ): Promise<ServiceConfig> {
   if (flags.randomports) await during('randomizing ports', () => randomizePorts(base))
   const config = await during('applying environment variables to configuration', () => applyEnvironment(base, env))
@@ -46,7 +46,11 @@ export async function configureMachine(
   const added = await during('parsing --tag', () => parseTags(flags.tag))
   if (flags.tag.length > 0 && tags !== undefined) tags.tags = { ...tags.tags, ...added }
   if (restapi === undefined) return config
-  if (flags['api-address'] !== '') restapi.httpListenMultiaddress = [readAddress(flags['api-address'])]
+  if (flags['api-address'] !== '') {
+    const addresses = [readAddress(flags['api-address'])]
+    // An IPv6 address is often public, so an API without credentials gets only what the operator has asked for.
+    restapi.httpListenMultiaddress = requiresCredentials ? withIpv6(addresses) : addresses
+  }
   if (flags['tls-cert'] + flags['tls-key'] !== '') Object.assign(restapi, await checkedTlsFiles(flags))
   return config
 }

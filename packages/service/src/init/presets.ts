@@ -1,7 +1,7 @@
 /** The groups of settings that `init --embedded-ipfs` and `init --production` select. */
 import type { PeerId } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { createAuthSecret, defaultAccess } from '@ipfs-cluster/config'
+import { createAuthSecret, defaultAccess, withIpv6 } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 
 /** Milliseconds: longer than a reboot. */
@@ -18,6 +18,10 @@ export function enableRepairAndTrash({ cluster }: ServiceConfig): void {
 /** An empty list would allow every origin. No browser sends this one. */
 export function refuseOtherOrigins({ api }: ServiceConfig): void {
   for (const section of [api.restapi, api.pinsvcapi]) if (section !== undefined) section.corsAllowedOrigins = ['none']
+}
+
+export function listenOnIpv6({ cluster }: ServiceConfig): void {
+  cluster.listenMultiaddress = withIpv6(cluster.listenMultiaddress)
 }
 
 /** Closes the RPC API of the embedded node to the other accounts on the machine. */
