@@ -38,6 +38,7 @@ export const FILE_STEPS: readonly (readonly [string, readonly Store[], Step])[] 
   ['guides/backups: restore a copy of the data directory', BOTH, restoreCopy],
   ['guides/backups: export from the data directory of a lost peer', BOTH, salvage],
   ['guides/backups: import an export of the other consensus', BOTH, changeConsensus],
+  ['sharness t0052: switch the consensus with init --force', BOTH, switchConsensus],
   ['guides/backups: import on all peers', BOTH, importOnAll],
   ['guides/backups: run state cleanup', BOTH, cleanUp],
   ['guides/backups: rotate and restore raft.old.N', ['raft'], rotate],
@@ -121,6 +122,41 @@ async function changeConsensus({ make, store }: Context): Promise<void> {
   await importInto(to, await state(from, 'export'))
   await to.start()
   await expectPins([to], cids)
+}
+
+export async function switchConsensus({ make, store }: Context): Promise<void> {
+  const peer = await make()
+  const [old, other] = store === 'raft' ? ['raft', 'crdt'] : ['crdt', 'raft']
+  const init = async (...flags: string[]): Promise<string> => {
+    await peer.stop()
+    const { code, stderr } = await peer.service(['init', '--force', '--datastore', 'leveldb', ...flags])
+    expect(code).toBe(0)
+    return stderr
+  }
+  const cids = await startWithPins(peer)
+  await until(async () => new Set(await ipfsPins(peer.ipfsRpc)).isSupersetOf(new Set(cids)))
+  await init('--consensus', other)
+  await peer.start()
+  await expectPins([peer], [await pinOne(peer)])
+  await emptyTrash(peer)
+  expect(await ipfsPins(peer.ipfsRpc)).toEqual(expect.arrayContaining(cids))
+  await init('--consensus', old)
+  await peer.start()
+  await expectPins([peer], cids)
+  if (peer.bins !== OUR_BINS) return
+
+  const warning = await init('--consensus', other)
+  await peer.start()
+  expect(peer.daemon.stderr).toContain('is kept but not used')
+  await peer.stop()
+  for (const [, command = ''] of warning.matchAll(/"ipfs-cluster-service -c \S+ state (.+?)"/g))
+    await state(peer, ...command.replace('import', 'import -f').split(' '))
+  await peer.start()
+  await expectPins([peer], cids)
+  if (other === 'crdt') return
+  // Without the flag, the default is not a decision.
+  await init()
+  await expect(peer.start()).rejects.toThrow('is stored for Raft')
 }
 
 /** The peers are one cluster again without `--bootstrap`. */

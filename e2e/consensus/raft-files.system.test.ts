@@ -7,13 +7,14 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { pinMany, pinnedCids } from '../harness/pins.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
-import { contextOf, importOnAll, keepOnlyData } from './files.shared.ts'
+import { contextOf, importOnAll, keepOnlyData, switchConsensus } from './files.shared.ts'
 
 const RAFT = { init: ['--consensus', 'raft'] }
 
 it.each([
   ['a killed peer keeps its pins with only data_folder', keepOnlyData],
-  ['peers stay one cluster after an import on each', importOnAll]
+  ['peers stay one cluster after an import on each', importOnAll],
+  ['init --force --consensus keeps the old pinset', switchConsensus]
 ])('%s', async (_, step) => {
   await using cluster = new TestCluster()
   await step(contextOf(cluster, OUR_BINS, 'raft'))

@@ -99,6 +99,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
   const losses = await during('checking the stores', async () =>
     guard.check(await hasOtherWriters(init, init.bootstrap))
   )
+  if (guard.switchWarning !== undefined) log.warn(guard.switchWarning)
   const datastore = await during('creating datastore', () => prepareDatastore(init, log, init.stop))
   const tracing = await during('setting up Tracing', () => startTracing(init))
   const plugins = await during('loading plugins', () =>

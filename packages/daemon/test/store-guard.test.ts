@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { defaultServiceConfig, peerDirectory } from '@ipfs-cluster/config'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
-import { StoreGuard } from '../src/datastore/store-guard.ts'
+import { chooseConsensus, StoreGuard } from '../src/datastore/store-guard.ts'
 
 const NO_LOSS = { datastore: false, raft: false }
 
@@ -56,4 +56,36 @@ it('still expects a store that vanished while the peer was running, until the lo
 
 it('refuses a configuration that would hide the pinset behind the other consensus', async () => {
   await expect((await open('raft')).check(false)).rejects.toThrow('is stored for CRDT')
+})
+
+async function switchToRaft(): Promise<void> {
+  await chooseConsensus(peerDirectory(path), 'raft')
+  await mkdir(join(path, 'raft/snapshots'), { recursive: true })
+  await (await open('raft')).renew()
+}
+
+it('accepts a consensus that the operator has chosen, and warns until the peer has started', async () => {
+  expect(await chooseConsensus(peerDirectory(path), 'crdt')).toBeUndefined()
+  expect(await chooseConsensus(peerDirectory(path), 'raft')).toContain('state export --consensus crdt')
+  const guard = await open('raft')
+  expect(await guard.check(false)).toEqual(NO_LOSS)
+  expect(guard.switchWarning).toContain('state export --consensus crdt')
+  await guard.renew()
+  expect((await open('raft')).switchWarning).toBeUndefined()
+})
+
+it('requires another choice to switch back', async () => {
+  await switchToRaft()
+  await expect(checkAlone()).rejects.toThrow('is stored for Raft')
+  await chooseConsensus(peerDirectory(path), 'crdt')
+  expect(await checkAlone()).toEqual(NO_LOSS)
+})
+
+it('still detects the loss of a store that was unused in between', async () => {
+  await switchToRaft()
+  await chooseConsensus(peerDirectory(path), 'crdt')
+  await renew()
+  await rm(join(path, 'raft'), { recursive: true })
+  await chooseConsensus(peerDirectory(path), 'raft')
+  await expect((await open('raft')).check(false)).rejects.toThrow('is missing or empty')
 })

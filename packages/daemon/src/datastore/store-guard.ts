@@ -11,7 +11,7 @@ import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
-import type { PeerConfig } from '@ipfs-cluster/config'
+import type { PeerConfig, PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { hasDatabase } from '@ipfs-cluster/datastore'
 import { findDatastore } from './find.ts'
 
@@ -29,10 +29,22 @@ interface Stamp {
   readonly generation: number
 }
 
-type Stamps = Partial<Record<StoreName, Stamp | undefined>>
-type Fault = 'missing' | 'older' | 'foreign'
+type Consensus = ServiceConfigInit['consensus']
 
-const PROBLEMS: Record<Fault, string> = {
+/** Content of stores.json. It keeps the stamps of the consensus that is not in use. */
+interface Stamps extends Partial<Record<StoreName, Stamp | undefined>> {
+  /** The consensus of the last run. */
+  consensus?: Consensus
+  /** The consensus that the operator has chosen since. */
+  chosen?: Consensus | undefined
+}
+
+/** `hidden`: the pinset in use is that of the other consensus. */
+type Fault = 'missing' | 'older' | 'foreign' | 'hidden'
+
+const NAMES: Record<Consensus, string> = { crdt: 'CRDT', raft: 'Raft' }
+
+const PROBLEMS: Record<Exclude<Fault, 'hidden'>, string> = {
   missing: 'is missing or empty, but this peer has stored data there',
   older: 'is older than the one that this peer used last',
   foreign: 'belongs to another peer'
@@ -50,12 +62,14 @@ export class StoreGuard {
   readonly #directory: string
   readonly #file: string
   readonly #locations: Partial<Record<StoreName, string>>
+  readonly #consensus: Consensus
   #stamps: Stamps
 
   private constructor(directory: string, locations: Partial<Record<StoreName, string>>, stamps: Stamps) {
     this.#directory = directory
     this.#file = join(directory, STAMPS_FILE)
     this.#locations = locations
+    this.#consensus = locations.raft === undefined ? 'crdt' : 'raft'
     this.#stamps = stamps
   }
 
@@ -66,8 +80,14 @@ export class StoreGuard {
     const own = raft
       ? { cache: location, raft: resolve(raft.dataFolder || join(directory.path, 'raft')) }
       : { pinset: location }
-    const stamps = ((await readJson(join(directory.path, STAMPS_FILE))) ?? {}) as Stamps
+    const stamps = await readStamps(directory)
     return new StoreGuard(directory.path, { ...own, records: join(directory.path, 'records') }, stamps)
+  }
+
+  /** Explains how to carry the pins over, if the last run had the other consensus. */
+  get switchWarning(): string | undefined {
+    const { consensus: last = this.#consensus } = this.#stamps
+    return last === this.#consensus ? undefined : switchWarning(this.#directory, last)
   }
 
   /**
@@ -86,16 +106,22 @@ export class StoreGuard {
     return { datastore: lost.has('pinset') || lost.has('cache'), raft: lost.has('raft') }
   }
 
-  /** For commands that read the pinset, which must not report a lost one as empty. @throws ClusterError `ERR_STORE_LOST` */
-  async checkPresent(): Promise<void> {
-    for (const [name, location] of this.#stores())
-      if (hasPinset(name) && (await this.#faultOf(name, location)) === 'missing')
-        throw this.#refusal(name, location, 'missing')
+  /**
+   * For commands that read the pinset, which must not report a lost or hidden one as empty.
+   *
+   * @param isChosen - true if the operator has named the consensus for this command
+   * @throws ClusterError `ERR_STORE_LOST`
+   */
+  async checkPresent(isChosen = false): Promise<void> {
+    for (const [name, location] of this.#stores()) {
+      const fault = hasPinset(name) ? await this.#faultOf(name, location, isChosen) : undefined
+      if (fault === 'missing' || fault === 'hidden') throw this.#refusal(name, location, fault)
+    }
   }
 
   /** Starts a new generation of the stores that exist. Call it only after {@link check}. */
   async renew(): Promise<void> {
-    const stamps: Stamps = {}
+    const stamps: Stamps = { ...this.#stamps, consensus: this.#consensus, chosen: undefined }
     for (const [name, location] of this.#stores()) {
       const [last, found] = [this.#stamps[name], await readStamp(location)]
       const generation = Math.max(last?.generation ?? 0, found?.generation ?? 0) + 1
@@ -119,7 +145,7 @@ export class StoreGuard {
   }
 
   async #save(stamps: Stamps): Promise<void> {
-    await writeFileAtomic(this.#file, `${JSON.stringify(stamps)}\n`, 0o600)
+    await writeStamps(this.#file, stamps)
     this.#stamps = stamps
   }
 
@@ -127,10 +153,10 @@ export class StoreGuard {
     return Object.entries(this.#locations) as [StoreName, string][]
   }
 
-  async #faultOf(name: StoreName, location: string): Promise<Fault | undefined> {
-    const last = this.#stamps[name]
-    // The configuration has changed to the other consensus, which does not read the existing pinset.
-    if (last === undefined) return hasPinset(name) && (this.#stamps.pinset ?? this.#stamps.raft) ? 'missing' : undefined
+  async #faultOf(name: StoreName, location: string, isChosen = false): Promise<Fault | undefined> {
+    const { [name]: last, consensus = this.#consensus, chosen } = this.#stamps
+    if (hasPinset(name) && !isChosen && ![consensus, chosen].includes(this.#consensus)) return 'hidden'
+    if (last === undefined) return undefined
     if (!(await hasData(name, location))) return 'missing'
     const found = (await readStamp(location)) ?? last
     if (found.id !== last.id) return 'foreign'
@@ -138,10 +164,15 @@ export class StoreGuard {
   }
 
   #refusal(name: StoreName, location: string, fault: Fault): ClusterError {
-    const isOtherConsensus = this.#stamps[name] === undefined
-    const problem = isOtherConsensus
-      ? `the pinset of this peer is stored for ${name === 'raft' ? 'CRDT' : 'Raft'}, but service.json selects the other consensus`
-      : `${location} ${PROBLEMS[fault]}`
+    if (fault === 'hidden') {
+      const last = this.#consensus === 'raft' ? 'crdt' : 'raft'
+      return new ClusterError(
+        'ERR_STORE_LOST',
+        `the pinset of this peer is stored for ${NAMES[last]}, but service.json selects ${NAMES[this.#consensus]}. ` +
+          `Correct service.json, or repeat "init --force" with "--consensus ${last}". To switch without the pins, pass ` +
+          `"--consensus ${this.#consensus}" instead. ${carryOver(this.#directory, last)}`
+      )
+    }
     const discard =
       name === 'records' ? `mv ${location} ${location}.old` : `ipfs-cluster-service -c ${this.#directory} state cleanup`
     const alternative =
@@ -150,9 +181,34 @@ export class StoreGuard {
         : `, or "rm ${this.#file}" to use the directory as it is, with its outdated expiries and removals`
     return new ClusterError(
       'ERR_STORE_LOST',
-      `${problem}. Check the volume and the configuration. To accept the loss, run "${discard}"${alternative}`
+      `${location} ${PROBLEMS[fault]}. Check the volume and the configuration. To accept the loss, run "${discard}"${alternative}`
     )
   }
+}
+
+/**
+ * Records that the operator has chosen a consensus, so that the peer starts with it although the other one has the
+ * pinset. The directory must be locked.
+ *
+ * @returns a warning with the commands that carry the pins over; undefined if the consensus stays the same
+ */
+export async function chooseConsensus(directory: PeerDirectory, chosen: Consensus): Promise<string | undefined> {
+  const stamps = await readStamps(directory)
+  if (stamps.consensus === undefined) return undefined
+  await writeStamps(join(directory.path, STAMPS_FILE), { ...stamps, chosen })
+  return stamps.consensus === chosen ? undefined : switchWarning(directory.path, stamps.consensus)
+}
+
+function switchWarning(directory: string, last: Consensus): string {
+  return `the consensus has changed, so the ${NAMES[last]} pinset is kept but not used. ${carryOver(directory, last)}`
+}
+
+function carryOver(directory: string, from: Consensus): string {
+  const [state, file] = [`ipfs-cluster-service -c ${directory} state`, join(directory, 'pinset.json')]
+  return (
+    `To carry the pins over, run "${state} export --consensus ${from} -f ${file}" and ` +
+    `"${state} import ${file}" while the peer is stopped`
+  )
 }
 
 /** True if the configuration, the facts or the peerstore name a peer from which this one accepts the pinset. */
@@ -182,6 +238,14 @@ async function hasData(name: StoreName, location: string): Promise<boolean> {
   if (name !== 'raft') return hasDatabase(location)
   const names = await readdir(location).catch((): string[] => [])
   return names.includes('raft.db') || names.includes('snapshots')
+}
+
+async function readStamps({ path }: PeerDirectory): Promise<Stamps> {
+  return (await readJson(join(path, STAMPS_FILE))) ?? {}
+}
+
+function writeStamps(file: string, stamps: Stamps): Promise<void> {
+  return writeFileAtomic(file, `${JSON.stringify(stamps)}\n`, 0o600)
 }
 
 async function readStamp(location: string): Promise<Stamp | undefined> {

@@ -16,9 +16,10 @@ import {
   writeFileAtomic
 } from '@ipfs-cluster/config'
 import type { Identity, ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
-import { describeProfile, during, failure } from '@ipfs-cluster/daemon'
+import { chooseConsensus, describeProfile, during, failure } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
+import { readConsensus } from '../consensus-flag.ts'
 import { join } from '../init/join.ts'
 import { configureMachine, machineFlags } from '../init/machine-flags.ts'
 import {
@@ -32,7 +33,6 @@ import { peersOf, readPeerAddress } from '../peer-address.ts'
 import type { PeerAddress } from '../peer-address.ts'
 
 const OVERWRITE = 'The configuration file will be overwritten. Continue? [y/n]:'
-const CONSENSUS = ['raft', 'crdt'] as const
 const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 
 /** Flags for the settings that an invitation provides. */
@@ -108,6 +108,9 @@ The embedded node joins the public IPFS network, where anyone who knows a CID
 can fetch its content. To keep content within the cluster, pass
 --ipfs-profile private. That is the default with --production.
 
+To switch the consensus of an existing peer, pass --force and --consensus. The
+old pinset is kept but not used, and the command prints how to carry it over.
+
 The command never overwrites an existing identity, even with --force. To
 generate a new identity, delete identity.json first.
 `
@@ -131,6 +134,8 @@ generate a new identity, delete identity.json first.
         return
       }
       await this.#create(kind, flags, source, prompt, existed.identity)
+      // Containers pass the flag whenever service.json is missing, which is no decision to switch.
+      if (given.has('consensus') && source === '' && (existed.config || flags.force)) await this.#choose(kind)
     } finally {
       await lock?.release()
     }
@@ -158,6 +163,11 @@ generate a new identity, delete identity.json first.
     await this.#savePeerstore(peers)
     this.#describe(config, flags, flags.production)
     if (flags.production) this.#print('start the daemon, then add peers with "ipfs-cluster-ctl peers invite".')
+  }
+
+  async #choose({ consensus }: ServiceConfigInit): Promise<void> {
+    const warning = await during('recording the consensus', () => chooseConsensus(this.directory, consensus))
+    if (warning !== undefined) this.#print(`warning: ${warning}.`)
   }
 
   async #join(flags: Flags, given: ReadonlySet<string>): Promise<void> {
@@ -275,10 +285,7 @@ async function mayExist(path: string): Promise<boolean> {
 type Flags = FlagValues<typeof Init.flags>
 
 function readKind(flags: Flags): ServiceConfigInit {
-  const consensus = CONSENSUS.find((word) => word === flags.consensus)
-  if (consensus === undefined) {
-    throw new ExitError("error choosing consensus: flag value must be set to 'raft' or 'crdt'")
-  }
+  const consensus = readConsensus(flags.consensus)
   const datastore = DATASTORES.find((word) => word === flags.datastore)
   if (datastore === undefined) {
     throw new ExitError(

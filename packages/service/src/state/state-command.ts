@@ -48,12 +48,14 @@ export abstract class StateCommand extends ServiceCommand {
   protected async withPinset(
     step: string,
     loaded: PeerConfig,
-    work: (state: PinState) => Promise<void>
+    work: (state: PinState) => Promise<void>,
+    options?: StoppedPeerOptions
   ): Promise<void> {
-    await this.withState(step, loaded, async (peer) => {
+    const read = async (peer: StoppedPeer): Promise<void> => {
       await peer.open()
       await work(peer.consensus.state)
-    })
+    }
+    await this.withState(step, loaded, read, options)
   }
 
   /** Like {@link withState}, with the started CRDT consensus. */

@@ -28,6 +28,8 @@ export type StoppedConsensus = Pick<CrdtConsensus & RaftConsensus, 'state' | 'cl
 export interface StoppedPeerOptions {
   /** Continue if the stored pinset cannot be read, because it will be replaced. @default false */
   ignoreMissingPinset?: boolean
+  /** The operator has named the consensus, so the pinset need not be the one in use. @default false */
+  isConsensusChosen?: boolean
   /** Use a larger write buffer and fewer full garbage collections, for writing a whole pinset. @default false */
   isBulkWrite?: boolean
 }
@@ -121,7 +123,7 @@ async function openDatastore(
 ): Promise<Pick<StoppedPeer, 'datastore' | 'confirm'>> {
   const log = logger.forComponent('service')
   const guard = await StoreGuard.open(loaded)
-  if (options.ignoreMissingPinset !== true) await guard.checkPresent()
+  if (options.ignoreMissingPinset !== true) await guard.checkPresent(options.isConsensusChosen)
   const { location, missing, confirm } = await prepareDatastore(loaded, log)
   if (missing !== undefined && options.ignoreMissingPinset !== true) throw missing
   if (missing !== undefined) log.warn(missing.message)

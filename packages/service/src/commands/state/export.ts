@@ -1,9 +1,12 @@
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
-import type { DirectoryLock } from '@ipfs-cluster/config'
+import { applyEnvironment, consensusOf, defaultServiceConfig } from '@ipfs-cluster/config'
+import type { DirectoryLock, PeerConfig } from '@ipfs-cluster/config'
 import { keyToText } from '@ipfs-cluster/core/codec'
 import { exportState } from '@ipfs-cluster/core/state'
+import type { PinState } from '@ipfs-cluster/core/state'
 import { during } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { readConsensus } from '../../consensus-flag.ts'
 import { openOutput } from '../../output.ts'
 import { StateCommand } from '../../state/state-command.ts'
 
@@ -15,7 +18,8 @@ const WHILE_RUNNING = 'To back up a running peer, run "ipfs-cluster-ctl backup e
 export class StateExport extends StateCommand {
   static override summary = 'save the state to a JSON file'
   static override flags = {
-    file: string({ char: 'f', summary: 'writes to an output file' })
+    file: string({ char: 'f', summary: 'writes to an output file' }),
+    consensus: string({ summary: "export the pinset from before a switch of consensus: 'crdt' or 'raft'" })
   }
   static override description = `
 Writes this peer's pinset to standard output or to a file, with one JSON
@@ -43,16 +47,17 @@ users and aliases, use "ipfs-cluster-ctl backup export" instead.
     const { flags } = this.input(StateExport)
     let leftOut = 0
     await this.whileLocked(async () => {
-      const loaded = await this.load()
+      const loaded = await this.#loadFor(flags.consensus)
       await using output = await during('creating output file', () => openOutput(flags.file, this.context.stdout))
       const log = this.logger.forComponent('state')
-      await this.withPinset('exporting state', loaded, async (state) => {
+      const write = async (state: PinState): Promise<void> => {
         const onUnreadable = (key: string, cause: unknown): void => {
           leftOut++
           log.error(`skipped the unreadable pin ${keyToText(key)}: ${messageOf(cause)}`)
         }
         await output.write(exportState(state, { onUnreadable }))
-      })
+      }
+      await this.withPinset('exporting state', loaded, write, { isConsensusChosen: flags.consensus !== '' })
     })
     if (leftOut > 0) {
       throw new ExitError(
@@ -61,5 +66,16 @@ users and aliases, use "ipfs-cluster-ctl backup export" instead.
       )
     }
     this.info('state successfully exported')
+  }
+
+  /** service.json has no settings for the other consensus, so it gets the defaults and the environment. */
+  async #loadFor(flag: string): Promise<PeerConfig> {
+    const loaded = await this.load()
+    if (flag === '' || flag === consensusOf(loaded.config)) return loaded
+    const { consensus, datastore } = defaultServiceConfig({ consensus: readConsensus(flag), datastore: 'leveldb' })
+    const config = await during('loading configurations', () =>
+      applyEnvironment({ ...loaded.config, consensus, datastore }, this.context.env)
+    )
+    return { ...loaded, config }
   }
 }

@@ -1,0 +1,7 @@
+import { ExitError } from '@ipfs-cluster/cli-kit'
+
+/** Parses the value of `--consensus`. @throws ExitError */
+export function readConsensus(text: string): 'raft' | 'crdt' {
+  if (text === 'raft' || text === 'crdt') return text
+  throw new ExitError("error choosing consensus: flag value must be set to 'raft' or 'crdt'")
+}
