@@ -11,6 +11,7 @@ import { DEPLOYMENT_GUIDE, SCENARIOS, SETUP, stepsIn } from './scenarios.ts'
 import type { Scenario } from './scenarios.ts'
 
 const NODES = ['node1', 'node2', 'node3']
+const IPV6_NETWORK = '2001:db8::'
 
 /** Allows only established connections and loopback traffic. */
 const CLOSED_FIREWALL = `
@@ -232,7 +233,7 @@ export function testGuides(scenario: Scenario): void {
   const { describe } = needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar')
   describe(`the guides about ${scenario}`, () => {
     beforeAll(async () => {
-      machines = await GuideMachines.open([dirname(pathOf('kubo'))])
+      machines = await GuideMachines.open([dirname(pathOf('kubo'))], scenario === 'ipv6' ? IPV6_NETWORK : undefined)
     })
     afterAll(() => machines[Symbol.asyncDispose]())
 
@@ -248,6 +249,7 @@ export function testGuides(scenario: Scenario): void {
         // A renamed heading must not silently disable a preparation.
         expect([...pending.keys()]).toEqual([])
         await CHECKS[guide]?.()
+        if (scenario === 'ipv6') await checkClientOnIpv6()
       },
       TIMEOUT
     )
@@ -294,6 +296,12 @@ async function deployAlone(machine: string): Promise<void> {
 async function createToken(machine: string, role: string): Promise<string> {
   await machines.run(machine, `ipfs-cluster-ctl user add ${role}-guest --role ${role}`)
   return (await machines.run(machine, `ipfs-cluster-ctl token add --user ${role}-guest`)).trim()
+}
+
+async function checkClientOnIpv6(): Promise<void> {
+  await installWorkstation('node4', 'ops')
+  const ctl = `SSL_CERT_FILE=api.crt ipfs-cluster-ctl --host 'https://[${IPV6_NETWORK}1]:9094' --token $(cat my.token)`
+  expect(await machines.run('node4', `${ctl} pin ls`)).toContain('hello')
 }
 
 async function checkHealth(): Promise<void> {

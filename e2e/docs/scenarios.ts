@@ -26,7 +26,9 @@ export const SCENARIOS = {
   operations: [DEPLOYMENT_GUIDE, ...howTo('peers', 'capacity', 'monitoring', 'troubleshoot')],
   backups: [DEPLOYMENT_GUIDE, ...howTo('backup')],
   security: [DEPLOYMENT_GUIDE, ...howTo('secure', 'networks')],
-  raft: howTo('raft')
+  raft: howTo('raft'),
+  /** These machines have IPv4 only on loopback. */
+  ipv6: [DEPLOYMENT_GUIDE]
 } satisfies Record<string, readonly string[]>
 
 export type Scenario = keyof typeof SCENARIOS

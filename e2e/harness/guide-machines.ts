@@ -60,9 +60,12 @@ export class GuideMachines implements AsyncDisposable {
     })
   }
 
-  /** @param shared - directories of the host that the machines can read */
-  static async open(shared: readonly string[] = []): Promise<GuideMachines> {
-    const machines = new GuideMachines(await Machines.open('10.0.0'), shared)
+  /**
+   * @param shared - directories of the host that the machines can read
+   * @param network - see `Machines.open`
+   */
+  static async open(shared: readonly string[] = [], network = '10.0.0'): Promise<GuideMachines> {
+    const machines = new GuideMachines(await Machines.open(network), shared)
     for (const version of VERSIONS) {
       for (const program of PROGRAMS) await machines.#pack(program, version)
     }

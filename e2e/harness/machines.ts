@@ -19,14 +19,14 @@ export class Machines implements AsyncDisposable {
     hub.becomeSwitch()
   }
 
-  /** @param network - first three numbers of their IPv4 addresses */
+  /** @param network - first three numbers of their IPv4 addresses, or an IPv6 prefix that ends in `::` */
   static async open(network = '10.78.0'): Promise<Machines> {
     return new Machines(await Namespace.open(), network)
   }
 
-  /** @param number - last number of the IPv4 address. Default: the next one */
+  /** @param number - last number of the address. Default: the next one */
   async add(number = ++this.#count): Promise<Machine> {
-    const host = `${this.#network}.${number}`
+    const host = `${this.#network}${this.#network.endsWith('::') ? '' : '.'}${number}`
     const namespace = this.#parts.use(await Namespace.open())
     namespace.connectToSwitch(this.#hub, host)
     return { namespace, host }

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import type { AddressInfo, Server, Socket } from 'node:net'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { temporaryDirectory } from './directory.ts'
@@ -101,7 +101,14 @@ export class Namespace implements AsyncDisposable {
   }
 
   #plugIn(address: string): void {
-    this.run('ip', 'address', 'add', `${address}/24`, 'dev', 'cable')
+    this.run(
+      'ip',
+      'address',
+      'add',
+      ...(isIPv6(address) ? [`${address}/64`, 'nodad'] : [`${address}/24`]),
+      'dev',
+      'cable'
+    )
     this.setCable('up')
   }
 

@@ -74,7 +74,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
     await attacker.stop()
     pad(attacker)
     await attacker.start()
-    for (const peer of [first, absent]) await until(() => readFacts(peer).trusted.length > 2000)
+    for (const peer of [first, absent]) await until(async () => readFacts(peer).trusted.length > 2000)
     expect((await tryCtl(first, 'health', 'checks')).stdout).toContain('the cluster facts are full')
 
     // Raft needs the vote of that peer for the removal.
@@ -85,7 +85,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
     await tryPin(attacker, 'revoked')
     await replicate(spare, [first, absent], 'invited')
     for (const peer of [first, absent, spare]) {
-      await until(() => readFacts(peer).trusted.includes(spare.id))
+      await until(async () => readFacts(peer).trusted.includes(spare.id))
       expect([readFacts(peer).revoked?.includes(attacker.id), await hasPin(peer, 'revoked')]).toEqual([true, false])
     }
   })
@@ -103,7 +103,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
     const [former = ''] = invented('former', 1)
     writeFileSync(factsPath(attacker), JSON.stringify({ ...readFacts(attacker), revoked: [former, second.id] }))
     await attacker.start('rest')
-    await until(() => readFacts(first).revoked?.includes(second.id) === true)
+    await until(async () => readFacts(first).revoked?.includes(second.id) === true)
     const staying = [first, second, late]
     const args = ['1', '--trust', staying.map(({ id }) => id).join(), '--revoke', attacker.id]
     expect((await newEpoch(first, ...args)).code).toBe(1)
@@ -144,7 +144,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
     await first.stop()
     copyFileSync(join(first.directory, 'old-facts'), factsPath(first))
     await first.start()
-    await until(() => readFacts(first).epoch === 1)
+    await until(async () => readFacts(first).epoch === 1)
     expect(readFacts(first).revoked).toEqual([attacker.id, former])
   })
 })

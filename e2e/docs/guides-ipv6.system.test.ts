@@ -1,0 +1,3 @@
+import { testGuides } from './guides.shared.ts'
+
+testGuides('ipv6')
