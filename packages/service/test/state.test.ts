@@ -81,10 +81,13 @@ function expectedFiles({ name, files_after: files = [] }: Transcript): string[] 
 
 async function filesOf(directory: string): Promise<string[]> {
   const entries = await readdir(directory, { withFileTypes: true })
-  const lines = entries.map(async (entry) => {
-    const mode = (await stat(join(directory, entry.name))).mode & 0o777
-    return `${entry.name}${entry.isDirectory() ? '/' : ''} ${mode.toString(8)}`
-  })
+  // An import marks the unknown peers of its pins as lost.
+  const lines = entries
+    .filter(({ name }) => name !== 'facts.json')
+    .map(async (entry) => {
+      const mode = (await stat(join(directory, entry.name))).mode & 0o777
+      return `${entry.name}${entry.isDirectory() ? '/' : ''} ${mode.toString(8)}`
+    })
   return (await Promise.all(lines)).sort()
 }
 

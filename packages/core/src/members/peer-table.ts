@@ -37,8 +37,8 @@ export interface PeerTableComponents {
   peerId: PeerId
   metrics: Pick<Monitor, 'latest' | 'names' | 'clockWarnings' | 'clockSuspects'>
   schedulingStates: Pick<SchedulingStates, 'kindOf' | 'hasLeft'>
-  isTrusted(peer: PeerId): boolean
-  isConnected(peer: PeerId): boolean
+  isTrusted: (peer: PeerId) => boolean
+  isConnected: (peer: PeerId) => boolean
   facts: Pick<Facts, 'current' | 'isListed' | 'isRevoked' | 'tagsOf'>
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
@@ -107,8 +107,12 @@ export class PeerTable implements Startable {
     })
   }
 
-  async afterStart(): Promise<void> {
-    await this.#load()
+  /** Precedes the RPC servers, whose calls could otherwise overwrite the stored members. */
+  start(): Promise<void> {
+    return this.#load()
+  }
+
+  afterStart(): void {
     this.#startedAt = this.#now()
     this.#task.start()
   }

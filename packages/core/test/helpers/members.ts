@@ -20,11 +20,11 @@ export function declaredPing(peer: PeerId, declaration: Declaration | undefined)
 }
 
 /** The facts of a peer without connections. */
-export function testFacts(): Facts {
+export function testFacts(isFollower = false): Facts {
   const components = { log: nullLogger.forComponent(''), peerId: PEER, consensus: { isTrusted: () => true } }
   return new Facts(
     { ...components, datastore: scratchDatastore(), connections: undefined, remembers: () => false },
-    { trustedPeers: [], interval: 1000, isFollower: false }
+    { trustedPeers: [], interval: 1000, isFollower }
   )
 }
 

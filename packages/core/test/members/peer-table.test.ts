@@ -3,7 +3,7 @@ import { ClusterFacts, Time } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { nullLogger } from '@ipfs-cluster/runtime'
+import { nullLogger, startAll } from '@ipfs-cluster/runtime'
 import { formatPing } from '../../src/members/metrics.ts'
 import type { Declaration } from '../../src/members/metrics.ts'
 import { PeerTable } from '../../src/members/peer-table.ts'
@@ -54,7 +54,7 @@ class Cluster {
       },
       { interval, pingTtl, declaration: WRITER }
     )
-    await members.afterStart()
+    await startAll([members])
     return members
   }
 

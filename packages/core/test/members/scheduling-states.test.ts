@@ -39,6 +39,16 @@ describe('SchedulingStates', () => {
     expect(Object.keys(facts.current.scheduling)).toEqual([OTHER_PEER])
   })
 
+  it('lets a follower read states, but not set them', async () => {
+    const { facts, states } = setUp()
+    await states.set(MAINTENANCE)
+    const followed = testFacts(true)
+    await followed.receive(facts.current, OTHER_PEER)
+    const ofFollower = new SchedulingStates(followed)
+    await expect(ofFollower.set({ ...MAINTENANCE, kind: 'none' })).rejects.toMatchObject({ code: 'ERR_FOLLOWER_MODE' })
+    expect(ofFollower.kindOf(PEER)).toBe('maintenance')
+  })
+
   it('clears a state from a clock that was ahead', async () => {
     const { states } = setUp()
     await states.set(MAINTENANCE)

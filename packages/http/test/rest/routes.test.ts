@@ -89,6 +89,7 @@ describe('GET /overview', () => {
           id: PEER,
           peername: 'peer0',
           state: 'up',
+          role: 'writer',
           trust: 'trusted',
           version: '1.1.6',
           ipfs_agent: 'kubo/0.44.0',

@@ -249,8 +249,14 @@ export class Facts implements Startable {
    * Same guarantee as {@link change}.
    *
    * @param urgent - a peer whose entries can use the reserve, even if it was never met
+   * @throws ClusterError `ERR_FOLLOWER_MODE` on a follower, whose facts no other peer would accept
    */
   async add(added: Partial<ClusterFacts>, urgent?: PeerId): Promise<void> {
+    if (this.#init.isFollower)
+      throw new ClusterError(
+        'ERR_FOLLOWER_MODE',
+        'this peer is configured to be in follower mode. Write operations are disabled'
+      )
     this.#add(added, urgent)
     // In this order, so that a full disk does not keep a revocation from the other peers.
     await this.#exchangeWith(this.#connectedSources())
