@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
 import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
+import { cannedPeer } from '../canned-peer.ts'
 import { rowsOf, run } from '../run.ts'
 
 const served = new ServedPeer()
@@ -55,8 +56,46 @@ it('creates a token, and revokes it without sending its secret', async () => {
 
 it('revokes all tokens of a user', async () => {
   const { name, token } = await served.user()
-  expect(await ctl(`token rm --all-of ${name}`)).toMatchObject({ status: 0 })
+  expect(await ctl(`token rm --all-of ${name}`)).toMatchObject({
+    status: 0,
+    stdout: '',
+    stderr: `Revoked all tokens of ${name}.\n`
+  })
   expect((await ctl('whoami', token)).stderr).toContain('was revoked')
+})
+
+it.each([
+  ['token rm --all-of', '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'],
+  ['user rm', '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'],
+  ['user rm --revoke', '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG']
+])('%s names a peer that the user has trusted, with the command that revokes it', async (command, peer) => {
+  const { name, token } = await served.user({ role: 'admin' })
+  await outputOf(`peers set --trust ${peer}`, token)
+  const { status, stdout, stderr } = await ctl(`${command} ${name}`)
+  expect(status).toBe(0)
+  expect(rowsOf(stdout).slice(1)).toEqual([expect.stringContaining(`peer | ${peer} | ${name} | trusted since`)])
+  expect(stderr).toContain(`peers that ${name} has invited are still trusted`)
+  expect(stderr).toContain(`\n  ipfs-cluster-ctl peers rm --revoke ${peer}\n`)
+  expect(stderr).not.toMatch(/add --revoke|Revoked these/)
+  await outputOf(`peers rm --revoke ${peer}`)
+})
+
+it('sends the addresses for an invitation, and prints only the command to standard output', async () => {
+  const given = ['/ip4/203.0.113.4/tcp/9096', '/dns6/node1.example/tcp/9096']
+  const addresses = [...given, '/ip4/10.0.0.1/tcp/9096']
+  const command = 'ipfs-cluster-service init --join icj_x'
+  const invitation = { id: '00ab', addresses, token: 'icj_x', command, expires: '2026-12-19T10:00:00Z' }
+  await using peer = await cannedPeer((request) => ({
+    document: request === 'GET /version' ? { version: '1.1.6+ts.0.1.0' } : invitation
+  }))
+  expect(
+    await run(['--host', peer.host, 'peers', 'invite', ...given.map((each) => `--address=${each}`)])
+  ).toMatchObject({
+    status: 0,
+    stdout: `${command}\n`,
+    stderr: expect.stringContaining(`Invitation 00ab has these addresses: ${addresses.join(', ')}.`)
+  })
+  expect(JSON.parse(peer.bodies.at(-1) ?? '')).toMatchObject({ addresses: given })
 })
 
 it.each(['text', 'table'])('runs the pin commands as a user without a refusal, with --enc %s', async (encoding) => {
@@ -106,6 +145,7 @@ it.each([
   ['pin rm bafkqaaa -- --dry-run', 'Use --dry-run as a flag'],
   ['token add --user=', 'specify the name'],
   ['token rm', 'specify a token ID'],
+  ['token rm icj_x', 'specify the ID of the invitation'],
   ['backup restore /absent', 'no such file'],
   ['--token a\r\nb whoami', 'invalid characters']
 ])('rejects %j', async (line, message) => {

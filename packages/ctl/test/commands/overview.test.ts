@@ -68,6 +68,13 @@ Needs attention:
 `)
   })
 
+  it('shows who invited a peer that is down, and the trusted IDs that are not members', async () => {
+    const invited = peers.slice(0, 2).map((peer) => ({ ...peer, invited_by: `admin of ${peer.peername}` }))
+    const text = await show({ ...overview, peers: invited, other_trusted: [ID.node3] }, 120)
+    expect(text.match(/invited by .*/g)).toEqual(['invited by admin of node2'])
+    expect(text).toContain(`Also trusted, but not a member: ${ID.node3}\n`)
+  })
+
   it('counts a follower without pins apart from the members', async () => {
     const follower = { ...peers[0], id: ID.node2, peername: 'volunteer', trust: 'follower', allocated: 0 }
     expect(await show({ ...overview, peers: [peers[0], follower] })).toContain('1 of 1 peer up, 1 follower')

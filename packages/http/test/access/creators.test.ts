@@ -50,6 +50,21 @@ it('lists and revokes what a removed administrator has created, also through a d
   expect((await ops.rest(`GET /users/${bob.name}/keys`)).lines).toEqual([{ keys: [] }])
 })
 
+it('responds to the revocation of all tokens with the peers that the user has trusted first', async () => {
+  const peer = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
+  const [ops, mallory] = [await served.user({ role: 'admin' }), await served.user({ role: 'admin' })]
+  await mallory.rest('POST /users', { name: 'not-a-peer' })
+  for (const each of [mallory, ops])
+    expect((await each.rest(`PATCH /peers/${peer}/membership`, { trust: true })).status).toBe(204)
+
+  const revocation = await served.root.rest(`DELETE /users/${mallory.name}/tokens`)
+  expect(revocation).toMatchObject({ status: 200, lines: [{ kind: 'peer', id: peer, created_by: mallory.name }] })
+  expect(await isValid(mallory)).toBe(false)
+  expect((await served.root.rest(`DELETE /users/${ops.name}/tokens`)).status).toBe(204)
+  expect((await served.root.rest(`DELETE /peers/${peer}?revoke=true`)).status).toBe(204)
+  expect((await served.root.rest(`DELETE /users/${mallory.name}/tokens`)).status).toBe(204)
+})
+
 it('does not restore what was revoked', async () => {
   const [eve, bob] = [await served.user({ role: 'admin' }), await served.user()]
   await eve.rest(`PUT /users/${bob.name}/keys`, { keys: [`age1${'q'.repeat(58)}`] })

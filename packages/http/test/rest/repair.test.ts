@@ -72,6 +72,16 @@ describe('scheduling states', () => {
   })
 })
 
+it('lists a trusted peer that has never started, and no peer twice', async () => {
+  await using served = await serve()
+  served.cluster.down = [{ id: PEER, peername: 'node1', lastSeen: Date.now() }]
+  served.cluster.members.listed = () => [PEER, OTHER]
+  expect((await json(served, 'GET', '/peers/known'))[1]).toMatchObject([
+    { id: PEER, peername: 'node1' },
+    { id: OTHER, peername: '', down: true, pins: 0 }
+  ])
+})
+
 describe('the progress of a drain', () => {
   it('lists blocking pins and pins that no peer ever stored', async () => {
     await using served = await serve()
