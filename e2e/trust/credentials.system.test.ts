@@ -210,7 +210,7 @@ for (const consensus of ['crdt', 'raft']) {
       expect(REFUSALS).toContain(await statusOf(`${second.rest}/whoami`, basic('initial')))
       await ctl(...root, 'user', 'add', 'planted')
       const token = await ctl(...root, 'token', 'add', '--user=planted')
-      const invitation = await createInvitation(root)
+      const [invitation, unused] = [await createInvitation(root), await createInvitation(root)]
 
       setPassword('changed')
       await restart(first)
@@ -227,6 +227,8 @@ for (const consensus of ['crdt', 'raft']) {
       // Unlike a revoked token, a changed password does not cancel its invitations.
       const id = await redeem(first, invitation)
       await untilInvitedBy(id, 'root')
+      expect((await tryCtl(second, 'token', 'rm', '--all-of=root')).stderr).toContain(`peers rm --revoke ${id}`)
+      await expectRefusal(first, unused, REVOKED)
       await ctl(second, 'peers', 'rm', '--revoke', id)
     })
 
@@ -280,7 +282,7 @@ for (const consensus of ['crdt', 'raft']) {
       it.each([
         ['token rm --all-of', 'abe', () => ['token', 'rm', '--all-of=abe'], REVOKED],
         ['the revocation of its token', 'bea', (token: string) => ['token', 'rm', idOf(token)], REVOKED],
-        ['a demotion', 'cal', () => ['user', 'set', 'cal', '--role=operator'], 'has lost that role'],
+        ['a demotion', 'cal', () => ['user', 'set', 'cal', '--role=operator'], REVOKED],
         ['user rm', 'dan', () => ['user', 'rm', 'dan'], 'was removed']
       ])('is canceled by %s on another peer', async (_cause, name, command, reason) => {
         const token = await addAdministrator(name)

@@ -10,10 +10,12 @@ import {
   PUBLIC_KEYS,
   REVOKED_CREATORS,
   TOKENS,
+  USERS,
   WEBHOOKS
 } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Caller } from './admission/index.ts'
+import { NO_USER } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
 
@@ -58,6 +60,7 @@ export class Creations {
       for (const token of await this.#tokens.listValid(name))
         add('token', token.id, `${name} (${user.role}) ${token.name}`.trim(), token)
     }
+    for (const token of await this.#tokens.listValid(NO_USER)) add('token', token.id, token.name, token)
     for await (const batch of this.#records.list(WEBHOOKS))
       for (const [id, webhook] of batch) add('webhook', id, redactUrl(webhook.url), webhook)
     for await (const batch of this.#records.list(PEER_CREATORS))
@@ -75,18 +78,29 @@ export class Creations {
 
   /**
    * Revokes all tokens of a user, and the invitations that they could have created with the tokens of others.
+   * The name can also be that of an administrator in service.json.
    *
    * @returns the trusted peers that name the user as a creator
    * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
    */
   async revokeTokens(user: string): Promise<Creation[]> {
-    await this.#tokens.revokeAll(user)
+    await this.#tokens.checkRecords()
+    // Such an administrator has no tokens, and can be configured on another peer.
+    const isConfigured =
+      !(await this.#records.has(USERS, user)) && (this.#users.isReserved(user) || (await this.list(user)).length > 0)
+    if (!isConfigured) await this.#tokens.revokeAll(user)
     const found = await this.list(user)
     for (const { kind, id } of found) {
       const token = kind === 'token' ? await this.#records.get(TOKENS, id) : undefined
       if (token?.scope === 'join') await this.#tokens.revoke(id, undefined)
     }
     return found.filter(({ kind }) => kind === 'peer')
+  }
+
+  /** Revokes the invitations of a user who has lost the role `admin`, so that a later promotion does not revive them. */
+  async revokeInvitations(user: string): Promise<void> {
+    for (const { id, scope } of await this.#tokens.listValid(user))
+      if (scope === 'join') await this.#tokens.revoke(id, user)
   }
 
   /**

@@ -92,6 +92,11 @@ export class Users {
     await this.#records.change([REMOVED_USERS.put(name, { at: Time.now() }), PUBLIC_KEYS.delete(name)])
   }
 
+  /** True for the name of an administrator in the service.json of this peer. */
+  isReserved(name: string): boolean {
+    return this.#reservedNames.has(name)
+  }
+
   async publicKeys(name: string): Promise<string[]> {
     await this.get(name)
     const stored = await this.#records.get(PUBLIC_KEYS, name)

@@ -195,7 +195,7 @@ function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void 
 }
 
 /** Number of members by scheduling state. Members without one are counted as up or down. */
-function membersByState({ metrics, members, repair }: UseCases): Record<string, number> {
+function membersByState({ peers, members, repair }: UseCases): Record<string, number> {
   const schedulingStates = new Map<PeerId, string>(
     repair.drains.schedulingStates().map(({ peer, kind }) => [peer, kind])
   )
@@ -204,7 +204,7 @@ function membersByState({ metrics, members, repair }: UseCases): Record<string, 
     const shown = schedulingStates.get(peer) ?? state
     counts[shown] = (counts[shown] ?? 0) + 1
   }
-  for (const { peer } of metrics.latest('ping')) count(peer, 'up')
+  for (const peer of peers.livePeers()) count(peer, 'up')
   for (const { id } of members.down()) count(id, 'down')
   return counts
 }

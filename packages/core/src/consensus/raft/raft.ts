@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { abortable, GroupCommit, messageOf, withTimeout } from '@ipfs-cluster/runtime'
+import { abortable, GroupCommit, messageOf, peerWarnings, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Metrics } from '@ipfs-cluster/runtime'
 import { encodePin, pinKey } from '../../state/codec/index.ts'
 import type { ImportTarget, PinState, StoredPin } from '../../state/index.ts'
@@ -54,6 +54,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   readonly #components: RaftComponents
   readonly #init: RaftInit
   readonly #log: Logger
+  readonly #warnOnce: ReturnType<typeof peerWarnings>
   readonly #disk: RaftDisk
   readonly #transport: RaftTransport | undefined
   readonly #group: GroupCommit<Change>
@@ -77,6 +78,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     this.#components = components
     this.#init = init
     this.#log = logger.forComponent('raft')
+    this.#warnOnce = peerWarnings(this.#log)
     this.#disk = new RaftDisk(components, init)
     this.state = this.#disk.state.pins
     this.#admission = new Admission({
@@ -287,6 +289,10 @@ export class RaftConsensus implements Consensus, ImportTarget {
     if (this.#revoked.has(peer))
       throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it is revoked. Give it a new identity`)
     if (this.#invited?.has(peer) === false && !this.isTrusted(peer)) {
+      this.#warnOnce(
+        peer,
+        `${peer} has the cluster secret, but was not invited. Unless you operate it, rotate the secret`
+      )
       const next = `Use "ipfs-cluster-ctl peers invite", or "ipfs-cluster-ctl peers set --trust ${peer}"`
       throw new ClusterError('ERR_NOT_SUPPORTED', `${peer} was not added: it was not invited. ${next}`)
     }

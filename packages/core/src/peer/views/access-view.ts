@@ -39,7 +39,11 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
     addUser: (user, settings) =>
       call({ kind: 'add-user', user, settings }, {}, () => users.add(user, settings, creator)),
     changeUser: (user, settings) =>
-      call({ kind: 'change-user', user, settings }, {}, () => users.change(user, settings, creator)),
+      call({ kind: 'change-user', user, settings }, {}, async () => {
+        const changed = await users.change(user, settings, creator)
+        if (changed.role !== 'admin') await creations.revokeInvitations(user)
+        return changed
+      }),
     removeUser: (user, { unpin = false, revoke = false, ...options } = {}) =>
       call({ kind: 'remove-user', user }, options, async () => {
         await users.remove(user)
