@@ -28,6 +28,8 @@ import { EXTENSIONS } from '../rpc/extensions.ts'
 
 /** Milliseconds for an exchange, including the dial. */
 const EXCHANGE_TIMEOUT = 3000
+/** The same for a periodic exchange, which has to transfer full facts even over a slow link. */
+const PERIODIC_TIMEOUT = 30_000
 const MAX_PARALLEL_EXCHANGES = 16
 
 /** Peers whose epochs are remembered, apart from the listed ones. */
@@ -241,7 +243,7 @@ export class Facts implements Startable {
     await this.untilCurrent()
     // A peer that gets its first facts sends them to the others, but not to followers.
     const next = sources[this.#rounds++ % sources.length]
-    if (next !== undefined && (!this.#isEmpty || this.#init.isFollower)) await this.#exchange(next)
+    if (next !== undefined && (!this.#isEmpty || this.#init.isFollower)) await this.#exchange(next, PERIODIC_TIMEOUT)
     await this.#save()
   }
 
@@ -259,8 +261,21 @@ export class Facts implements Startable {
       )
     this.#add(added, urgent)
     // In this order, so that a full disk does not keep a revocation from the other peers.
+    if (added.revoked !== undefined) await this.#announce(added.revoked)
     await this.#exchangeWith(this.#connectedSources())
     await this.#save()
+  }
+
+  /** Sends revocations alone, because an exchange of padded facts can time out. */
+  async #announce(revoked: PeerId[]): Promise<void> {
+    const { log, connections } = this.#components
+    const { epoch, requiresInvitation } = this.#current
+    const text = ClusterFacts.toText({ ...ClusterFacts.zero(), epoch, requiresInvitation, revoked })
+    const send = (peer: PeerId): Promise<unknown> =>
+      withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) =>
+        connections?.extensions.rpc.call(peer, EXTENSIONS.Cluster.AddFacts, text, { signal })
+      ).catch((err: unknown) => log.debug(`could not send a revocation to ${peer}: ${messageOf(err)}`))
+    await pMap(this.#connectedSources(), send, { concurrency: MAX_PARALLEL_EXCHANGES })
   }
 
   async #exchangeWith(peers: readonly PeerId[]): Promise<void> {
@@ -268,13 +283,13 @@ export class Facts implements Startable {
   }
 
   /** @returns false if the facts of that peer could not be read */
-  async #exchange(peer: PeerId): Promise<boolean> {
+  async #exchange(peer: PeerId, timeout = EXCHANGE_TIMEOUT): Promise<boolean> {
     const { log, connections } = this.#components
     try {
       if (connections === undefined) return true
       const { epoch } = this.#current
       const { rpc, offeredBy } = connections.extensions
-      await withDeadline(EXCHANGE_TIMEOUT, this.#stopping.signal, async (signal) => {
+      await withDeadline(timeout, this.#stopping.signal, async (signal) => {
         if (!(await offeredBy(peer, { signal }))) return this.#setEpoch(peer, epoch)
         const theirs = parseFacts(await rpc.call(peer, EXTENSIONS.Cluster.Facts, epoch, { signal }))
         await this.receive(theirs, peer)
