@@ -177,7 +177,9 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
       const ids = await Promise.all(
         NODES.map((name) => machines.run(name, 'jq -r .id /var/lib/ipfs-cluster/identity.json'))
       )
-      for (const name of NODES) await machines.run(name, `STAYING_IDS=${ids.map((id) => id.trim()).join()}`)
+      const revoked = await machines.run('node1', `jq -r '.revoked | join(",")' /var/lib/ipfs-cluster/facts.json`)
+      for (const name of NODES)
+        await machines.run(name, `STAYING_IDS=${ids.map((id) => id.trim()).join()} REVOKED_IDS=${revoked.trim()}`)
     },
     'Install the key': () => copy('swarm.key', 'swarm.key')
   },

@@ -150,7 +150,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
 })
 
 needs('namespaces').describe('a follower', () => {
-  it('follows a peer that the attacker has revoked again, after a new epoch', async () => {
+  it('discards the facts and the pins of the attacker in a new epoch', async () => {
     await using machines = await Machines.open()
     await using cluster = new TestCluster({ env: { ...ENV, CLUSTER_IPFSNODE_PROFILE: 'private' } })
     const first = await cluster.make(OUR_BINS, {
@@ -164,10 +164,16 @@ needs('namespaces').describe('a follower', () => {
     await using stack = new AsyncDisposableStack()
     stack.defer(() => follower.dispose())
     await follower.run('--init', await invite(first, '--follower'))
-    await Promise.all([follower.stop(), first.stop()])
+    const attacker = await accept(cluster, await invite(first), { ...(await machines.add()), ipfsPort: undefined })
+    await until(async () => readFileSync(join(follower.home, 'facts.json'), 'utf8').includes(attacker.id))
+    await until(async () => (await ctl(attacker, 'peers', 'ls')).includes(`${follower.id} |`))
+    await first.stop()
+    await until(async () => (await tryPin(attacker, 'attack')).code === 0)
+    await until(async () => (await follower.command('list')).stdout.includes(rawCid('attack').toString()))
+    await Promise.all([follower.stop(), attacker.stop()])
     writeFileSync(join(follower.home, 'facts.json'), JSON.stringify({ revoked: [first.id] }))
 
-    const args = ['access', 'new-epoch', '1', '--trust', first.id]
+    const args = ['access', 'new-epoch', '1', '--trust', first.id, '--revoke', attacker.id]
     await first.service(args)
     const service = join(OUR_BINS, 'ipfs-cluster-service')
     expect(await runProgram(service, ['--config', follower.home, ...args])).toMatchObject({ code: 0 })
@@ -177,5 +183,20 @@ needs('namespaces').describe('a follower', () => {
     writeFileSync(file, 'after the epoch')
     const cid = await ctl(first, 'add', '-Q', '--rmin=-1', '--rmax=-1', file)
     await until(async () => (await follower.pinned()).includes(cid))
+    expect((await follower.command('list')).stdout).not.toContain(rawCid('attack').toString())
   })
+})
+
+it('shows a trusted peer that declares itself a follower, also while it is down', async () => {
+  await using cluster = new TestCluster({ env: ENV })
+  const first = await cluster.add(OUR_BINS, { init: ['--production'] })
+  const hidden = await cluster.make(OUR_BINS, { init: ['--join', await invite(first)] })
+  expect((await tryCtl(first, 'health', 'checks')).stdout).not.toContain('new or outdated datastore')
+  hidden.env['CLUSTER_FOLLOWERMODE'] = 'true'
+  await hidden.start()
+  const line = `Also trusted, although not a writing member: ${hidden.id}`
+  await until(async () => (await ctl(first, 'overview')).includes(line))
+  await hidden.stop()
+  await until(async () => (await ctl(first, 'peers', 'ls', '--all')).includes('| Down'))
+  expect(await ctl(first, 'overview')).toContain(line)
 })

@@ -184,7 +184,7 @@ export const Overview = struct('Overview', {
   volunteers: optional('volunteers', absentable(VolunteersOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
-  /** IDs that are trusted, but are not among the `peers`: they have never started, or were removed. Omitted if there are none. */
+  /** The other trusted IDs: peers that have never started, were removed, or run as followers. Omitted if there are none. */
   otherTrusted: optional('other_trusted', absentable(list(peerId))),
   /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */
   groups: optional('groups', absentable(list(PeerGroup))),

@@ -36,8 +36,10 @@ export function factsProblem({ facts, otherEpochs, peers, peer: self }: ClusterS
   if (others.length > 0) {
     const latest = Math.max(facts.epoch, ...otherEpochs.values())
     const older = peers.filter(({ id }) => (id === self ? facts.epoch : (otherEpochs.get(id) ?? latest)) < latest)
-    const text = `the peers of epoch ${latest} refuse ${namesOf(older)}, whose epoch is older`
-    return warning(older, text, `if you started that epoch, ${epochAdvice(namesOf(older), latest)}`)
+    const newer = peers.filter(({ id }) => (id === self ? facts.epoch : otherEpochs.get(id)) === latest)
+    const text = `the peers of epoch ${latest} (${namesOf(newer)}) refuse ${namesOf(older)}, whose epoch is older`
+    const otherwise = latest > facts.epoch ? `. Otherwise, revoke ${namesOf(newer)} as compromised` : ''
+    return warning(older, text, `if you started that epoch, ${epochAdvice(namesOf(older), latest)}${otherwise}`)
   }
   const full = (['trusted', 'revoked', 'tags', 'scheduling'] as const).filter((kind) => isFull(facts, kind))
   if (full.length === 0) return undefined

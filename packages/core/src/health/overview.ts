@@ -128,11 +128,16 @@ export async function readState(
     }))
     .map((peer) => (needsCredentials && isTrusted(peer.id) ? flagGoApis(peer) : peer))
     .sort(byName)
+  // An untrusted member of Raft still counts toward the quorum.
+  const isUninvited = ({ id, trust }: PeerOverview): boolean =>
+    trust === 'untrusted' && facts.requiresInvitation && (consensus.quorum === undefined || !members.includes(id))
   const isOptional = (peer: PeerOverview): boolean =>
-    (peer.trust === 'follower' || (peer.trust === 'untrusted' && facts.requiresInvitation)) &&
+    (peer.trust === 'follower' || isUninvited(peer)) &&
     (peer.allocated === 0 || components.peers.isSupplementary(peer.id)) &&
     peer.id !== peerId
-  const otherTrusted = [...new Set(listed).difference(new Set(all.map(({ id }) => id)))]
+  // A trusted peer must not hide by declaring that it is a follower.
+  const writers = all.flatMap(({ id, trust }) => (trust === 'trusted' ? id : []))
+  const otherTrusted = [...new Set(listed).difference(new Set(writers))]
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
   // Each peer repairs only the pins that it owns.
   const repair = components.repair.progress()

@@ -229,7 +229,7 @@ export const identity: CheckTexts = {
   text: (names) =>
     `${names} found two processes with the same peer ID, as after cloning a machine, so changes can be lost`,
   advice: (names) =>
-    `find their addresses with "ipfs-cluster-ctl health alerts" on ${names}. Stop the clone, set its peer directory aside, and invite it as a new peer`
+    `find their addresses with "ipfs-cluster-ctl health alerts" on ${names}. Stop the clone, and give it a new identity as the log of ${names} describes`
 }
 
 export const history: PeerCheck = {

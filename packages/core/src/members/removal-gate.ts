@@ -153,6 +153,11 @@ export class RemovalGate implements Startable {
     return reason ?? (this.#hasSynced ? undefined : 'this peer has reached no other member since its start')
   }
 
+  /** Records that a peer without other members lacks nothing, so that it does not await the peers that it invites. */
+  async joinIfAlone(): Promise<void> {
+    if ((await this.whyNeverSynced()) === undefined) await this.#markJoined()
+  }
+
   /** Why the last round had no majority; undefined if it had one. */
   get whyNoMajority(): string | undefined {
     return findObstacle({ ...this.#last, fault: undefined }, {})
@@ -172,7 +177,14 @@ export class RemovalGate implements Startable {
       ...('params' in change && change.params),
       ...('changes' in change && change.changes)
     }
-    const time = expireAt?.toMilliseconds() ?? 0
+    this.checkDeadline(expireAt?.toMilliseconds() ?? 0)
+  }
+
+  /**
+   * @param time - Unix milliseconds
+   * @throws ClusterError `ERR_EXPIRED` if only the clock of this peer has not reached it
+   */
+  checkDeadline(time: number): void {
     if (time <= Date.now() || time > this.now()) return
     throw new ClusterError(
       'ERR_EXPIRED',
@@ -290,10 +302,14 @@ export class RemovalGate implements Startable {
       if (others.length === 0)
         return network.isIsolated?.() === true ? 'no peer of peer_addresses was reached yet' : undefined
     }
+    await this.#markJoined()
+    return undefined
+  }
+
+  async #markJoined(): Promise<void> {
     this.#hasJoined = true
     // A full disk must not prevent the removals that free it.
     await this.#ledger.put(JOINED, 'true').catch((err: unknown) => this.#components.log.debug(messageOf(err)))
-    return undefined
   }
 
   /** True for another peer that can write, and was not removed. It need not be a known member. */

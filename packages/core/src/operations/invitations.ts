@@ -23,6 +23,7 @@ import type { ClusterNetwork } from '../members/member.ts'
 import type { PeerTable } from '../members/peer-table.ts'
 import type { RemovalGate } from '../members/removal-gate.ts'
 import type { JoinReply } from '../members/rpc/join-messages.ts'
+import { splitPeer } from '../network/index.ts'
 import { Ledger } from '../state/ledger.ts'
 import type { LedgerStore } from '../state/ledger.ts'
 
@@ -44,7 +45,7 @@ export interface InvitationsComponents {
   consensus: Pick<Consensus, 'isTrusted' | 'quorum' | 'peers'>
   tokens: Pick<Tokens, 'addInvitation' | 'checkInvitation' | 'removeInvitation'>
   creations: Pick<Creations, 'recordPeer'>
-  removalGate: Pick<RemovalGate, 'sync'>
+  removalGate: Pick<RemovalGate, 'sync' | 'joinIfAlone'>
   audit?: AuditLog | undefined
   network: Pick<ClusterNetwork, 'addresses' | 'addressesOf'>
   peerTable: Pick<PeerTable, 'members'>
@@ -94,7 +95,7 @@ export class Invitations {
     if (expiresIn < 1 || expiresIn > LIFETIME.max)
       throw new ClusterError('ERR_BAD_REQUEST', 'the lifetime of an invitation must be between one second and one week')
     checkTags(tags)
-    const own = addressesOfInviter(peers.peerId, bestOf(network.addresses()))
+    const own = bestOf(network.addresses()).flatMap((address) => splitPeer(address)?.addresses ?? [])
     const given = addressesOfInviter(peers.peerId, settings.addresses)
     if (given.length > MAX_ADDRESSES)
       throw new ClusterError('ERR_BAD_REQUEST', `use at most ${MAX_ADDRESSES} addresses`)
@@ -157,6 +158,7 @@ export class Invitations {
     await removalGate.sync()
     const token = await tokens.checkInvitation(id).catch(messageOf)
     if (typeof token === 'string') return token
+    await removalGate.joinIfAlone()
     await this.#put(key, { ...stored, usedBy })
     if (!follower) await creations.recordPeer(caller, token)
     await facts.change(caller, { trust: !follower, isFollower: follower, tags })

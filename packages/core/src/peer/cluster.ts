@@ -250,7 +250,10 @@ function membersView(
   }
 }
 
-function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, { call }: Gate): Cluster['repair'] {
+function repairView(
+  { repair, sizes, pinning, removalGate, consensus: { state } }: UseCases,
+  { call }: Gate
+): Cluster['repair'] {
   const { drains } = repair
   return {
     schedulingStates: () => drains.schedulingStates(),
@@ -266,7 +269,10 @@ function repairView({ repair, sizes, pinning, consensus: { state } }: UseCases, 
     },
     planRebalance: (options) => repair.planRebalance(options),
     setMaintenance: (peer, options) =>
-      call({ kind: 'maintenance', peer }, options, () => drains.setMaintenance(peer, options)),
+      call({ kind: 'maintenance', peer }, options, () => {
+        removalGate.checkDeadline(options?.until ?? 0)
+        return drains.setMaintenance(peer, options)
+      }),
     cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => drains.cordon(peer)),
     drain: (peer, options) => call({ kind: 'drain', peer }, options, () => drains.drain(peer, options)),
     uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => drains.uncordon(peer, options)),

@@ -44,7 +44,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     '',
     ...peerTables(overview, now),
-    ...(overview.otherTrusted ?? []).map((id) => `Also trusted, but not a member: ${id}`),
+    ...(overview.otherTrusted ?? []).map((id) => `Also trusted, although not a writing member: ${id}`),
     ...(next.length === 0 ? [] : ['', 'Needs attention:']),
     { details: next.map(({ text }) => [['-'], text]) }
   ]
@@ -129,7 +129,7 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
     (peers.find((each) => each.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
     trust === 'trusted' || share !== undefined ? '' : trust,
-    peer.invitedBy !== undefined && peer.state !== 'up' ? `invited by ${peer.invitedBy}` : '',
+    peer.invitedBy !== undefined && (peer.state !== 'up' || trust !== 'trusted') ? `invited by ${peer.invitedBy}` : '',
     schedulingLabelOf(peer),
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,

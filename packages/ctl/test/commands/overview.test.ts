@@ -72,7 +72,7 @@ Needs attention:
     const invited = peers.slice(0, 2).map((peer) => ({ ...peer, invited_by: `admin of ${peer.peername}` }))
     const text = await show({ ...overview, peers: invited, other_trusted: [ID.node3] }, 120)
     expect(text.match(/invited by .*/g)).toEqual(['invited by admin of node2'])
-    expect(text).toContain(`Also trusted, but not a member: ${ID.node3}\n`)
+    expect(text).toContain(`Also trusted, although not a writing member: ${ID.node3}\n`)
   })
 
   it('counts a follower without pins apart from the members', async () => {

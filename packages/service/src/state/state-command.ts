@@ -3,6 +3,8 @@ import { consensusOf, loadPeerConfig } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import type { PinState } from '@ipfs-cluster/core/state'
+import { keepUnpins, RETRY_PREFIX } from '@ipfs-cluster/core/pintracker'
+import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import { during } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
@@ -69,6 +71,19 @@ export abstract class StateCommand extends ServiceCommand {
       await peer.consensus.start()
       await work(peer.consensus)
     })
+  }
+
+  /** Deletes the pinset and the ledgers, apart from the pending unpins. The IPFS node keeps its content. */
+  protected async cleanState(loaded: PeerConfig): Promise<void> {
+    const clean = async ({ consensus, datastore }: StoppedPeer): Promise<void> => {
+      await keepUnpins({ peerId: loaded.identity.id, state: consensus.state, datastore })
+      await consensus.clean()
+      for await (const keys of datastore.keys({ prefix: `${OWN_PREFIX}/` })) {
+        const others = keys.filter((key) => !key.startsWith(RETRY_PREFIX))
+        await datastore.batch(others.map((key) => ({ type: 'del', key })))
+      }
+    }
+    await this.withState('cleaning state', loaded, clean, { ignoreMissingPinset: true })
   }
 
   /** Asks for confirmation unless `force` is set. */

@@ -55,7 +55,7 @@ export function PeersScreen(): JSX.Element {
       </Data>
       {loaded.value?.otherTrusted?.map((id) => (
         <p key={id}>
-          Also trusted, but not a member: <Identifier text={id} />
+          Also trusted, although not a writing member: <Identifier text={id} />
         </p>
       ))}
       <Drains names={names} />

@@ -29,7 +29,7 @@ export class Exclusion {
   /** @returns why this peer refuses changes, with the next step; undefined if it accepts them */
   async reason(options?: AbortOptions): Promise<string | undefined> {
     const { facts, peers, trust } = this.#components
-    if (facts.isRevoked(peers.peerId)) return 'it was removed from the cluster. Join again with a new peer directory'
+    if (facts.isRevoked(peers.peerId)) return REVOKED
     const { newerEpoch: epoch } = facts
     if (epoch !== undefined)
       return `the other peers are in the newer epoch ${epoch}. If you started it, ${epochAdvice('this peer', epoch)}`
@@ -48,6 +48,10 @@ export class Exclusion {
     if (reason !== undefined) throw new ClusterError('ERR_PEER_EXCLUDED', `this peer refuses changes: ${reason}`)
   }
 }
+
+const REVOKED =
+  'it was removed from the cluster. If you did not remove it, a peer is compromised: keep this directory, and see ' +
+  '"ipfs-cluster-service access new-epoch --help". Otherwise, join again with a new peer directory'
 
 const PUBLIC_NODE =
   'IPFS node is public, but the cluster is private. Set ipfs_node.profile to "private", and restart it'

@@ -16,7 +16,7 @@ import { loadFacts, saveFacts } from '@ipfs-cluster/config'
 import { abortable, EventBus, KeyedQueue, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
-import { isRefusal } from '@ipfs-cluster/gorpc'
+import { EXTENSION_PROTOCOL, isRefusal } from '@ipfs-cluster/gorpc'
 import { EVERYBODY } from '../../consensus/crdt/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import { Ledger } from '../../state/ledger.ts'
@@ -154,10 +154,14 @@ export class Facts implements Startable {
     return new Map([...this.#epochs].filter(([peer, epoch]) => epoch !== this.#current.epoch && this.#isSource(peer)))
   }
 
-  /** The newer epoch of most of the trusted peers that are connected; undefined if they have none. */
+  /** The newer epoch of most of the trusted peers that are connected, apart from Go peers; undefined if they have none. */
   get newerEpoch(): number | undefined {
     if (this.otherEpochs.size === 0) return undefined
-    const epochs = this.#connectedSources().map((peer) => this.#epochs.get(peer) ?? 0)
+    const hasEpoch = (peer: PeerId): boolean =>
+      this.#components.connections?.network.supports(peer, EXTENSION_PROTOCOL) === true
+    const epochs = this.#connectedSources()
+      .filter(hasEpoch)
+      .map((peer) => this.#epochs.get(peer) ?? 0)
     const newer = epochs.filter((epoch) => epoch > this.#current.epoch)
     return 2 * newer.length > epochs.length ? Math.min(...newer) : undefined
   }
@@ -263,7 +267,14 @@ export class Facts implements Startable {
     // In this order, so that a full disk does not keep a revocation from the other peers.
     if (added.revoked !== undefined) await this.#announce(added.revoked)
     await this.#exchangeWith(this.#connectedSources())
-    await this.#save()
+    await this.#save().catch((cause: unknown) => {
+      const problem = `the change is in effect, but this peer could not save it: ${messageOf(cause)}`
+      throw new ClusterError(
+        'ERR_FILE_ACCESS',
+        `${problem}. The peer retries, so check its disk before you restart it`,
+        { cause }
+      )
+    })
   }
 
   /** Sends revocations alone, because an exchange of padded facts can time out. */

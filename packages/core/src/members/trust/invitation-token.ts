@@ -56,16 +56,25 @@ export function parseInvitation(text: string): InvitationToken {
 /**
  * Removes the ID of the inviting peer from its addresses.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR` if one is malformed, or names another peer
+ * @throws ClusterError `ERR_BAD_REQUEST` if one cannot be dialed, or names another peer
  */
 export function addressesOfInviter(peer: PeerId, addresses: readonly Multiaddr[]): Multiaddr[] {
   return addresses.map((address) => {
-    parseMultiaddr(address)
     const { peer: named = peer, addresses: [bare = ''] = [address] } = splitPeer(address) ?? {}
-    if (named === peer && /^\S+$/.test(bare)) return bare
+    if (named === peer && isDialable(bare)) return bare
     const message = `${address} is not an address of the inviting peer. Use a form such as /ip4/203.0.113.4/tcp/9096`
-    throw new ClusterError('ERR_BAD_MULTIADDR', message)
+    throw new ClusterError('ERR_BAD_REQUEST', message)
   })
+}
+
+function isDialable(address: Multiaddr): boolean {
+  try {
+    const parts = parseMultiaddr(address)
+    const hasPort = parts.some(({ protocol }) => ['tcp', 'udp', 'dnsaddr'].includes(protocol))
+    return hasPort && !/\s/.test(address) && !['0.0.0.0', '::'].includes(parts[0]?.value ?? '')
+  } catch {
+    return false
+  }
 }
 
 function checksumOf(body: Uint8Array): Buffer {

@@ -31,7 +31,7 @@ export interface Joined {
  * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
  * @param options.addresses - of the inviting peer, which are tried before those in the token
- * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_MULTIADDR`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
+ * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
  */
 export async function redeemInvitation(
   token: InvitationToken,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { formatInvitation, parseInvitation } from '../../../src/members/trust/invitation-token.ts'
-import { PEER } from '../../tracker/fakes.ts'
+import { addressesOfInviter, formatInvitation, parseInvitation } from '../../../src/members/trust/invitation-token.ts'
+import { OTHER_PEER, PEER } from '../../tracker/fakes.ts'
 
 const token = {
   peer: PEER,
@@ -24,4 +24,22 @@ describe('an invitation token', () => {
       for (const bad of [text.slice(0, at), mistyped]) expect(() => parseInvitation(bad)).toThrow('invitation')
     }
   })
+})
+
+describe('a further address of the inviting peer', () => {
+  const address = '/ip6/2001:db8::1/tcp/9096'
+
+  it('can have its ID', () => {
+    expect(addressesOfInviter(PEER, [address, `${address}/p2p/${PEER}`])).toEqual([address, address])
+  })
+
+  it.each([
+    '203.0.113.4:9096',
+    '/ip4/203.0.113.4',
+    '/ip4/0.0.0.0/tcp/9096',
+    `/p2p/${PEER}`,
+    `${address}/p2p/${OTHER_PEER}`
+  ])('cannot be %s', (text) =>
+    expect(() => addressesOfInviter(PEER, [text])).toThrow('is not an address of the inviting peer')
+  )
 })

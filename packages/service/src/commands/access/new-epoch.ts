@@ -3,13 +3,19 @@ import { parsePeerId } from '@ipfs-cluster/api'
 import type { ClusterFacts, PeerId } from '@ipfs-cluster/api'
 import { arg, ExitError, string, strings } from '@ipfs-cluster/cli-kit'
 import { loadFacts, saveFacts, withTrustedPeers } from '@ipfs-cluster/config'
-import { startEpoch } from '@ipfs-cluster/core/peer'
+import { isFull, startEpoch } from '@ipfs-cluster/core/peer'
 import { during } from '@ipfs-cluster/daemon'
 import { editConfig, lockConfig } from '../../edit-config.ts'
 import { StateCommand } from '../../state/state-command.ts'
 
 /** Peer IDs in a message. A compromised peer can have added thousands. */
 const MAX_NAMED = 20
+
+const REQUIREMENTS = [
+  ['requiresInvitation', 'invitations'],
+  ['requiresCredentials', 'credentials'],
+  ['isPrivate', 'private IPFS nodes']
+] as const
 
 export class AccessNewEpoch extends StateCommand {
   static override summary = 'Replaces the trusted peers after a compromise'
@@ -23,7 +29,8 @@ Afterward, only the peers in --trust are trusted, and those that you invite
 later. They refuse a peer of another epoch. Go peers have no epoch, and are
 trusted by their ID.
 
-Pins, users, tokens, tags and the access requirements stay.
+Pins, users, tokens, tags and the access requirements stay. A follower deletes
+its copy of the pinset, and syncs it again.
 `
   static override args = { number: arg({ description: 'number of the new epoch' }) }
   static override flags = {
@@ -47,7 +54,8 @@ Pins, users, tokens, tags and the access requirements stay.
     const both = trusted.filter((peer) => revoked.includes(peer))
     if (both.length > 0) throw refusal(`${named(both)} cannot be both trusted and revoked`)
     await this.whileLocked(async () => {
-      const { config, identity } = await this.load()
+      const loaded = await this.load()
+      const { config, identity } = loaded
       const old = await during('reading the cluster facts', () => loadFacts(directory.facts))
       if (epoch <= old.epoch)
         throw refusal(`this peer is already in epoch ${old.epoch}. Use a higher number on all peers`)
@@ -55,6 +63,8 @@ Pins, users, tokens, tags and the access requirements stay.
         throw refusal(`--trust must name all peers that stay. The ID of this peer is ${identity.id}`)
       const earlier = confirmedRevocations(old, [...trusted, ...revoked], flags['earlier-revocations'])
       const facts = startEpoch(old, { epoch, trusted, revoked: [...revoked, ...earlier] })
+      // A follower can have changes of the attacker that no trusted peer has, and so that none can undo.
+      if (config.cluster.followerMode) await this.cleanState(loaded)
       await during('starting the epoch', async () => {
         await using _lock = await lockConfig(directory)
         // The configuration decides if the facts are ever lost. It is first, so that an interrupted command can be repeated.
@@ -62,17 +72,25 @@ Pins, users, tokens, tags and the access requirements stay.
         await saveFacts(directory.facts, facts, await stat(directory.service))
       })
       const dropped = old.trusted.filter((peer) => !trusted.includes(peer) && !facts.revoked.includes(peer))
-      this.context.stderr.write(
-        `this peer is now in epoch ${epoch}, with ${trusted.length} trusted and ${facts.revoked.length} revoked peers\n` +
-          (dropped.length === 0 ? '' : `no longer trusted: ${named(dropped)}\n`)
-      )
+      const kept = REQUIREMENTS.flatMap(([fact, text]) => (facts[fact] ? text : []))
+      const lines = [
+        `this peer is now in epoch ${epoch}, with ${trusted.length} trusted and ${facts.revoked.length} revoked peers`,
+        earlier.length > 0 && `still revoked: ${named(earlier)}`,
+        dropped.length > 0 && `no longer trusted: ${named(dropped)}`,
+        kept.length > 0 && `still required: ${kept.join(', ')}. To undo that, edit ${directory.facts} on all peers`
+      ]
+      for (const line of lines) if (line !== false) this.context.stderr.write(`${line}\n`)
     })
   }
 }
 
 /** A compromised peer can have revoked honest ones, so no revocation is kept or dropped without a decision. */
-function confirmedRevocations({ revoked }: ClusterFacts, decided: readonly PeerId[], choice: string): PeerId[] {
-  const others = revoked.filter((peer) => !decided.includes(peer))
+function confirmedRevocations(old: ClusterFacts, decided: readonly PeerId[], choice: string): PeerId[] {
+  const others = old.revoked.filter((peer) => !decided.includes(peer))
+  if (choice === 'keep' && isFull(old, 'revoked'))
+    throw refusal(
+      `the ${others.length} earlier revocations fill the facts, so most are invented. Use drop, and name real ones in --revoke`
+    )
   if (choice === 'keep') return others
   if (choice === 'drop' || (choice === '' && others.length === 0)) return []
   if (choice !== '') throw refusal('--earlier-revocations must be keep or drop')

@@ -1,8 +1,5 @@
 import { bool, Prompt } from '@ipfs-cluster/cli-kit'
-import { keepUnpins, RETRY_PREFIX } from '@ipfs-cluster/core/pintracker'
-import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import { StateCommand } from '../../state/state-command.ts'
-import type { StoppedPeer } from '../../state/stopped-peer.ts'
 
 const QUESTION = 'The peer state will be removed.  Existing pins may be lost. Continue? [y/n]:'
 
@@ -25,15 +22,7 @@ it starts. Users, tokens and pin requests stay in the "records" directory.
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return
       const loaded = await this.load()
-      const clean = async ({ consensus, datastore }: StoppedPeer): Promise<void> => {
-        await keepUnpins({ peerId: loaded.identity.id, state: consensus.state, datastore })
-        await consensus.clean()
-        for await (const keys of datastore.keys({ prefix: `${OWN_PREFIX}/` })) {
-          const others = keys.filter((key) => !key.startsWith(RETRY_PREFIX))
-          await datastore.batch(others.map((key) => ({ type: 'del', key })))
-        }
-      }
-      await this.withState('cleaning state', loaded, clean, { ignoreMissingPinset: true })
+      await this.cleanState(loaded)
       this.info('data correctly cleaned up')
     })
   }
