@@ -129,7 +129,7 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
     (peers.find((each) => each.id === other)?.peername ?? '') || other.slice(0, SHORT_ID)
   return [
     trust === 'trusted' || share !== undefined ? '' : trust,
-    peer.invitedBy !== undefined && (peer.state !== 'up' || trust !== 'trusted') ? `invited by ${peer.invitedBy}` : '',
+    peer.invitedBy !== undefined && (peer.state !== 'up' || trust === 'follower') ? `invited by ${peer.invitedBy}` : '',
     schedulingLabelOf(peer),
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
     retained === 0 ? '' : `retains ${countOf(retained)}`,
