@@ -1,5 +1,8 @@
+import { randomBytes } from 'node:crypto'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
+import { ipfsPins } from '../harness/pins.ts'
+import { until } from '../harness/until.ts'
 import { openVerifyBed } from './verify.shared.ts'
 
 needs('root', 'kubo').describe('ipfs-cluster-ctl verify', () => {
@@ -13,5 +16,22 @@ needs('root', 'kubo').describe('ipfs-cluster-ctl verify', () => {
     expect(stderr).toMatch(/^2 replicas read, .*: 1 damaged block, 1 repaired\n$/)
     expect({ code, isRestored: isRestored() }).toEqual({ code: 2, isRestored: true })
     expect(await bed.cluster.at(0).ctl('verify', '--all')).toMatchObject({ code: 0, stdout: '' })
+  })
+})
+
+needs('root', 'kubo').describe('a drain', () => {
+  it('releases the only intact replica after the new holder has repaired a cached block', async () => {
+    await using bed = await openVerifyBed()
+    const holder = bed.cluster.at(1)
+    // A sample is unlikely to read the damaged one of so many leaves.
+    const [content, chunker] = [randomBytes(16_000), 'chunker=size-100']
+    const cid = await bed.add(`${chunker}&replication=1&user-allocations=${holder.id}`, content)
+    const body = new FormData()
+    body.append('file', new Blob([content]))
+    await (await fetch(`${bed.kubo.rpc}/add?${chunker}&pin=false`, { method: 'POST', body })).text()
+    const isRestored = bed.damage((await bed.links(cid))[77]!, 'flipped')
+    expect(await holder.ctl('peers', 'drain', '--wait', holder.id)).toMatchObject({ code: 0 })
+    await until(async () => !(await ipfsPins(holder.ipfsRpc)).includes(cid))
+    expect(isRestored()).toBe(true)
   })
 })

@@ -22,6 +22,7 @@ import { after, collect } from '../../packages/ipfs-node/test/helpers.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
+import { freePorts } from '../harness/ports.ts'
 import { Garage, Minio, S3_DOMAIN } from '../harness/s3.ts'
 import type { S3Service } from '../harness/s3.ts'
 import { until } from '../harness/until.ts'
@@ -311,6 +312,26 @@ needs('minio').describe('MinIO', () => {
     }
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env })
     await peer.daemon.waitFor(/WARN.* versioned bucket.*\(AccessDenied\)/)
+  })
+
+  it('leaves the scrub of the bucket to the peer', async () => {
+    const [metricsPort] = await freePorts(1)
+    await using cluster = new TestCluster()
+    const env = {
+      CLUSTER_IPFSNODE_S3_ENDPOINT: service.endpoint,
+      CLUSTER_IPFSNODE_S3_BUCKET: Bucket,
+      CLUSTER_IPFSNODE_S3_PREFIX: prefix,
+      ...(await minio().credentialsWithout('s3:DeleteObjectVersion')),
+      CLUSTER_REPAIR_SCRUBINTERVAL: '1s',
+      CLUSTER_METRICS_ENABLESTATS: 'true',
+      CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${metricsPort}`
+    }
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env })
+    const body = new FormData()
+    body.append('file', new Blob(['scrubbed']), 'file')
+    await (await fetch(`${peer.rest}/add`, { method: 'POST', body })).text()
+    const metrics = async (): Promise<string> => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+    await until(async () => /^ipfscluster_verified_blocks_total\{.*intact.*\} [1-9]/m.test(await metrics()))
   })
 
   describe.each(['a missing permission', 'Object Lock'])('if %s prevents the deletion of versions', (cause) => {

@@ -26,6 +26,8 @@ export interface NodeComponents {
   collector: GarbageCollector
   /** Numbers of blocks since the start: read from the store, read but not stored, and removed to free space. */
   cacheStat(): { hits: number; misses: number; evictions: number }
+  /** True if the node verifies all its blocks periodically. Otherwise, its peer does. */
+  readonly isScrubbing: boolean
   networkProblems(): NetworkProblems
   /** Absent unless the blocks are in S3. */
   bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable'>

@@ -162,8 +162,9 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     () => scrubber.stop()
   )
   repair.start()
-  // It would download the whole bucket every month.
-  if (bucket === undefined) scrubber.start()
+  // The peer scrubs a bucket, at the interval that its operator has chosen.
+  const isScrubbing = bucket === undefined
+  if (isScrubbing) scrubber.start()
   watermark.start()
   watchRestore({ ...init, log }, { repo, store, pins, bucket }, cleanups)
   const provider = { id: identity.peerId, addresses: init.announce ?? [] }
@@ -182,6 +183,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     ),
     collector,
     bucket,
+    isScrubbing,
     cacheStat: () => ({ ...blocks.reads, evictions: watermark.evictions }),
     networkProblems: () => ({
       ...problems,

@@ -14,7 +14,7 @@ import { HoldingsWatch } from './replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
 import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
-import { DamagedPins, LocalReplicas, verifyPins } from './verify/index.ts'
+import { DamagedPins, LocalReplicas, ReplicaProofs, verifyPins } from './verify/index.ts'
 import type { VerifyComponents } from './verify/index.ts'
 import type { DamagedPinsComponents } from './verify/damaged-pins.ts'
 import { Sampler } from './verify/sampler.ts'
@@ -47,6 +47,7 @@ export interface ContentParts {
   readonly damaged: DamagedPins
   readonly sampler: Sampler
   readonly replicas: LocalReplicas
+  readonly proofs: ReplicaProofs
   readonly erasure: Erasure
   readonly verify: (cid: CID | undefined, options?: AbortOptions) => ReturnType<typeof verifyPins>
 }
@@ -73,8 +74,9 @@ export function createContent(
   const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore, localTrash })
   const sampler = new Sampler({ log: logger.forComponent('cluster'), peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
+  const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
   const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
   const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)
-  return { holdings, finder, content, shards, damaged, sampler, replicas, erasure, verify }
+  return { holdings, finder, content, shards, damaged, sampler, replicas, proofs, erasure, verify }
 }

@@ -42,9 +42,6 @@ const REPAIR_DELAY = 30_000
 /** Milliseconds between two writes of the progress. */
 const SAVE_INTERVAL = 10_000
 
-/** Agent of the embedded IPFS node, which verifies its blocks itself. Damaged pins are then pinned again. */
-const SELF_SCRUBBING = 'ipfs-cluster-node/'
-
 const STORED_TYPES = PinTypeBits.pin | PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
 
 interface ScrubProgress {
@@ -60,7 +57,7 @@ export interface ScrubComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'list'>
-  ipfs: Pick<IpfsConnector, 'agentVersion'>
+  ipfs: Pick<IpfsConnector, 'scrubsItself'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
   damage: EventSource<{ damage: string }>
   datastore: LedgerStore
@@ -137,7 +134,7 @@ export class Scrub implements Controller, Startable {
     const age = Date.now() - progress.startedAt
     // The age is negative if the clock was set back.
     if (progress.after === undefined && age >= 0 && age < this.#interval) return
-    if ((await this.#components.ipfs.agentVersion?.(options))?.startsWith(SELF_SCRUBBING) === true) return
+    if ((await this.#components.ipfs.scrubsItself?.(options)) === true) return
     if (progress.after === undefined) progress = this.#progress = { startedAt: Date.now(), isFirst: false, after: '' }
     try {
       while (progress.after !== undefined) await this.#verifyPage(progress, options)
@@ -150,7 +147,7 @@ export class Scrub implements Controller, Startable {
   async #verifyPage(progress: ScrubProgress, options: AbortOptions): Promise<void> {
     const { peerId, state } = this.#components
     const { after, isFirst } = progress
-    const paced = { ...options, share: READ_SHARE }
+    const paced = { ...options, share: READ_SHARE, isUncached: true }
     const types = isFirst ? PinTypeBits['shard-pin'] : STORED_TYPES
     const query = { ...options, ...(after && { after }), types, limit: PAGE_SIZE }
     const page = await withPause(() => Array.fromAsync(state.list(query)), paced)

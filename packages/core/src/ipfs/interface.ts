@@ -172,6 +172,9 @@ export interface IpfsConnector extends Startable {
   id(options?: AbortOptions): Promise<IpfsId>
   /** Program and version of the node, e.g. `kubo/0.44.0`; empty if unknown. */
   agentVersion?(options?: AbortOptions): Promise<string>
+
+  /** True if the node declares that it verifies all its blocks periodically. Absent: it does not, so the peer does. */
+  scrubsItself?(options?: AbortOptions): Promise<boolean>
   /** Resolves when the node responds. */
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */

@@ -63,6 +63,8 @@ interface RepoGcObject {
 interface NodeIdentity {
   id: IpfsId
   agentVersion: string
+  /** `ClusterFeatures` of the embedded node (docs/dev/spec/wire.md). Empty for Kubo. */
+  features: readonly unknown[]
 }
 
 /** IPFS connector that uses the RPC API of Kubo. */
@@ -376,7 +378,11 @@ export class IpfsHttp implements IpfsConnector {
 
   /** True for the embedded node, which has further commands. */
   async #isEmbedded(options: AbortOptions): Promise<boolean> {
-    return (await this.agentVersion(options)).startsWith('ipfs-cluster-node/')
+    return (await this.#currentIdentity(options)).features.includes('commands')
+  }
+
+  async scrubsItself(options: AbortOptions = {}): Promise<boolean> {
+    return (await this.#currentIdentity(options)).features.includes('scrub')
   }
 
   async swarmConnect(addresses: readonly Multiaddr[], options: AbortOptions = {}): Promise<void> {
@@ -441,11 +447,14 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async #fetchIdentity(options: AbortOptions): Promise<NodeIdentity> {
-    const { ID, Addresses, AgentVersion } = await this.#rpc.json<IdResponse>('id', options)
+    const { ID, Addresses, AgentVersion, ClusterFeatures } = await this.#rpc.json<
+      IdResponse & { ClusterFeatures?: unknown }
+    >('id', options)
     if (ID === undefined) throw invalidResponse('id', 'no ID')
     return {
       id: { id: ID, addresses: (Addresses ?? []).slice(0, MAX_ADDRESSES), error: '' },
-      agentVersion: typeof AgentVersion === 'string' ? AgentVersion.slice(0, MAX_AGENT_VERSION) : ''
+      agentVersion: typeof AgentVersion === 'string' ? AgentVersion.slice(0, MAX_AGENT_VERSION) : '',
+      features: Array.isArray(ClusterFeatures) ? ClusterFeatures : []
     }
   }
 

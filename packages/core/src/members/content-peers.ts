@@ -71,7 +71,7 @@ async function readBlock(
   cid: CID,
   options: AbortOptions
 ): Promise<Uint8Array> {
-  const limited = { signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
+  const limited = { ...options, signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
   try {
     return await member.getBlock(cid, limited)
   } catch (err) {

@@ -29,9 +29,15 @@ export interface MemberListOptions extends ListPinsOptions {
   withPins?: boolean | undefined
 }
 
+/**
+ * The check of a replica before a member reports it as `pinned`: `none`, a `sample` of its blocks, or the `verification` of all
+ * of them. Go peers make no check.
+ */
+export type Proof = 'none' | 'sample' | 'verification'
+
 export interface MemberStatusOptions extends AbortOptions {
-  /** Makes the member sample its replica before it reports `pinned`. Go peers cannot do that. @default false */
-  readsBytes?: boolean | undefined
+  /** @default 'none' */
+  proof?: Proof | undefined
 }
 
 /**
@@ -77,9 +83,10 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   /**
    * Reads a block from the repository of the member's IPFS node. The block is not verified.
    *
+   * @param options.isUncached - bypasses the caches of the node. Only this peer supports that
    * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer, which does not support that
    */
-  getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array>
+  getBlock(cid: CID, options?: AbortOptions & { isUncached?: boolean }): Promise<Uint8Array>
   /** Stores blocks in the IPFS node of the member. */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void>
   /**

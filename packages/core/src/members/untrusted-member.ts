@@ -71,7 +71,9 @@ export class UntrustedMember implements Member {
   }
 
   async status(cid: CID, options?: MemberStatusOptions): Promise<PinInfo> {
-    return claimedStatus(await this.#call((each) => this.#member.status(cid, { ...options, ...each }), options))
+    // Its verification would prove nothing, and can exceed the deadline.
+    const proof = options?.proof === 'verification' ? 'sample' : options?.proof
+    return claimedStatus(await this.#call((each) => this.#member.status(cid, { ...each, proof }), options))
   }
 
   async *statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {

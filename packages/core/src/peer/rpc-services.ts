@@ -108,7 +108,8 @@ export function extensionServices({
         return hasHeads ? holdings : { ...holdings, isBehind: true }
       },
       Release: ([cid]) => local.release(cid),
-      Sample: (cid, { signal }) => local.status(cid, { readsBytes: true, signal }),
+      Sample: (cid, { signal }) => local.status(cid, { proof: 'sample', signal }),
+      Confirm: (cid, { signal }) => local.status(cid, { proof: 'verification', signal }),
       Verify: (cid, { signal }) => local.verify(cid, { signal }),
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}

@@ -138,7 +138,7 @@ function createReports(
   const {
     peers,
     allocation: { policies },
-    content: { shards, replicas, damaged, sampler, holdings, erasure },
+    content: { shards, replicas, damaged, sampler, proofs, holdings, erasure },
     members: { trust, exclusion, removalGate },
     operations: { pinning, adder, childPins, aliasTable: aliases, owners },
     controllers: { repair, webhooks },
@@ -157,6 +157,7 @@ function createReports(
     replicas,
     damaged,
     sampler,
+    proofs,
     removalGate,
     trust,
     health,

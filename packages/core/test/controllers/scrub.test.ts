@@ -27,12 +27,12 @@ beforeEach(async () => {
   read.length = 0
 })
 
-function scrubOf({ agent = 'kubo/0.44.0', interval }: { agent?: string; interval?: number } = {}): Scrub {
+function scrubOf({ scrubsItself = false, interval }: { scrubsItself?: boolean; interval?: number } = {}): Scrub {
   const components = {
     log: cluster.components().logger.forComponent('cluster'),
     peerId: 'b',
     state: cluster.state,
-    ipfs: { agentVersion: async () => agent },
+    ipfs: { scrubsItself: async () => scrubsItself },
     replicas: {
       verify: async (...args: Parameters<LocalReplicas['verify']>) => {
         read.push(args[0].toString())
@@ -89,7 +89,7 @@ it.each(['a shutdown', 'an outage of the IPFS node'])('continues where %s interr
   expect(read[2]).toBe(read[1])
 })
 
-it.each([[{ interval: 0 }], [{ agent: 'ipfs-cluster-node/0.1.0' }]])(
+it.each([[{ interval: 0 }], [{ scrubsItself: true }]])(
   'with %j verifies nothing, but repairs damage that a check has found',
   async (init) => {
     const isBack = loseBlock()

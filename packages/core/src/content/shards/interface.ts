@@ -42,7 +42,7 @@ export interface ShardsComponents {
   /** True if a peer has pinned a CID; undefined if the peer is unreachable. */
   hasContent(peer: PeerId, cid: CID, options: AskOptions): Promise<boolean | undefined>
   /** Reads a block from the IPFS node of a peer. Returns unverified bytes. */
-  readBlock(peer: PeerId, cid: CID, options: AbortOptions): Promise<Uint8Array>
+  readBlock(peer: PeerId, cid: CID, options: AbortOptions & { isUncached?: boolean | undefined }): Promise<Uint8Array>
 }
 
 /** Status, checks and repairs of erasure-coded pins. */

@@ -21,6 +21,8 @@ export interface ReadOptions extends AbortOptions {
    * @default 1
    */
   share?: number
+  /** Reads from the storage of the node, because a cached block can be intact while the stored one is not. @default false */
+  isUncached?: boolean
 }
 
 export interface StoredBlocksComponents extends Pick<ShardsComponents, 'peerId' | 'readBlock'> {
@@ -50,11 +52,11 @@ export function checkBlock(
 ): Promise<Uint8Array | 'corrupt' | 'missing'> {
   return withPause(async () => {
     try {
-      const data = await readBlock(peerId, cid, { signal: options.signal })
+      const data = await readBlock(peerId, cid, { signal: options.signal, isUncached: options.isUncached })
       return isIntact({ cid, data }) ? data : 'corrupt'
     } catch (err) {
-      // Other errors, the refusal of a denylist and the outage of a bucket do not show whether the IPFS node has the block.
-      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:/.test(err.kuboMessage))
+      // Other errors, the refusal of a denylist or of a password, and the outage of a bucket do not show whether the IPFS node has the block.
+      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:|Code: 40[13]\b/.test(err.message))
         return 'missing'
       throw err
     }

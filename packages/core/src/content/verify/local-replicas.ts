@@ -15,6 +15,7 @@ import type { DamagedPins } from './damaged-pins.ts'
 import { MAX_LISTED_BLOCKS } from './defaults.ts'
 import type { ReplicaHolder, ReplicaReading } from './interface.ts'
 import { ReplicaWalk } from './replica-walk.ts'
+import type { WalkOptions } from './replica-walk.ts'
 
 /** Replicas that this peer verifies at the same time, for all callers together. */
 const REPLICAS_AT_ONCE = 4
@@ -53,14 +54,14 @@ export class LocalReplicas implements ReplicaHolder {
     return damaged.has(cid) || shards.damaged.some(({ shard }) => shard.equals(cid))
   }
 
-  verify(cid: CID, options: ReadOptions = {}): Promise<ReplicaReading> {
+  verify(cid: CID, options: WalkOptions = {}): Promise<ReplicaReading> {
     return abortable(
       this.#limit(() => this.#verify(cid, options)),
       options
     )
   }
 
-  async #verify(cid: CID, options: ReadOptions): Promise<ReplicaReading> {
+  async #verify(cid: CID, options: WalkOptions): Promise<ReplicaReading> {
     const { damaged } = this.#components
     const { signal } = options
     const pin = await this.#allocatedPin(cid, { signal })
@@ -92,7 +93,7 @@ export class LocalReplicas implements ReplicaHolder {
     }
   }
 
-  #verifyDag(pin: Pin, options: ReadOptions): Promise<ReplicaReading> {
+  #verifyDag(pin: Pin, options: WalkOptions): Promise<ReplicaReading> {
     const onDamage = async (): Promise<void> => {
       // Blocks of a pin that was removed meanwhile are garbage, and must not be fetched again.
       await this.#allocatedPin(pin.cid, { signal: options.signal })

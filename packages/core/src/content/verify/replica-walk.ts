@@ -26,15 +26,20 @@ export interface ReplicaWalkComponents extends StoredBlocksComponents {
   onDamage(): Promise<void>
 }
 
+export interface WalkOptions extends ReadOptions {
+  /** Blocks without links that need not be read again. The walk adds those that it verifies. @default none */
+  verifiedLeaves?: { has(cid: CID): boolean; add(cid: CID): void }
+}
+
 /** One pass over the blocks of a replica. Below a damaged block, it follows the links of the intact copy. */
 export class ReplicaWalk {
   readonly #components: ReplicaWalkComponents
-  readonly #options: ReadOptions
+  readonly #options: WalkOptions
   readonly #seen = new FingerprintSet()
   readonly #reading: ReplicaReading = { blocks: 0, size: 0, found: 0, repaired: 0, damaged: [], error: '' }
   #batch: { blocks: Block[]; bytes: number; dueAt: number } | undefined
 
-  constructor(components: ReplicaWalkComponents, options: ReadOptions) {
+  constructor(components: ReplicaWalkComponents, options: WalkOptions) {
     this.#components = components
     this.#options = options
   }
@@ -56,7 +61,8 @@ export class ReplicaWalk {
   /** @returns the links to visit, concatenated */
   async #visit(cid: CID, isRecursive: boolean): Promise<Uint8Array | undefined> {
     this.#options.signal?.throwIfAborted()
-    if (this.#seen.has(cid.bytes)) return undefined
+    const { verifiedLeaves } = this.#options
+    if (this.#seen.has(cid.bytes) || verifiedLeaves?.has(cid) === true) return undefined
     if (this.#seen.size < MAX_SEEN) this.#seen.add(cid.bytes)
     const data = cid.multihash.code === IDENTITY ? cid.multihash.digest : await this.#read(cid)
     if (this.#isBatchDue) await this.#flush()
@@ -66,6 +72,8 @@ export class ReplicaWalk {
     )
     // Otherwise a small DAG with shared subtrees could take exponential time.
     if (links.length > 0) this.#seen.add(cid.bytes)
+    // After damage, the bytes can be those of another peer.
+    else if (this.#reading.found === 0) verifiedLeaves?.add(cid)
     return links
   }
 

@@ -18,6 +18,7 @@ import type { PinWriter } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { ClusterHoldings } from '../../content/replicas/index.ts'
 import type { ShardNeighbours } from '../../content/shards/index.ts'
+import type { MemberStatusOptions } from '../../members/member.ts'
 import type { Ownership } from '../../members/ownership.ts'
 import type { PeerTable } from '../../members/peer-table.ts'
 import type { SchedulingState, SchedulingStates } from '../../members/scheduling-states.ts'
@@ -119,11 +120,11 @@ export interface MemberCalls extends TagSource {
   refusing(): readonly PeerId[]
   repoStat(peer: PeerId, options?: AbortOptions): Promise<IpfsRepoStat>
   /**
-   * True if a peer has the content of a CID; false if it cannot be reached.
+   * True if a peer has the content of a CID; false if it cannot be reached. The default proof is a sample.
    *
    * @throws ClusterError `ERR_NOT_TRUSTED` if it does not trust this peer
    */
-  hasContent(peer: PeerId, cid: CID, options?: AbortOptions): Promise<boolean>
+  hasContent(peer: PeerId, cid: CID, options?: MemberStatusOptions): Promise<boolean>
   /** Status of a pin on a peer. */
   statusOn(peer: PeerId, cid: CID, options: AbortOptions): Promise<PinInfo>
   /** Pins that a peer failed to pin. */

@@ -7,7 +7,7 @@ import type { Consensus } from '../../consensus/index.ts'
 import type { ShardFinder } from '../../content/shards/index.ts'
 import { MEMBER_TIMEOUT, OVERVIEW_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
-import type { Member } from '../../members/member.ts'
+import type { Member, MemberStatusOptions } from '../../members/member.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
 import type { TrustWatch } from '../../members/trust/trust-watch.ts'
 import type { MemberCalls } from './interface.ts'
@@ -47,10 +47,10 @@ export function memberCalls({ peers, consensus, metrics, trust, finder }: Member
   }
 }
 
-async function hasContent(member: Member, cid: CID, options: AbortOptions = {}): Promise<boolean> {
+async function hasContent(member: Member, cid: CID, options: MemberStatusOptions = {}): Promise<boolean> {
   try {
     const { status } = await member.status(cid, {
-      readsBytes: true,
+      proof: options.proof ?? 'sample',
       signal: withTimeout(MEMBER_TIMEOUT, options.signal)
     })
     return status === 'pinned'

@@ -19,6 +19,7 @@ import type { CID } from 'multiformats/cid'
 import { estimatedSize } from '../../allocation/allocator/index.ts'
 import { factorsOf } from '../../allocation/policies/index.ts'
 import { trustAdvice } from '../../consensus/index.ts'
+import type { MemberStatusOptions } from '../../members/member.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isMoving, isReplicated, withMove } from '../../state/index.ts'
 import type { Attempt, Controller, PinSource } from '../runtime/index.ts'
@@ -142,9 +143,9 @@ export class Moves implements Controller {
   ): Promise<boolean> {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
     const others = (pin.allocations ?? []).filter((peer) => peer !== from)
-    if (to !== '' && !(others.includes(to) && (await this.#hasContent(to, pin.cid, options)))) return false
+    if (to !== '' && !(others.includes(to) && (await this.#confirms(to, pin, options)))) return false
     if (from === '' || (to !== '' && (isTrusted(to) || !isTrusted(from)))) return true
-    const answers = await Promise.all(others.map((peer) => this.#hasContent(peer, pin.cid, options)))
+    const answers = await Promise.all(others.map((peer) => this.#confirms(peer, pin, options)))
     const confirmed = others.filter((_, i) => answers[i])
     return confirmed.length >= (policy ? factorsOf(policy) : pin).replicationFactorMin && confirmed.some(isTrusted)
   }
@@ -180,7 +181,7 @@ export class Moves implements Controller {
     )
     for (const [i, holder] of [...holders.entries()].reverse()) {
       if (trim(pin, holders, replicas).length === holders.length) break
-      if (holder.isPinned) holders[i] = { ...holder, isPinned: await this.#hasContent(holder.peer, pin.cid, options) }
+      if (holder.isPinned) holders[i] = { ...holder, isPinned: await this.#confirms(holder.peer, pin, options) }
     }
     return holders
   }
@@ -192,8 +193,15 @@ export class Moves implements Controller {
     return !states.isOnline(peer) || !(await this.#hasContent(peer, cid, options))
   }
 
+  /** Most peers have the other replicas verified before they release theirs. A Go peer unpins as soon as its allocation ends. */
+  #confirms(peer: PeerId, { cid, allocations }: Pin, options: AbortOptions): Promise<boolean> {
+    const retains = (each: PeerId): boolean => this.#components.peerTable.get(each).features.includes('safe-release')
+    const others = (allocations ?? []).filter((each) => each !== peer)
+    return this.#hasContent(peer, cid, { ...options, proof: others.every(retains) ? 'sample' : 'verification' })
+  }
+
   /** False as well for a peer that refuses to reply, so that a replica that may be the last one is not removed. */
-  async #hasContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
+  async #hasContent(peer: PeerId, cid: CID, options: MemberStatusOptions): Promise<boolean> {
     try {
       const hasContent = await this.#components.hasContent(peer, cid, options)
       this.#refusing.delete(peer)

@@ -57,7 +57,11 @@ export function unusedShardsController(
     for (const cid of pinned) {
       const root = await state.get(cid, options)
       if (root?.reference?.equals(clusterDag.cid) === true) isUsed = true
-      else if (root === undefined || (await confirmations.confirm(root, options)) !== undefined) return 'wait'
+      else if (
+        root === undefined ||
+        (await confirmations.confirm(root, { ...options, proof: 'verification' })) !== undefined
+      )
+        return 'wait'
     }
     isUsed ||= !hasOneRoot(clusterDag) && (await childPins.isNeeded(clusterDag.cid, { ...options, released }))
     if (!isUsed) {

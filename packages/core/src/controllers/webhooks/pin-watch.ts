@@ -181,7 +181,7 @@ export class PinWatch implements Startable {
     if (failure !== '') return { writes: [removal], result: await result(failure) }
     // A request can arrive before its pin.
     const unconfirmed =
-      pin === undefined ? NO_PIN : await this.#components.confirmations.confirm(pin, { readsBytes: false, signal })
+      pin === undefined ? NO_PIN : await this.#components.confirmations.confirm(pin, { proof: 'none', signal })
     if (unconfirmed === undefined) return { writes: [removal], result: await result('') }
 
     const isOverdue = Date.now() - item.watchedAt > MAX_DAYS * DAY

@@ -92,6 +92,8 @@ export const EXTENSIONS = {
     Release: unary(msgpack.list(msgpack.cid), msgpack.int, 'trusted'),
     /** Like `Status`, after a sample of the replica. */
     Sample: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
+    /** Like `Sample`, but `pinned` only if all blocks were verified lately. */
+    Confirm: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted'),
     Verify: unary(msgpack.cid, replicaReadingMsgpack, 'trusted')
   }),

@@ -74,10 +74,11 @@ export class RemoteMember implements Member {
     return this.#rpc.stream(this.#peer, Cluster.Peers, [], options)
   }
 
-  async status(cid: CID, { readsBytes = false, ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
-    const extensions = readsBytes ? await this.#extensionRpc(options) : undefined
+  async status(cid: CID, { proof = 'none', ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
+    const extensions = proof === 'none' ? undefined : await this.#extensionRpc(options)
+    const method = proof === 'verification' ? EXTENSIONS.PinTracker.Confirm : EXTENSIONS.PinTracker.Sample
     if (extensions !== undefined)
-      return this.#statusOf(cid, await this.#callWithTimeout(EXTENSIONS.PinTracker.Sample, cid, options, extensions))
+      return this.#statusOf(cid, await this.#callWithTimeout(method, cid, options, extensions))
     return this.#statusOf(cid, await this.#callWithTimeout(PinTracker.Status, cid, options))
   }
 

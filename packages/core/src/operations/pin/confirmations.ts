@@ -10,7 +10,7 @@ import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import type { ReleaseCheck } from '../../tracker/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
-import type { Member } from '../../members/member.ts'
+import type { Member, Proof } from '../../members/member.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
 import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 
@@ -35,8 +35,8 @@ export interface ConfirmOptions extends AbortOptions {
   onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
   /** Replicas of the pin, or of each shard, that are required. Absent: its minimum. */
   replicas?: number | undefined
-  /** Set it to false if no removal depends on the result, so that the peers need not sample their replicas. @default true */
-  readsBytes?: boolean
+  /** `none` if no removal depends on the result, and `verification` for a release of the same content. @default 'sample' */
+  proof?: Proof
   /** ID of the IPFS node that is about to unpin the content. @default none */
   releasingNode?: string | undefined
 }
@@ -61,7 +61,7 @@ export interface ConfirmationsComponents extends MetaPinSources {
  *
  * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
  * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. Peers of this
- * implementation also sample its blocks. Peers that share an IPFS node count once. A peer that waits to
+ * implementation also sample or verify its blocks. Peers that share an IPFS node count once. A peer that waits to
  * release the content never confirms, and two peers cannot release it by relying on each other.
  */
 export class Confirmations {
@@ -172,10 +172,8 @@ export class Confirmations {
   async #ask(peer: PeerId, cid: CID, options: ConfirmOptions, nodes: Set<string>): Promise<Unconfirmed | undefined> {
     try {
       const member = this.#components.member(peer)
-      const { readsBytes = true } = options
-      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) =>
-        member.status(cid, { readsBytes, signal })
-      )
+      const { proof = 'sample' } = options
+      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
       if (info.status === 'pinned' && info.cid.equals(cid)) {
         // An untrusted peer could name the node of another one.
         const node = (this.#components.isTrusted(peer) && info.ipfsPeerId) || peer
@@ -207,14 +205,14 @@ function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unc
 }
 
 /**
- * Lets a peer release content once its replicas are confirmed. Trusted peers do not answer a follower, which therefore
+ * Lets a peer release content once its replicas are verified. Trusted peers do not answer a follower, which therefore
  * releases after a grace period.
  *
  * @param gracePeriod - milliseconds; undefined for a peer that is no follower
  */
 export function releaseCheck(confirmations: Confirmations, gracePeriod: number | undefined): ReleaseCheck {
   return async (pin, { retainedFor, ...options }) => {
-    const unconfirmed = await confirmations.confirm(pin, options)
+    const unconfirmed = await confirmations.confirm(pin, { ...options, proof: 'verification' })
     if (unconfirmed?.isRefused !== true || gracePeriod === undefined) return unconfirmed?.reason
     const left = Math.ceil((gracePeriod - retainedFor) / 1000)
     return left <= 0

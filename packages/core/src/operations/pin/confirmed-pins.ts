@@ -24,7 +24,7 @@ export interface ConfirmedPinsComponents {
 
 export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsComponents): ConfirmedPins {
   return {
-    check: async (pin, options) => (await confirmations.confirm(pin, { ...options, readsBytes: false }))?.reason,
+    check: async (pin, options) => (await confirmations.confirm(pin, { ...options, proof: 'none' }))?.reason,
     async *list(options = {}) {
       const { signal } = options
       for await (const entries of statuses.list(TrackerStatusBits.pinned | TrackerStatusBits.sharded, options)) {
@@ -34,7 +34,7 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
           if (pin === undefined) continue
           const isConfirmed =
             pin.type === 'meta-pin'
-              ? (await confirmations.confirm(pin, { readsBytes: false, signal })) === undefined
+              ? (await confirmations.confirm(pin, { proof: 'none', signal })) === undefined
               : confirmations.isConfirmedBy(pin, holdersOf(entry))
           if (isConfirmed) yield pin
         }

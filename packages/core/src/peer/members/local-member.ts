@@ -26,6 +26,7 @@ import { noHoldings } from '../../content/replicas/index.ts'
 import type { PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
+import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
 import type { HealthRegistry, OpenApi } from '../../health/index.ts'
@@ -65,6 +66,7 @@ export interface LocalMemberComponents {
   replicas: Pick<LocalReplicas, 'verify'>
   damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
   sampler: Sampler
+  proofs: Pick<ReplicaProofs, 'whyUnverified'>
   /** Set on a volunteer. */
   share?: { readonly allocatable: number } | undefined
   localTrash: Pick<LocalTrash, 'usage' | 'checkCollectable'>
@@ -145,13 +147,16 @@ export class LocalMember implements Member, LocalPeer {
     }
   }
 
-  async status(cid: CID, { readsBytes = false, ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
-    const { tracker, sampler } = this.#components
+  async status(cid: CID, { proof = 'none', ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
+    const { tracker, sampler, proofs } = this.#components
     const info = await this.#correct(await tracker.status(cid, options), options)
-    if (!readsBytes || info.status !== 'pinned') return info
+    if (proof === 'none' || info.status !== 'pinned') return info
+    const error = proof === 'verification' ? await proofs.whyUnverified(cid, options) : undefined
+    // A verification can be some minutes old.
     await sampler.check(cid, options)
     // The pin can also have moved while its blocks were read.
-    return this.status(cid, options)
+    const latest = await this.status(cid, options)
+    return error === undefined || latest.status !== 'pinned' ? latest : { ...latest, status: 'pinning', error }
   }
 
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {

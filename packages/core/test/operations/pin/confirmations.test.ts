@@ -1,7 +1,8 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
+import { sha256 } from 'multiformats/hashes/sha2'
 import { withRemovalLease, removalLease, withConvertedPins } from '../../../src/state/child-pin-metadata.ts'
 import { storageTrust, withChosenPeers } from '../../../src/allocation/allocator/index.ts'
 import { Confirmations, releaseCheck } from '../../../src/operations/pin/confirmations.ts'
@@ -253,7 +254,9 @@ it('keeps both replicas if two peers each allocate a pin to the other, until the
     (other) => new TestPeer({ metrics, network: { member: () => peers[other]!.useCases.local } })
   )
   const [one, two] = peers as [TestPeer, TestPeer]
-  const [here, there] = [allocated(1, [PEER]), allocated(1, [OTHER_PEER])]
+  const data = Buffer.from('content')
+  const cid = CID.createV1(0x55, await sha256.digest(data))
+  const [here, there] = [allocated(1, [PEER], cid), allocated(1, [OTHER_PEER], cid)]
   const holds = ({ ipfs: node }: TestPeer): boolean => node.held.has(here.cid.toString())
   const retains = async ({ useCases }: TestPeer): Promise<boolean> =>
     (await useCases.local.holdings())?.retained.length === 1
@@ -261,6 +264,7 @@ it('keeps both replicas if two peers each allocate a pin to the other, until the
     for (const peer of peers) {
       await peer.start()
       peer.ipfs.up()
+      peer.ipfs.blocks.set(cid.toString(), data)
       await peer.cluster.ready()
       await peer.consensus.logPin(here)
       await until('the peer has pinned it', async () => (await peer.cluster.local.status(here.cid)).status === 'pinned')

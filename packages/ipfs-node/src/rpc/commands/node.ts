@@ -21,7 +21,7 @@ export const id: Command = {
   options: { format: 'string', f: '=format', 'peerid-base': 'string' },
   async run(context) {
     const {
-      node: { identity, swarm },
+      node: { identity, swarm, isScrubbing },
       args: [peer = identity.peerId],
       options,
       signal,
@@ -37,7 +37,8 @@ export const id: Command = {
       PublicKey: identity.publicKey,
       Addresses: swarm?.addresses() ?? null,
       AgentVersion: AGENT_VERSION,
-      Protocols: swarm?.protocols() ?? null
+      Protocols: swarm?.protocols() ?? null,
+      ClusterFeatures: isScrubbing ? ['commands', 'scrub'] : ['commands']
     })
   }
 }

@@ -1,0 +1,134 @@
+/**
+ * Verifies replicas on which another peer wants to rely, before it releases its own
+ * (docs/dev/decisions/0047-safe-release.md).
+ *
+ * A request starts the verification, which continues in the background. The releasing peer repeats its request until there is
+ * a result. The walk repairs damage from that peer, which still retains the content.
+ *
+ * Restart: results are only in memory, so the next request verifies the replica again.
+ */
+import { FingerprintSet } from '@ipfs-cluster/dag'
+import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions, EventSource, Startable } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import { KuboError } from '../../ipfs/index.ts'
+import type { IpfsConnector } from '../../ipfs/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import type { LocalReplicas } from './local-replicas.ts'
+
+const MINUTE = 60_000
+
+/** Milliseconds for which a request waits for the result. Below the timeout of the caller. */
+const WAIT = 8000
+
+/**
+ * Milliseconds for which a result counts: after its last use, and at most. The release of a sharded pin needs the
+ * results of all its shards at the same time.
+ */
+const LIFETIME = { unused: 30 * MINUTE, max: 24 * 60 * MINUTE }
+const MAX_RESULTS = 50_000
+
+/** Verifications that run or wait. */
+const MAX_PENDING = 256
+
+/** Limits of the verified leaves, which pins that share them need not read again. They take up to 12 MiB. */
+const LEAVES = { count: 500_000, age: 10 * MINUTE }
+
+const VERIFYING = 'verifying the blocks of its replica'
+
+export interface ReplicaProofsComponents {
+  replicas: Pick<LocalReplicas, 'verify'>
+  ipfs: Pick<IpfsConnector, 'isCluster' | 'getBlock'>
+  damage: EventSource<{ damage: string }>
+}
+
+export class ReplicaProofs implements Startable {
+  readonly #components: ReplicaProofsComponents
+  readonly #stopping = new AbortController()
+  readonly #pending = new Map<string, Promise<void>>()
+  /** By pin key. Times are on the clock of `performance.now`. */
+  readonly #results = new LRUCache<string, { at: number; usedAt?: number; error: string }>({ max: MAX_RESULTS })
+  #leaves = { set: new FingerprintSet(), since: 0 }
+
+  constructor(components: ReplicaProofsComponents) {
+    this.#components = components
+    // Other pins can share the damaged block.
+    components.damage.on('damage', () => {
+      this.#results.clear()
+      this.#leaves = { set: new FingerprintSet(), since: performance.now() }
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.all(this.#pending.values())
+  }
+
+  /** @returns why the replica of a pin does not count yet; undefined if all its blocks were verified lately */
+  async whyUnverified(cid: CID, options: AbortOptions = {}): Promise<string | undefined> {
+    const key = pinKey(cid)
+    if (this.#resultOf(key) === undefined) {
+      if (!(await this.#servesBlocks(cid, options))) return undefined
+      const verified = this.#pending.get(key) ?? this.#begin(cid, key)
+      await withDeadline(WAIT, options.signal, (signal) => abortable(verified, { signal })).catch(() =>
+        options.signal?.throwIfAborted()
+      )
+    }
+    const result = this.#resultOf(key)
+    if (result === undefined) return VERIFYING
+    if (result.error === '') return undefined
+    // The next request tries again.
+    this.#results.delete(key)
+    return `cannot verify its replica: ${result.error}`
+  }
+
+  /**
+   * False for a node whose `pinned` has to count, like that of a Go peer: one without commands for blocks, and a child
+   * cluster, which reads from only one of its nodes.
+   */
+  async #servesBlocks(cid: CID, options: AbortOptions): Promise<boolean> {
+    const { ipfs } = this.#components
+    if ((await ipfs.isCluster?.(options)) === true) return false
+    const error = await ipfs.getBlock(cid, { ...options, isLocal: true }).catch((err: unknown) => err)
+    return !(error instanceof KuboError && error.kuboMessage.startsWith('command not found'))
+  }
+
+  #resultOf(key: string): { error: string } | undefined {
+    const [result, now] = [this.#results.get(key), performance.now()]
+    if (result === undefined || now - (result.usedAt ?? now) > LIFETIME.unused || now - result.at > LIFETIME.max)
+      return undefined
+    result.usedAt = now
+    return result
+  }
+
+  #begin(cid: CID, key: string): Promise<void> {
+    if (this.#pending.size >= MAX_PENDING) return Promise.resolve()
+    const verified = this.#verify(cid).then((error) => {
+      this.#pending.delete(key)
+      this.#results.set(key, { at: performance.now(), error })
+    })
+    this.#pending.set(key, verified)
+    return verified
+  }
+
+  /** @returns why the replica is not intact; empty if it is */
+  async #verify(cid: CID): Promise<string> {
+    const verifiedLeaves = {
+      has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
+      add: (leaf: CID) => void this.#recentLeaves().add(leaf.bytes)
+    }
+    try {
+      const options = { signal: this.#stopping.signal, isUncached: true, verifiedLeaves }
+      return (await this.#components.replicas.verify(cid, options)).error
+    } catch (err) {
+      return messageOf(err) || 'unknown error'
+    }
+  }
+
+  #recentLeaves(): FingerprintSet {
+    const [{ set, since }, now] = [this.#leaves, performance.now()]
+    if (set.size >= LEAVES.count || now - since > LEAVES.age) this.#leaves = { set: new FingerprintSet(), since: now }
+    return this.#leaves.set
+  }
+}
