@@ -109,10 +109,12 @@ export async function readState(
     facts.requiresInvitation ? trustOf(peer) === 'trusted' : trustOf(peer) !== 'revoked'
   const { listed } = components
   // A production cluster expects each invited peer to start. Elsewhere, the lists often name former peers.
-  const expected = facts.requiresInvitation ? listed.filter((peer) => facts.trusted.includes(peer)) : []
+  const expected = facts.requiresInvitation ? [...new Set(listed).intersection(new Set(facts.trusted))] : []
   const creators = isLocal || isFollower ? undefined : await creatorsOfPeers(components, [peerId, ...listed])
-  const lastReplicas = await countLastReplicas(components, allocated, options)
-  const all = [...online, ...downPeers(peerTable.down(), members, allocated, expected)]
+  const reported = [...online, ...downPeers(peerTable.down(), members, allocated, expected)]
+  const unallocated = reported.flatMap(({ id }) => (allocated.get(id) ? [] : id))
+  const lastReplicas = await countLastReplicas(components, unallocated, options)
+  const all = reported
     .map((peer) => ({
       ...peer,
       peername: peer.peername || components.peers.peername(peer.id),
@@ -213,15 +215,15 @@ export function groupsOf(
   })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
 }
 
-/** For each draining peer without allocations that may have last replicas, their number. */
+/** For each draining peer without allocations that may have last replicas, their number. Later peers can be omitted. */
 async function countLastReplicas(
   { consensus, holdings, schedulingStates }: OverviewComponents,
-  allocated: ReadonlyMap<PeerId, number>,
+  unallocated: readonly PeerId[],
   options: AbortOptions
 ): Promise<Map<PeerId, number>> {
   const leaving = schedulingStates.list().flatMap(({ peer, kind }) => (kind === 'drain' ? peer : []))
   const counts = new Map<PeerId, number>()
-  for (const peer of leaving.filter((each) => (allocated.get(each) ?? 0) === 0)) {
+  for (const peer of unallocated.filter((each) => leaving.includes(each)).slice(0, MAX_DOWN_PEERS)) {
     const drained = { report: holdings.lastReport(peer), leaving }
     const { count } = await findLastReplicas(consensus.state, holdings.latest(), drained, options)
     if (count > 0) counts.set(peer, count)

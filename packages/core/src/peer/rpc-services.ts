@@ -1,4 +1,4 @@
-import { ClusterError, ClusterFacts, VERSION } from '@ipfs-cluster/api'
+import { ClusterError, VERSION } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoGc, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcContext, ServedService } from '@ipfs-cluster/gorpc'
@@ -75,7 +75,7 @@ export function extensionServices({
     serve(EXTENSIONS.Cluster, {
       Report: (_, { signal }) => local.report({ signal }),
       Sync: (message, { caller }) => removalGate.answer(message, caller),
-      Facts: (epoch, { caller }) => ClusterFacts.toText(facts.answer(epoch, caller)),
+      Facts: (epoch, { caller }) => facts.answer(epoch, caller),
       AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
       Join: (code, { caller }) => invitations.redeem(code, caller),
       CollectGarbage: (_, { signal }) => local.repoGc({ signal }),

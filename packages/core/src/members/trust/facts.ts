@@ -10,6 +10,7 @@
  * database has a copy of the trusted and revoked peers, for a lost or restored file. The first exchange precedes the start of
  * the consensus, so that a peer that was revoked meanwhile cannot write through this one.
  */
+import { hash } from 'node:crypto'
 import { ClusterError, ClusterFacts, parseJSON } from '@ipfs-cluster/api'
 import type { PeerId, SchedulingFact } from '@ipfs-cluster/api'
 import { loadFacts, saveFacts } from '@ipfs-cluster/config'
@@ -22,7 +23,7 @@ import type { Consensus } from '../../consensus/interface.ts'
 import { Ledger } from '../../state/ledger.ts'
 import type { LedgerStore } from '../../state/ledger.ts'
 import { epochAdvice, mergeCopies } from './epochs.ts'
-import { areValidTags, haveSameFacts, mergeFacts, withoutInvalid } from './merge-facts.ts'
+import { areValidTags, formatFacts, haveSameFacts, mergeFacts, withoutInvalid } from './merge-facts.ts'
 import type { Connections } from '../rpc/connections.ts'
 import { EXTENSIONS } from '../rpc/extensions.ts'
 
@@ -73,6 +74,8 @@ export class Facts implements Startable {
   readonly #contacts = new Map<PeerId, Promise<boolean>>()
   /** The epoch that each source of facts has reported. Go peers count as having ours. */
   readonly #epochs = new Map<PeerId, number>()
+  /** The digest of the reply in the last exchange with each peer. Merging padded facts again would take most of the CPU time. */
+  readonly #merged = new Map<PeerId, string>()
   #current: ClusterFacts
   #saved = ClusterFacts.zero()
   #revoked: ReadonlySet<PeerId> = new Set()
@@ -112,6 +115,8 @@ export class Facts implements Startable {
     this.#task.start()
     this.#components.connections?.network.on('peer:connect', ({ peer }) => {
       this.#contacts.delete(peer)
+      // The reserve can now take the entries of that peer.
+      this.#merged.clear()
       if (this.#isSource(peer)) this.refresh()
     })
   }
@@ -205,9 +210,9 @@ export class Facts implements Startable {
   }
 
   /** Handles the first call of an exchange. A starting peer makes it before it can send any change. */
-  answer(epoch: number, caller: PeerId): ClusterFacts {
+  answer(epoch: number, caller: PeerId): string {
     this.#setEpoch(caller, epoch)
-    return this.#current
+    return formatFacts(this.#current)
   }
 
   /** True if the facts have room for a scheduling state of that peer. */
@@ -302,11 +307,16 @@ export class Facts implements Startable {
       const { rpc, offeredBy } = connections.extensions
       await withDeadline(timeout, this.#stopping.signal, async (signal) => {
         if (!(await offeredBy(peer, { signal }))) return this.#setEpoch(peer, epoch)
-        const theirs = parseFacts(await rpc.call(peer, EXTENSIONS.Cluster.Facts, epoch, { signal }))
+        const reply = await rpc.call(peer, EXTENSIONS.Cluster.Facts, epoch, { signal })
+        const digest = hash('sha256', reply)
+        if (this.#merged.get(peer) === digest) return
+        const theirs = parseFacts(reply)
         await this.receive(theirs, peer)
-        if (this.#init.isFollower || theirs.epoch !== epoch) return
-        if (haveSameFacts(mergeFacts(theirs, this.#current), theirs)) return
-        await rpc.call(peer, EXTENSIONS.Cluster.AddFacts, ClusterFacts.toText(this.#current), { signal })
+        const ours = this.#current
+        const canAdd =
+          !this.#init.isFollower && theirs.epoch === epoch && !haveSameFacts(mergeFacts(theirs, ours), theirs)
+        if (canAdd) await rpc.call(peer, EXTENSIONS.Cluster.AddFacts, formatFacts(ours), { signal })
+        if (ours === this.#current && this.#isSource(peer)) this.#merged.set(peer, digest)
       })
       return true
     } catch (err) {
@@ -343,6 +353,7 @@ export class Facts implements Startable {
   #apply(facts: ClusterFacts): void {
     const before = this.#trusted
     this.#current = facts
+    this.#merged.clear()
     this.#revoked = new Set(facts.revoked)
     // The configuration can name peers that an epoch has discarded.
     const configured = facts.epoch === 0 ? this.#init.trustedPeers.filter((peer) => peer !== EVERYBODY) : []

@@ -71,7 +71,16 @@ export function mergeFacts(
 }
 
 export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {
-  return ClusterFacts.toText(a) === ClusterFacts.toText(b)
+  return a === b || formatFacts(a) === formatFacts(b)
+}
+
+const texts = new WeakMap<ClusterFacts, string>()
+
+/** JSON of facts that no longer change. It is cached, because full facts take about a megabyte. */
+export function formatFacts(facts: ClusterFacts): string {
+  const text = texts.get(facts) ?? ClusterFacts.toText(facts)
+  texts.set(facts, text)
+  return text
 }
 
 /** True if a scheduling state has no effect on a peer that is online or expected back. */
@@ -101,9 +110,10 @@ export function withoutInvalid(facts: ClusterFacts): ClusterFacts {
     )
   return {
     ...facts,
-    trusted: facts.trusted.filter(isPeerId),
-    followers: facts.followers.filter(isPeerId),
-    revoked: facts.revoked.filter(isPeerId),
+    // The decoder has checked these IDs, but accepts an empty one.
+    trusted: facts.trusted.filter(Boolean),
+    followers: facts.followers.filter(Boolean),
+    revoked: facts.revoked.filter(Boolean),
     tags: valid(facts.tags, ({ tags }) => areValidTags(tags)),
     scheduling: valid(facts.scheduling, ({ at, until }) => Math.max(at, until) <= MAX_TIME)
   }

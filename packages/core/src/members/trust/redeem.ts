@@ -52,7 +52,15 @@ export async function redeemInvitation(
   await makeDirectory(directory.path)
   if (!hadIdentity) await saveIdentity(directory.identity, identity)
   const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
-  const reply = await rpc.call(token.peer, EXTENSIONS.Cluster.Join, token.code, { signal: withTimeout(REPLY_TIMEOUT) })
+  const reply = await rpc
+    .call(token.peer, EXTENSIONS.Cluster.Join, token.code, { signal: withTimeout(REPLY_TIMEOUT) })
+    .catch((cause: unknown) => {
+      throw new ClusterError(
+        'ERR_INVITER_UNREACHABLE',
+        `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`,
+        { cause }
+      )
+    })
   if (reply.refusal !== '') {
     if (!hadIdentity) await rm(directory.identity)
     if (!hadDirectory) await rmdir(directory.path)
