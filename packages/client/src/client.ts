@@ -171,7 +171,8 @@ export interface PinCallOptions extends AbortOptions {
 
 /**
  * Client for the REST API of a peer. Every method throws ApiError if the peer responds with an error, and
- * TransportError if there is no valid response. You can iterate each stream once. Exiting the loop cancels the request.
+ * TransportError if there is no valid response, such as a StallError if the peer is frozen. You can iterate each
+ * stream once. Exiting the loop cancels the request.
  */
 export class ClusterClient {
   /** Users, tokens and their backup. */
@@ -331,7 +332,8 @@ export class ClusterClient {
   ): Promise<MissingBlocks> {
     const { addPath } = await import('./add/index.ts')
     const content = BlockQuery.toJSON({ cids, recursive })
-    return this.#requester.document('POST', addPath(params, '/add/missing'), MissingBlocks, { ...options, content })
+    const path = addPath(params, '/add/missing')
+    return this.#requester.document('POST', path, MissingBlocks, { ...options, content, isRead: true })
   }
 
   /**

@@ -61,3 +61,23 @@ export class TransportError extends ClusterError {
     return this.advice ?? super.next
   }
 }
+
+/**
+ * The peer is frozen or cut off: for 60 seconds, it has responded neither to a request nor to probes on other
+ * connections. The code is `ERR_UNREACHABLE`.
+ */
+export class StallError extends TransportError {
+  /** True if the request is a change that was sent. The peer may have applied it, or may do so when it recovers. */
+  readonly isOutcomeUnknown: boolean
+
+  constructor(message: string, { answered, isOutcomeUnknown }: { answered: boolean; isOutcomeUnknown: boolean }) {
+    const outcome = isOutcomeUnknown ? '; the change was sent, so its outcome is unknown' : ''
+    const next = isOutcomeUnknown
+      ? 'Before you repeat the change, check whether it took effect.'
+      : 'Then try again, or use another peer.'
+    const advice = `The peer is frozen or cut off. Check its process and the network. ${next}`
+    super('ERR_UNREACHABLE', message + outcome, { answered, advice })
+    this.name = 'StallError'
+    this.isOutcomeUnknown = isOutcomeUnknown
+  }
+}

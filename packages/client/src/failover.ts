@@ -1,5 +1,12 @@
-import { TransportError } from './errors.ts'
+import { StallError, TransportError } from './errors.ts'
+import { isRead } from './transport/interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
+
+/** Milliseconds for which a silent peer is tried last, so that not every request waits for it. */
+const AVOID_STALLED_FOR = 10 * 60_000
+
+/** Time of the last StallError of each transport, by `performance.now`. */
+const stalledAt = new WeakMap<Transport, number>()
 
 /** Options of {@link failover} and {@link roundRobin}. */
 export interface FailoverInit {
@@ -9,7 +16,8 @@ export interface FailoverInit {
 
 /**
  * Creates a transport that tries the peers in order until one responds. An error response does not cause a failover. A
- * request is not retried after any of its body has been sent.
+ * change is not repeated after any of its body has been sent, nor if it was sent to a peer that stays silent. A silent
+ * peer is tried last for the next 10 minutes.
  *
  * @param transports - in order of preference
  */
@@ -49,16 +57,25 @@ export async function tryEach(
   const body = request.body === undefined ? undefined : new TrackedBody(request.body)
   const tracked = body === undefined ? request : { ...request, body }
   let last: unknown
-  for (const transport of transports) {
+  for (const transport of transports.toSorted((a, b) => Number(hasStalled(a)) - Number(hasStalled(b)))) {
     try {
       return await transport.request(tracked)
     } catch (error) {
-      if (!(error instanceof TransportError) || body?.isStarted === true) throw error
+      if (!(error instanceof TransportError)) throw error
+      if (error instanceof StallError) {
+        stalledAt.set(transport, performance.now())
+        if (error.isOutcomeUnknown) throw error
+      }
+      if (body?.isStarted === true && !isRead(request)) throw error
       last = error
     }
   }
   init.onExhausted?.(transports.length)
   throw last
+}
+
+function hasStalled(transport: Transport): boolean {
+  return performance.now() - (stalledAt.get(transport) ?? -Infinity) < AVOID_STALLED_FOR
 }
 
 /** A request body that records whether reading it has started. */

@@ -1,7 +1,7 @@
 import { FRAMED_STREAM_TYPE, parseJSON, stringify, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import type { JsonValue } from '@ipfs-cluster/api'
 import type { Decoder } from './decoders.ts'
-import { ApiError, TransportError } from './errors.ts'
+import { ApiError, StallError, TransportError } from './errors.ts'
 import { describe, parseNdjson } from './ndjson.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
 import { unframe } from './unframe.ts'
@@ -9,7 +9,7 @@ import { unframe } from './unframe.ts'
 /** Options for all requests of a client. */
 export interface RequesterInit {
   readonly auth?: BasicAuth | BearerAuth
-  /** Milliseconds for one request, including its response; 0: no limit. @default 0 */
+  /** Milliseconds for one request, including its response; 0: no limit while the peer is alive. @default 0 */
   readonly timeout?: number
   /** Longest document of a stream, in UTF-16 units. A longer one is an error. @default 16 Mi */
   readonly maxDocument?: number
@@ -40,6 +40,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal
   /** The response is an endless stream: the timeout of the client does not apply. */
   readonly isEndless?: boolean
+  /** The request changes nothing, although it is a POST with `content`: a failover can repeat it. */
+  readonly isRead?: boolean
   /** Each document of the stream can be as long as a whole response. */
   readonly hasLargeDocuments?: boolean
   /**
@@ -153,7 +155,7 @@ export class Requester {
   }
 
   #request(method: TransportRequest['method'], path: string, options: RequestOptions): Promise<TransportResponse> {
-    const { content, body } = options
+    const { content, body, isRead } = options
     this.#init.onRequest?.(method, this.#transport.origin + path)
     const { timeout } = this.#init
     const base = { method, path, ...signalOf(options.signal, options.isEndless === true ? undefined : timeout) }
@@ -169,7 +171,7 @@ export class Requester {
       return this.#transport.request({ ...base, headers: { ...this.#headers, ...options.headers } })
     }
     const headers = { ...this.#headers, ...options.headers, 'content-type': 'application/json' }
-    return this.#transport.request({ ...base, headers, body: once(encoder.encode(stringify(content))) })
+    return this.#transport.request({ ...base, headers, body: repeatable(encoder.encode(stringify(content))), isRead })
   }
 
   async #readAll(response: TransportResponse): Promise<string> {
@@ -184,6 +186,7 @@ export class Requester {
         text += decoder.decode(chunk, { stream: true })
       }
     } catch (error) {
+      if (error instanceof StallError) throw error
       // Like the Go release, report the status of a truncated response.
       if (error instanceof TransportError) throw new ApiError(response.status, error.message, { cause: error })
       throw error
@@ -258,6 +261,10 @@ async function* guarded<T>(body: AsyncIterable<T>): AsyncGenerator<T, void, void
   }
 }
 
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
-  yield bytes
+function repeatable(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+  return {
+    async *[Symbol.asyncIterator]() {
+      yield bytes
+    }
+  }
 }

@@ -1,5 +1,5 @@
 import type { AddedOutput } from '@ipfs-cluster/api'
-import { ApiError, TransportError } from '../errors.ts'
+import { ApiError, StallError, TransportError } from '../errors.ts'
 import type { AddEntry } from './multipart.ts'
 import { readContent } from './content.ts'
 
@@ -51,6 +51,8 @@ export class Upload {
 
   /** Adds to an error what has been stored so far, and how to continue. */
   withAdvice(error: unknown): unknown {
+    // A frozen peer can still pin the content when it recovers.
+    if (error instanceof StallError) return error
     const options = { cause: error, advice: this.#advice(error) }
     if (error instanceof ApiError && error.status >= 500) return new ApiError(error.status, error.message, options)
     if (!(error instanceof TransportError) || this.#bytes === 0) return error

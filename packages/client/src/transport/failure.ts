@@ -50,11 +50,15 @@ export function requestFailedBy(cause: unknown, origin: string, request: Transpo
 }
 
 function requestEnded(cause: unknown, origin: string, request: TransportRequest, describe: () => Failure): unknown {
-  const { signal, method, path } = request
+  const { signal } = request
   if (signal?.aborted === true && !isTimeout(signal.reason)) return signal.reason
   const { code, reason } = signal?.aborted === true ? TIMED_OUT : describe()
-  const verb = method.charAt(0) + method.slice(1).toLowerCase()
-  return new TransportError(code, `${verb} "${origin}${path}": ${reason}`, { cause })
+  return new TransportError(code, `${callOf(origin, request)}: ${reason}`, { cause })
+}
+
+/** Names a request in an error message, as the Go release does: `Get "http://h:1/id"`. */
+export function callOf(origin: string, { method, path }: TransportRequest): string {
+  return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${origin}${path}"`
 }
 
 /** The error of a truncated response. */

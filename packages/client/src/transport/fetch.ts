@@ -13,6 +13,7 @@ import { authority, originOf } from '../endpoint.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { bodyFailed, requestFailed } from './failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
+import { withStallTimeout } from './stall.ts'
 
 /** Options of {@link fetchTransport}. */
 export interface FetchTransportInit {
@@ -55,6 +56,7 @@ class FetchTransport implements Transport {
     try {
       const parts = request.parts ?? request.body
       const body = parts === undefined ? null : await collect(parts, this.#maxBodyBytes)
+      request.onSend?.()
       const response = await this.#fetch(this.#url + path, { method, headers, body, signal: signal ?? null })
       return {
         status: response.status,
@@ -71,7 +73,7 @@ class FetchTransport implements Transport {
 }
 
 export function fetchTransport(init: FetchTransportInit): Transport {
-  return new FetchTransport(init)
+  return withStallTimeout(new FetchTransport(init))
 }
 
 async function collect(body: AsyncIterable<Uint8Array | Blob>, limit: number): Promise<Blob> {

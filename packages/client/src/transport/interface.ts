@@ -14,6 +14,20 @@ export interface TransportRequest {
   readonly parts?: AsyncIterable<Uint8Array | Blob>
   /** Aborts the request, or the reading of its response. */
   readonly signal?: AbortSignal
+  /**
+   * True if the request changes nothing, despite its method, so that a failover can repeat it. Its body must then be
+   * iterable more than once.
+   *
+   * @default true only for GET
+   */
+  readonly isRead?: boolean
+  /** Called before the first byte can reach the server. Until then, the request has certainly had no effect. */
+  readonly onSend?: () => void
+}
+
+/** True if a request changes nothing. */
+export function isRead(request: TransportRequest): boolean {
+  return request.isRead ?? request.method === 'GET'
 }
 
 /** An HTTP response. Occupies its connection until the iteration of `body` has ended. */

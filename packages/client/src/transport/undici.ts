@@ -14,6 +14,7 @@ import type { Endpoint } from '../endpoint.ts'
 import { bodyFailed, requestFailed } from './failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 import { followRedirects } from './redirect.ts'
+import { withStallTimeout } from './stall.ts'
 import type { TlsTrust } from './socket/connect.ts'
 import { SocketTransport } from './socket/transport.ts'
 
@@ -41,7 +42,7 @@ class UndiciTransport implements Transport {
     this.#url = `${endpoint.scheme}://${authority(endpoint)}`
     const socketPath = endpoint.unixPath === undefined ? {} : { socketPath: endpoint.unixPath }
     const family = endpoint.family === undefined ? {} : { family: endpoint.family }
-    // No timeouts but the caller's signal: recovering a large pinset may take long.
+    // A live peer has no time limit: recovering a large pinset may take long.
     this.#agent = new Agent({
       connections,
       bodyTimeout: 0,
@@ -53,6 +54,7 @@ class UndiciTransport implements Transport {
   async request(request: TransportRequest): Promise<TransportResponse> {
     const { method, path, headers, body, signal } = request
     try {
+      request.onSend?.()
       const answer = await send(this.#url + path, {
         dispatcher: this.#agent,
         method,
@@ -73,7 +75,10 @@ class UndiciTransport implements Transport {
 
 export function undiciTransport(init: UndiciTransportInit): Transport {
   const { endpoint, tls = {} } = init
-  return followRedirects(new UndiciTransport(init), endpoint, (other) => new SocketTransport({ endpoint: other, tls }))
+  const direct = (to: Endpoint): Transport => new SocketTransport({ endpoint: to, tls })
+  // Probes bypass the pool, which slow requests can fill.
+  const transport = withStallTimeout(new UndiciTransport(init), direct(endpoint))
+  return followRedirects(transport, endpoint, (other) => withStallTimeout(direct(other)))
 }
 
 function toResponse(answer: Dispatcher.ResponseData, signal: AbortSignal | undefined): TransportResponse {

@@ -47,7 +47,7 @@ async function* fetchRedacted(url: URL): AsyncGenerator<Uint8Array, void, void> 
 }
 
 async function* fetchContent(url: URL): AsyncGenerator<Uint8Array, void, void> {
-  const transport = openTransport(endpointOf(url), process.env)
+  const transport = openTransport(endpointOf(url), process.env, { isPeer: false })
   const response = await transport.request({
     method: 'GET',
     path: url.pathname + url.search,

@@ -3,7 +3,7 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { authority, endpointOf } from '@ipfs-cluster/client'
 import type { Endpoint, Transport } from '@ipfs-cluster/client'
 import { socketTransport } from '@ipfs-cluster/client/socket'
-import type { ProxyServer, TlsTrust } from '@ipfs-cluster/client/socket'
+import type { ProxyServer, SocketTransportInit } from '@ipfs-cluster/client/socket'
 import { proxyFor } from '@ipfs-cluster/runtime/proxy'
 
 type Env = Io['env']
@@ -30,6 +30,10 @@ export function proxyServerFor(endpoint: Endpoint, env: Env): ProxyServer | unde
  *
  * @throws ExitError for an unsupported proxy
  */
-export function openTransport(endpoint: Endpoint, env: Env, tls: TlsTrust = {}): Transport {
-  return socketTransport({ endpoint, tls, proxy: (target) => proxyServerFor(target, env) })
+export function openTransport(
+  endpoint: Endpoint,
+  env: Env,
+  init: Pick<SocketTransportInit, 'tls' | 'isPeer'>
+): Transport {
+  return socketTransport({ ...init, endpoint, proxy: (target) => proxyServerFor(target, env) })
 }

@@ -200,7 +200,7 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
     for (const endpoint of await resolve(host)) {
       const proxy = proxyServerFor(endpoint, env)
       if (proxy !== undefined) log(`${originOf(endpoint)} through the proxy ${authority(proxy.endpoint)}`)
-      transports.push(openTransport(endpoint, env, tls))
+      transports.push(openTransport(endpoint, env, { tls }))
     }
   }
   return transports

@@ -56,7 +56,7 @@ export class Remote implements Transport {
     url.pathname = url.pathname.replace(new RegExp(`(${suffix})?/*$`), '')
     const endpoint = endpointOf(url)
     const tls = await trustedAuthorities([endpoint], init)
-    return new Remote(url, openTransport(endpoint, init.env, tls), await readAuth(init), init)
+    return new Remote(url, openTransport(endpoint, init.env, { tls, isPeer: false }), await readAuth(init), init)
   }
 
   get origin(): string {

@@ -15,6 +15,7 @@ import { clusterClient } from '../../index.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import type { Transport } from '../interface.ts'
 import { followRedirects } from '../redirect.ts'
+import { withStallTimeout } from '../stall.ts'
 import { SocketTransport } from '../socket/transport.ts'
 import { parsePeerTarget } from './target.ts'
 import type { Libp2pTransportInit } from './transport.ts'
@@ -32,10 +33,10 @@ const { Libp2pTransport } = await import('./transport.ts').catch((cause: unknown
 
 /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
 export function libp2pTransport(init: Libp2pTransportInit): Transport {
-  const transport = new Libp2pTransport(init)
+  const transport = withStallTimeout(new Libp2pTransport(init))
   // The peer is a host of its own, so that a redirect to another one drops the credentials.
   const peer: Endpoint = { scheme: 'http', host: parsePeerTarget(init.address).name, isName: true }
-  return followRedirects(transport, peer, (endpoint) => new SocketTransport({ endpoint }))
+  return followRedirects(transport, peer, (endpoint) => withStallTimeout(new SocketTransport({ endpoint })))
 }
 
 /** Options of {@link libp2pClient}. */

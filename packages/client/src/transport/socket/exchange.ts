@@ -22,6 +22,7 @@ export async function exchange(
 ): Promise<TransportResponse> {
   const { method, path, body, signal } = request
   const headers = { host, ...request.headers, ...(body && { 'transfer-encoding': 'chunked' }), connection: 'close' }
+  request.onSend?.()
   const exchanged = new Exchange(connection, signal)
   const response = await exchanged.send({ method, path, headers }, body)
   return {

@@ -10,6 +10,7 @@
 import type { Endpoint } from '../../endpoint.ts'
 import type { Transport } from '../interface.ts'
 import { followRedirects } from '../redirect.ts'
+import { withStallTimeout } from '../stall.ts'
 import { SocketTransport } from './transport.ts'
 import type { SocketTransportInit } from './transport.ts'
 
@@ -18,6 +19,9 @@ export type { ProxyServer } from './proxy.ts'
 export type { SocketTransportInit } from './transport.ts'
 
 export function socketTransport(init: SocketTransportInit): Transport {
-  const open = (endpoint: Endpoint): Transport => new SocketTransport({ ...init, endpoint })
+  const open = (endpoint: Endpoint): Transport => {
+    const transport = new SocketTransport({ ...init, endpoint })
+    return init.isPeer === false ? transport : withStallTimeout(transport)
+  }
   return followRedirects(open(init.endpoint), init.endpoint, open)
 }

@@ -15,6 +15,8 @@ export interface SocketTransportInit {
   readonly tls?: TlsTrust
   /** Chooses the proxy for the endpoint, and for each target of a redirect. @default direct connections */
   readonly proxy?: (endpoint: Endpoint) => ProxyServer | undefined
+  /** Set to false for another kind of server: it gets no liveness probes, and can be silent forever. @default true */
+  readonly isPeer?: boolean
 }
 
 /** One connection per request: see {@link socketTransport}. */
