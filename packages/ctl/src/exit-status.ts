@@ -1,6 +1,6 @@
 /** Exit statuses of the program. `README.md` lists them for users. */
 export const EXIT = {
-  /** Wrong command line, no connection, or an incomplete response. */
+  /** Wrong command line, no connection, a frozen peer, or an incomplete response. */
   failed: 1,
   /** The peer returned an error, some of several changes failed, or content is not available. */
   refused: 2,

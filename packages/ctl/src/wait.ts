@@ -11,6 +11,7 @@ import {
 } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
+import { StallError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -89,6 +90,7 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
       if (!hasFailed(counted) && isReached(counted, options)) return info
     }
   } catch (error) {
+    if (error instanceof StallError) hints = [error.next]
     const isTimeout = signal?.aborted === true
     const reason = isTimeout ? 'context deadline exceeded' : escapeControls(messageOf(error))
     throw new ExitError(`error waiting for pin status: ${reason}`, isTimeout ? EXIT.timedOut : EXIT.failed, { hints })

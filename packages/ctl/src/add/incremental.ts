@@ -13,7 +13,7 @@ import {
   parseQuery
 } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, MissingBlocks, PeerId } from '@ipfs-cluster/api'
-import { ApiError, TransportError } from '@ipfs-cluster/client'
+import { ApiError, StallError, TransportError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { FingerprintSet, importProfile } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
@@ -118,6 +118,8 @@ export class IncrementalUpload {
     const { signal } = ended
     let hasFailed = false
     const onFailure = (error: unknown): void => {
+      // Each further batch would wait for the frozen peer again.
+      if (error instanceof StallError) ended.abort(error)
       if (!hasFailed && !signal.aborted) warn(`uploading blocks that the cluster may have: ${messageOf(error)}`)
       hasFailed = true
     }

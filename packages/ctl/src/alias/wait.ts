@@ -3,6 +3,7 @@ import { escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
+import { StallError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -58,7 +59,8 @@ export async function waitForAlias(
     const reason = isTimeout ? `timed out: ${lastReason}` : messageOf(error)
     throw new ExitError(
       `error : waiting for the alias: ${escapeControls(reason)}`,
-      isTimeout ? EXIT.timedOut : EXIT.failed
+      isTimeout ? EXIT.timedOut : EXIT.failed,
+      { hints: error instanceof StallError ? [error.next] : [] }
     )
   } finally {
     line.clear()
