@@ -61,14 +61,13 @@ needs('kubo', 'namespaces').describe("Kubo's command line with the embedded node
       expect(readFileSync(join(output, 'link'), 'utf8')).toBe('content')
     })
 
-    it('refuses names that are not UTF-8, instead of merging their files', async () => {
+    it('keeps files apart whose names differ only in bytes that are not UTF-8', async () => {
       const source = join(directory.path, `${api}-latin1`)
       mkdirSync(source)
       for (const byte of [0xe8, 0xe9]) writeFileSync(Buffer.from([...Buffer.from(`${source}/caf`), byte]), String(byte))
-      expect(await ipfs('add', '-r', '-Q', source)).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('not valid UTF-8')
-      })
+      const root = (await ipfs('add', '-r', '-Q', source)).stdout.trim()
+      const files = (await ipfs('refs', root)).stdout.trim().split('\n')
+      expect(await Promise.all(files.map(async (cid) => (await ipfs('cat', cid)).stdout))).toEqual(['232', '233'])
     })
   })
 })
