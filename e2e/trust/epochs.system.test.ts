@@ -105,13 +105,13 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
     await attacker.start('rest')
     await until(async () => readFacts(first).revoked?.includes(second.id) === true)
     const staying = [first, second, late]
-    const args = ['1', '--trust', staying.map(({ id }) => id).join(), '--revoke', attacker.id]
+    const args = ['1', '--trusted-peers', staying.map(({ id }) => id).join(), '--revoked-peers', attacker.id]
     expect((await newEpoch(first, ...args)).code).toBe(1)
     for (const peer of [...staying, attacker]) await peer.stop()
     copyFileSync(factsPath(first), join(first.directory, 'old-facts'))
 
     expect((await newEpoch(first, ...args)).stderr).toContain(`revoked earlier: ${former}.`)
-    expect((await newEpoch(first, '1', '--trust', second.id)).stderr).toContain('must name all peers that stay')
+    expect((await newEpoch(first, '1', '--trusted-peers', second.id)).stderr).toContain('must name all peers that stay')
     args.push('--earlier-revocations=keep')
     expect((await newEpoch(first, ...args)).stderr).toContain(`no longer trusted: ${accomplice.id}`)
     expect((await newEpoch(first, ...args)).stderr).toContain('already in epoch 1')
@@ -173,7 +173,7 @@ needs('namespaces').describe('a follower', () => {
     await Promise.all([follower.stop(), attacker.stop()])
     writeFileSync(join(follower.home, 'facts.json'), JSON.stringify({ revoked: [first.id] }))
 
-    const args = ['access', 'new-epoch', '1', '--trust', first.id, '--revoke', attacker.id]
+    const args = ['access', 'new-epoch', '1', '--trusted-peers', first.id, '--revoked-peers', attacker.id]
     await first.service(args)
     const service = join(OUR_BINS, 'ipfs-cluster-service')
     expect(await runProgram(service, ['--config', follower.home, ...args])).toMatchObject({ code: 0 })

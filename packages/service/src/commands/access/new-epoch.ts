@@ -25,17 +25,17 @@ Discards the trust, revocations and scheduling states that a compromised peer
 could have changed. Stop all peers, and run the same command on each peer and
 follower that stays. The first epoch is 1.
 
-Afterward, only the peers in --trust are trusted, and those that you invite
-later. They refuse a peer of another epoch. Go peers have no epoch, and are
-trusted by their ID.
+Afterward, only the peers in --trusted-peers are trusted, and those that you
+invite later. They refuse a peer of another epoch. Go peers have no epoch, and
+are trusted by their ID.
 
 Pins, users, tokens, tags and the access requirements stay. A follower deletes
 its copy of the pinset, and syncs it again.
 `
   static override args = { number: arg({ description: 'number of the new epoch' }) }
   static override flags = {
-    trust: strings({ summary: 'IDs of all peers that stay, separated by commas (repeatable)' }),
-    revoke: strings({ summary: 'IDs of the peers to revoke, separated by commas (repeatable)' }),
+    'trusted-peers': strings({ summary: 'IDs of all peers that stay, separated by commas (repeatable)' }),
+    'revoked-peers': strings({ summary: 'IDs of the peers to revoke, separated by commas (repeatable)' }),
     'earlier-revocations': string({
       choices: ['keep', 'drop'],
       summary: 'keep or drop the revocations of the peers that neither option names'
@@ -49,7 +49,7 @@ its copy of the pinset, and syncs it again.
     const epoch = Number(args.number)
     const [trusted, revoked] = await during(
       'reading the peer IDs',
-      () => [idsIn(flags.trust), idsIn(flags.revoke)] as const
+      () => [idsIn(flags['trusted-peers']), idsIn(flags['revoked-peers'])] as const
     )
     const both = trusted.filter((peer) => revoked.includes(peer))
     if (both.length > 0) throw refusal(`${named(both)} cannot be both trusted and revoked`)
@@ -60,7 +60,7 @@ its copy of the pinset, and syncs it again.
       if (epoch <= old.epoch)
         throw refusal(`this peer is already in epoch ${old.epoch}. Use a higher number on all peers`)
       if (trusted.length === 0 || (!config.cluster.followerMode && !trusted.includes(identity.id)))
-        throw refusal(`--trust must name all peers that stay. The ID of this peer is ${identity.id}`)
+        throw refusal(`--trusted-peers must name all peers that stay. The ID of this peer is ${identity.id}`)
       const earlier = confirmedRevocations(old, [...trusted, ...revoked], flags['earlier-revocations'])
       const facts = startEpoch(old, { epoch, trusted, revoked: [...revoked, ...earlier] })
       // A follower can have changes of the attacker that no trusted peer has, and so that none can undo.
@@ -89,13 +89,13 @@ function confirmedRevocations(old: ClusterFacts, decided: readonly PeerId[], cho
   const others = old.revoked.filter((peer) => !decided.includes(peer))
   if (choice === 'keep' && isFull(old, 'revoked'))
     throw refusal(
-      `the ${others.length} earlier revocations fill the facts, so most are invented. Use drop, and name real ones in --revoke`
+      `the ${others.length} earlier revocations fill the facts, so most are invented. Use drop, and name real ones in --revoked-peers`
     )
   if (choice === 'keep') return others
   if (choice === 'drop' || (choice === '' && others.length === 0)) return []
   if (choice !== '') throw refusal('--earlier-revocations must be keep or drop')
   throw refusal(
-    `these peers were revoked earlier: ${named(others)}. Add each to --revoke or --trust, or pass --earlier-revocations with keep or drop`
+    `these peers were revoked earlier: ${named(others)}. Add each to --revoked-peers or --trusted-peers, or pass --earlier-revocations with keep or drop`
   )
 }
 
