@@ -22,6 +22,7 @@ import { until } from '../harness/until.ts'
 const DATASTORE = /\/peer\/leveldb\/\d+\.log$/
 const RAFT_LOG = /\/peer\/raft\/raft\.db$/
 const RECORDS = /\/peer\/records\/\d+\.log$/
+const FACTS = /\/peer\/facts\.json\.\w+\.tmp$/
 const SEGMENT = /\/blocks\/\d+\.car$/
 const NODE_DATABASE = /\/index\/\d+\.log$/
 
@@ -286,8 +287,10 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it.each(['cordon', 'maintenance'])('%s of a peer', async (state) => {
-      await change(/\.log$/, peer.id, `POST /peers/${peer.id}/${state}`)
-      await change(/\.log$/, peer.id, `DELETE /peers/${peer.id}/scheduling?kind=${state}`)
+      const set = await send(`POST /peers/${peer.id}/${state}`)
+      // The sync of the directory makes the rename durable.
+      set.expectSynced(FACTS, `"kind": "${state}"`).expectSynced(/\/peer$/, '')
+      await change(FACTS, '"kind": "none"', `DELETE /peers/${peer.id}/scheduling?kind=${state}`)
     })
   })
 

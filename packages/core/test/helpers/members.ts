@@ -1,5 +1,6 @@
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { FEATURES, formatPing } from '../../src/members/metrics.ts'
 import type { Declaration } from '../../src/members/metrics.ts'
 import { PeerTable } from '../../src/members/peer-table.ts'
@@ -20,8 +21,8 @@ export function declaredPing(peer: PeerId, declaration: Declaration | undefined)
 }
 
 /** The facts of a peer without connections. */
-export function testFacts(isFollower = false): Facts {
-  const components = { log: nullLogger.forComponent(''), peerId: PEER, consensus: { isTrusted: () => true } }
+export function testFacts(isFollower = false, logger: ComponentLogger = nullLogger): Facts {
+  const components = { log: logger.forComponent(''), peerId: PEER, consensus: { isTrusted: () => true } }
   return new Facts(
     { ...components, datastore: scratchDatastore(), connections: undefined, remembers: () => false },
     { trustedPeers: [], interval: 1000, isFollower }

@@ -52,7 +52,7 @@ export class Simulation {
   readonly #retainers = new Map<string, string[]>()
   readonly #runtimes = new Map<string, TestRuntime>()
   readonly #events = new EventBus<ClusterEvents>()
-  readonly #facts = testFacts()
+  readonly #facts = testFacts(false, this.#logger)
   readonly #schedulingStates = new SchedulingStates(this.#facts)
   readonly #init: RepairInit & RepairTimes
   /** Smallest number of online replicas that any pin has had. */
