@@ -17,12 +17,15 @@ import { until } from '../harness/until.ts'
 
 const EXPIRING = rawCid('expires in a day').toString()
 
+/** A peer declares its role and features. With the embedded node, it also reports its network. */
+const ADDED_TO_PING =
+  '"ipfs_network":"private","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks"]'
+
 const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyItem,
   // Long global flags work in any position.
   'global-after-command': ({ match }) => ({ match: { ...match, stdout: 'reference' }, exit_code: 0 }),
-  // A peer with the embedded node reports its network.
-  'metrics-ping': ({ stdout }) => ({ stdout: stdout.replaceAll('"} |', '","ipfs_network":"private"} |') }),
+  'metrics-ping': ({ stdout }) => ({ stdout: stdout.replaceAll('"} |', `",${ADDED_TO_PING}} |`) }),
   // A URL is a valid host.
   'host-bad': () => ({
     stdout:
