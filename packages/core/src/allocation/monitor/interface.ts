@@ -11,7 +11,7 @@ export interface MonitorEvents {
 
 /** A stored metric. */
 export interface ReceivedMetric extends Metric {
-  /** Set on a ping that stands in for one that the peer has not sent. See {@link Monitor.assumeAlive}. */
+  /** Set on a synthetic ping, which the peer has not sent. See {@link Monitor.assumeAlive}. */
   readonly isAssumed?: boolean
 }
 
