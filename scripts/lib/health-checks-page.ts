@@ -1,4 +1,4 @@
-import { clusterChecks, comparisons, peerChecks } from '@ipfs-cluster/core/health'
+import { clusterChecks, comparisons, deadlinesCheck, peerChecks } from '@ipfs-cluster/core/health'
 import type { PeerCheck } from '@ipfs-cluster/core/health'
 
 const HEADING = `# Health checks
@@ -8,7 +8,7 @@ const HEADING = `# Health checks
 \`ipfs-cluster-ctl health checks\` and \`GET /health/checks\` run these checks on the entire cluster. A failed check names the
 affected peers and suggests a fix. To also print the checks that pass, add \`--all\`.
 
-The severity is the worst state that a check reports. Any check is \`unknown\` while the peer lacks the data to run it, for
+The [severity](../how-to/monitoring.md) is the worst state that a check reports. Any check is \`unknown\` while the peer lacks the data to run it, for
 example while an IPFS node is down.
 `
 
@@ -17,7 +17,7 @@ export function healthChecksPage(): string {
   return [
     HEADING,
     section('Checks of the cluster', [...clusterChecks, ...comparisons]),
-    section('Checks of each peer', Object.values(peerChecks))
+    section('Checks of each peer', [...Object.values(peerChecks), deadlinesCheck])
   ].join('\n')
 }
 

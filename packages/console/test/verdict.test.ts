@@ -11,6 +11,7 @@ function pins(counts: Partial<PinsOverview>): PinsOverview {
     reduced: 0,
     underReplicated: 0,
     unavailable: 0,
+    neverStored: 0,
     uncertain: 0,
     retained: 0,
     byReplicas: {},

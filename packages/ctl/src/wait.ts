@@ -35,6 +35,7 @@ const FAILED = ['undefined', 'cluster_error', 'pin_error', 'unpin_error']
 const MAX_NAMED_FAILURES = 3
 const FIRST_DELAY = 100
 const MAX_DELAY = 1000
+const HINT_TIMEOUT = 3000
 
 /** Milliseconds before a failure counts: at first, peers may still report that of an earlier attempt. */
 const GRACE = 1000
@@ -90,13 +91,22 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
       if (!hasFailed(counted) && isReached(counted, options)) return info
     }
   } catch (error) {
-    if (error instanceof StallError) hints = [error.next]
     const isTimeout = signal?.aborted === true
+    if (error instanceof StallError) hints = [error.next]
+    else if (options.target === 'pinned' && (isTimeout || hints.length > 0))
+      hints = [...(await neverStoredHints(client, cid)), ...hints]
     const reason = isTimeout ? 'context deadline exceeded' : escapeControls(messageOf(error))
     throw new ExitError(`error waiting for pin status: ${reason}`, isTimeout ? EXIT.timedOut : EXIT.failed, { hints })
   } finally {
     options.line?.clear()
   }
+}
+
+/** Explains a wait that has failed because no peer can find the content. Empty for other causes, and with a Go peer. */
+export async function neverStoredHints(client: ClusterClient, cid: CID): Promise<string[]> {
+  const info = await client.explain(cid, { signal: AbortSignal.timeout(HINT_TIMEOUT) }).catch(() => undefined)
+  const text = escapeControls(info?.neverStored ?? '')
+  return text === '' ? [] : [`${text.charAt(0).toUpperCase()}${text.slice(1)}.`]
 }
 
 /** The message of the Go release names neither the peer nor its error. */

@@ -207,6 +207,7 @@ export class FakeCluster implements Cluster {
 
   readonly local: Cluster['local'] = {
     version: () => '1.1.6',
+    setCertificate: () => {},
     id: async () => {
       this.#called('id')
       return this.#id(PEER)
@@ -479,6 +480,7 @@ export class FakeCluster implements Cluster {
         reduced: 0,
         underReplicated: 0,
         unavailable: 0,
+        neverStored: 0,
         uncertain: 0,
         retained: 0,
         byReplicas: {}

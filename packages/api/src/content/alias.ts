@@ -60,7 +60,9 @@ export interface AliasRules extends Infer<typeof AliasRules> {}
 export const AliasRules = struct('AliasRules', {
   ...RetentionRules.fields,
   /** True if the alias refuses plaintext versions. An encrypted version turns it on. */
-  encrypt: optional('encrypt', boolean)
+  encrypt: optional('encrypt', boolean),
+  /** Seconds after the last successful run at which the health check `deadlines` warns. Omitted for no limit. */
+  maxAge: optional('max_age', unsigned)
 })
 
 /** Changes of the rules of an alias. An omitted rule stays as it is. */
@@ -68,7 +70,9 @@ export interface AliasSettings extends Infer<typeof AliasSettings> {}
 export const AliasSettings = struct('AliasSettings', {
   ...RetentionChanges.fields,
   /** True to refuse plaintext versions, or false to accept them again. */
-  encrypt: optional('encrypt', absentable(boolean))
+  encrypt: optional('encrypt', absentable(boolean)),
+  /** Seconds after the last successful run at which the health check `deadlines` warns, or 0 for no limit. */
+  maxAge: optional('max_age', absentable(unsigned))
 })
 
 /** Collects a value for each retention rule. Omits the rules for which it is undefined. */

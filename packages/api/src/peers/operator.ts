@@ -287,7 +287,9 @@ export const ExplainedPinInfo = struct('ExplainedPinInfo', {
   /** The peers that the allocator would choose now, and why. */
   allocation: optional('allocation', absentable(AllocationInfo)),
   /** Omitted if the pin has no placement policy. */
-  policy: optional('policy', absentable(PolicyCompliance))
+  policy: optional('policy', absentable(PolicyCompliance)),
+  /** Set if the pin was requested by CID, and no peer has fetched it yet: the cause, and the next step. */
+  neverStored: optional('never_stored', absentable(text))
 })
 
 /** Result of one line of a batch: a pin or an error. */

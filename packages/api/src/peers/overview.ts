@@ -38,13 +38,15 @@ export const PinsOverview = struct('PinsOverview', {
   reduced: field('reduced', integer),
   /** Number of pins that have at least one replica, but fewer than their minimum. */
   underReplicated: field('under_replicated', integer),
-  /** Number of pins that have no replica. */
+  /** Number of pins that have no replica, although they have had one, or may have. */
   unavailable: field('unavailable', integer),
+  /** Number of pins that were requested by CID, and that no peer has fetched yet. They do not affect the health checks. */
+  neverStored: field('never_stored', integer),
   /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
   /** Number of replicas that are no longer allocated. Peers keep them until their replacements are confirmed. */
   retained: field('retained', integer),
-  /** Map from a replica count to the number of pins with that count. Excludes `uncertain` and `everywhere` pins. */
+  /** Map from a replica count to the number of pins with that count. Excludes `uncertain`, `never_stored` and `everywhere` pins. */
   byReplicas: field('by_replicas', record(integer)),
   /** Replicas that untrusted peers report. */
   untrusted: field('untrusted', UntrustedReplicas)
@@ -62,6 +64,21 @@ export const VolunteersOverview = struct('VolunteersOverview', {
   replicas: field('replicas', float),
   /** Expected fraction of the pins that at least one volunteer stores, from 0 to 1. */
   coverage: field('coverage', float)
+})
+
+/** A time by which someone has to act, or else clients are locked out or backups are missed. */
+export interface Deadline extends Infer<typeof Deadline> {}
+export const Deadline = struct('Deadline', {
+  /** `certificate`, `token` or `alias`. */
+  kind: field('kind', text),
+  /** The API with the certificate, `USER/ID` of the token, or the name of the alias. */
+  name: field('name', text),
+  /** Time when the certificate or the token expires, or when the last successful run exceeds its maximum age. */
+  at: field('at', time),
+  /** Time from which the health check `deadlines` warns. */
+  warnAt: field('warn_at', time),
+  /** Why the files of a certificate cannot be loaded, so that the previous one is still served. */
+  error: optional('error', text)
 })
 
 /** Summary of one peer. Most optional fields are omitted if the peer is down or runs the Go release. */
@@ -135,7 +152,9 @@ export const PeerOverview = struct('PeerOverview', {
   /** URL that the peer advertises for its REST API. Omitted if the peer is untrusted or not ready. */
   apiUrl: optional('api_url', absentable(text)),
   /** APIs that fail the `api` health check: `restapi`, `pinsvcapi`, `ipfsproxy` or `ipfs_node`. Omitted if the peer reports none. */
-  openApis: optional('open_apis', absentable(list(text)))
+  openApis: optional('open_apis', absentable(list(text))),
+  /** The most urgent deadlines that need attention, at most 10. Omitted if there are none. */
+  deadlines: optional('deadlines', absentable(list(Deadline)))
 })
 
 /** Peers that have the same value for a tag. A peer that is down keeps its last known tags. */

@@ -7,7 +7,7 @@ import { PinsOverview } from '../peers/overview.ts'
 import { SizeTotal } from './size.ts'
 
 /** States of pins that lack replicas, or may lack them, named as the counts of `PinsOverview` in JSON. */
-export const REPLICATION_STATES = ['reduced', 'under_replicated', 'unavailable', 'uncertain'] as const
+export const REPLICATION_STATES = ['reduced', 'under_replicated', 'unavailable', 'never_stored', 'uncertain'] as const
 export type ReplicationState = (typeof REPLICATION_STATES)[number]
 
 /** Availability of the content of a cluster, as seen by one peer. */

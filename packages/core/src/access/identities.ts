@@ -5,6 +5,7 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
 import { IDENTITIES, IDENTITY_SUFFIX_LENGTH, REMOVED_USERS, USERS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { ClusterAccess, IdentityGrant } from './interface.ts'
+import { OIDC_TOKEN_PREFIX } from './token-use.ts'
 import { MAX_NAME_LENGTH } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
@@ -44,7 +45,12 @@ export class Identities {
         if (!isPersonal) throw refusal(name, `has the role "${user.role}", but the rule has the role "${role}"`)
         await changes.changeUser(name, { role })
       }
-      return changes.createToken({ user: name, name: `oidc ${subject}`.slice(0, MAX_NAME_LENGTH), scope, expiresIn })
+      return changes.createToken({
+        user: name,
+        name: (OIDC_TOKEN_PREFIX + subject).slice(0, MAX_NAME_LENGTH),
+        scope,
+        expiresIn
+      })
     })
   }
 

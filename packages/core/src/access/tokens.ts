@@ -5,6 +5,7 @@ import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { REVOKED_CREATORS, REVOKED_FAMILIES, REVOKED_TOKENS, TOKENS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
+import type { TokenUse, UsedToken } from './token-use.ts'
 import type { Users } from './users.ts'
 
 const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)
@@ -45,10 +46,12 @@ export interface TokenOrigin extends Creator {
 export class Tokens {
   readonly #records: Records
   readonly #users: Users
+  readonly #use: TokenUse | undefined
   readonly #creations = new KeyedQueue<string>()
   #hasCaughtUp = false
 
-  constructor(records: Records, users: Users) {
+  constructor(records: Records, users: Users, use?: TokenUse) {
+    this.#use = use
     this.#records = records
     this.#users = users
   }
@@ -68,7 +71,18 @@ export class Tokens {
     ) {
       return { reason: 'invalid token', isGuess: true }
     }
+    this.#use?.record(stored)
     return this.#login(stored)
+  }
+
+  /** The tokens that clients have presented to this peer lately, including expired ones. */
+  async recentlyUsed(): Promise<UsedToken[]> {
+    const find = async (id: string): Promise<TokenInfo | undefined> => {
+      const stored = await this.#records.get(TOKENS, id)
+      const token = stored && (await this.#describe(stored))
+      return token?.revoked === false && (await this.#users.find(token.user)) !== undefined ? token : undefined
+    }
+    return (await this.#use?.list(find)) ?? []
   }
 
   /** @throws ClusterError `ERR_UNAUTHORIZED` if a token that was authenticated earlier has become invalid */

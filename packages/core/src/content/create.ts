@@ -1,3 +1,4 @@
+import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -10,7 +11,7 @@ import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
 import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
-import { HoldingsWatch } from './replicas/index.ts'
+import { AcceptedPins, findNeverStored, HoldingsWatch } from './replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
 import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
@@ -34,13 +35,16 @@ export interface ContentDependencies {
   datastore: Datastore
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
-  tracker: Pick<PinTracker, 'recover'>
+  tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches'>
   localTrash: NonNullable<DamagedPinsComponents['localTrash']>
 }
 
 /** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
 export interface ContentParts {
+  readonly accepted: AcceptedPins
   readonly holdings: HoldingsWatch
+  /** Number of failed pins of this peer that are the problem of their requester. */
+  readonly neverStoredFailures: () => Promise<number>
   readonly finder: ShardFinder
   readonly content: Content
   readonly shards: LocalShards
@@ -63,20 +67,42 @@ export function createContent(
     pinOnlyOnUntrustedPeers = false
   } = init
   const { state } = consensus
+  const log = logger.forComponent('cluster')
+  const everywhere = (): PeerId[] =>
+    peers
+      .livePeers()
+      .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
+  const accepted = new AcceptedPins({ log, state, datastore, everywhere })
+  const onRound: HoldingsWatchComponents['onRound'] = (holders, options) => accepted.review(holders, options)
   const holdings = new HoldingsWatch(
-    { ...peers, log: logger.forComponent('cluster'), state, events, datastore, heads: () => consensus.heads ?? [] },
+    { ...peers, log, state, events, datastore, heads: () => consensus.heads ?? [], onRound },
     { interval, settleTime: pingTtl(interval), isFollower: followerMode, countsUntrusted: pinOnlyOnUntrustedPeers }
   )
+  const neverStoredFailures = async (): Promise<number> =>
+    (await findNeverStored(state, holdings.latest(), tracker.failedFirstFetches?.() ?? [])).length
   const sources = { ...peers, logger, state, ipfs, retainersOf: (shard: CID) => holdings.retainersOf(pinKey(shard)) }
   const finder = new ShardFinder(sources)
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
   const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore, localTrash })
-  const sampler = new Sampler({ log: logger.forComponent('cluster'), peerId: peers.peerId, state, ipfs, damaged })
+  const sampler = new Sampler({ log, peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
   const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
   const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
   const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)
-  return { holdings, finder, content, shards, damaged, sampler, replicas, proofs, erasure, verify }
+  return {
+    accepted,
+    holdings,
+    neverStoredFailures,
+    finder,
+    content,
+    shards,
+    damaged,
+    sampler,
+    replicas,
+    proofs,
+    erasure,
+    verify
+  }
 }

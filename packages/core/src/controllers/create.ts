@@ -43,6 +43,7 @@ export interface ControllersInit extends RepairInit {
 /** Reconciles the cluster with the intent in the replicated stores. */
 export interface ControllersParts {
   readonly runtime: ControllerRuntime
+  readonly scrub: Pick<Scrub, 'isEnabled' | 'isOverdue'>
   readonly repair: Repair
   readonly sizes: Sizes
   readonly transitions: Transitions
@@ -153,5 +154,13 @@ export function createControllers(
     },
     onError: (err) => log.error(messageOf(err))
   })
-  return { runtime, repair, sizes, transitions, webhooks, tasks: [recovery, scrub, ...(isFollower ? [] : [repair])] }
+  return {
+    runtime,
+    repair,
+    scrub,
+    sizes,
+    transitions,
+    webhooks,
+    tasks: [recovery, scrub, ...(isFollower ? [] : [repair])]
+  }
 }

@@ -30,6 +30,9 @@ import type { Queue } from './runtime/interface.ts'
 const DAY = 24 * 60 * 60_000
 const DEFAULT_INTERVAL = 30 * DAY
 
+/** Milliseconds that a round may take even with a shorter interval. */
+const MIN_OVERDUE = DAY
+
 /** Share of the time that is spent on reading. Verifying 1 TiB takes about two days. */
 const READ_SHARE = 0.05
 
@@ -51,6 +54,8 @@ interface ScrubProgress {
   isFirst: boolean
   /** Key of the latest pin; absent when the round is complete. */
   after?: string | undefined
+  /** True if the round could not verify some pin. */
+  hasSkipped?: boolean
 }
 
 export interface ScrubComponents {
@@ -85,6 +90,7 @@ export class Scrub implements Controller, Startable {
   readonly #burst: BurstLog
   #progress: ScrubProgress | undefined
   #savedAt = 0
+  #isLeftToNode = false
 
   constructor(components: ScrubComponents, { interval = DEFAULT_INTERVAL }: ScrubInit = {}) {
     this.#components = components
@@ -111,6 +117,18 @@ export class Scrub implements Controller, Startable {
     this.#burst.flush()
   }
 
+  /** False if neither this peer nor its IPFS node verifies the blocks periodically. */
+  async isEnabled(options?: AbortOptions): Promise<boolean> {
+    return this.#interval > 0 || (await this.#components.ipfs.scrubsItself?.(options)) === true
+  }
+
+  /** True if the current round has outlasted its interval, or if the last one has skipped pins. */
+  get isOverdue(): boolean {
+    if (this.#progress === undefined || this.#isLeftToNode) return false
+    const { startedAt, after, hasSkipped = false } = this.#progress
+    return hasSkipped || (after !== undefined && Date.now() - startedAt > Math.max(this.#interval, MIN_OVERDUE))
+  }
+
   watch(queue: Queue): () => void {
     return this.#components.damage.on('damage', (key) => queue.add(key, Math.min(REPAIR_DELAY, this.resyncInterval)))
   }
@@ -123,8 +141,8 @@ export class Scrub implements Controller, Startable {
     const { replicas } = this.#components
     const cid = pinKeyToCid(key)
     const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE
-    const isVerified = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share }))
-    return isVerified && replicas.isDamaged(cid) ? 'wait' : undefined
+    const isPinned = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share })) !== 'unpinned'
+    return isPinned && replicas.isDamaged(cid) ? 'wait' : undefined
   }
 
   /** Continues the current round, or begins one if it is due. */
@@ -133,8 +151,10 @@ export class Scrub implements Controller, Startable {
     let progress = (this.#progress ??= await this.#load())
     const age = Date.now() - progress.startedAt
     // The age is negative if the clock was set back.
-    if (progress.after === undefined && age >= 0 && age < this.#interval) return
-    if ((await this.#components.ipfs.scrubsItself?.(options)) === true) return
+    const interval = progress.hasSkipped === true ? Math.min(this.#interval, DAY) : this.#interval
+    if (progress.after === undefined && age >= 0 && age < interval) return
+    this.#isLeftToNode = (await this.#components.ipfs.scrubsItself?.(options)) === true
+    if (this.#isLeftToNode) return
     if (progress.after === undefined) progress = this.#progress = { startedAt: Date.now(), isFirst: false, after: '' }
     try {
       while (progress.after !== undefined) await this.#verifyPage(progress, options)
@@ -153,7 +173,8 @@ export class Scrub implements Controller, Startable {
     const page = await withPause(() => Array.fromAsync(state.list(query)), paced)
     if (page.length === 0) progress.after = undefined
     for (const pin of page) {
-      if (!isRemotePin(pin, peerId) && (!isFirst || isCodedShard(pin))) await this.#verify(pin.cid, paced)
+      const isDue = !isRemotePin(pin, peerId) && (!isFirst || isCodedShard(pin))
+      if (isDue && (await this.#verify(pin.cid, paced)) === 'failed') progress.hasSkipped = true
       progress.after = pinKey(pin.cid)
       if (performance.now() - this.#savedAt >= SAVE_INTERVAL) await this.#save()
     }
@@ -162,27 +183,34 @@ export class Scrub implements Controller, Startable {
   /**
    * Logs a failure, so that the scrub continues with the next pin.
    *
-   * @returns false if the IPFS node has not pinned it, which the pin tracker reports and corrects
+   * @returns `unpinned` if the IPFS node has not pinned it, which the pin tracker reports and corrects
    * @throws ClusterError if the IPFS node is down, since the round would skip all remaining pins
    */
-  async #verify(cid: CID, options: ReadOptions): Promise<boolean> {
+  async #verify(cid: CID, options: ReadOptions): Promise<'verified' | 'unpinned' | 'failed'> {
     try {
       await this.#components.replicas.verify(cid, options)
     } catch (err) {
       options.signal?.throwIfAborted()
       if (isNodeUnreachable(err)) throw err
-      if (err instanceof ClusterError && err.code === 'ERR_NOT_PINNED') return false
+      if (err instanceof ClusterError && err.code === 'ERR_NOT_PINNED') return 'unpinned'
       this.#burst.warn('pins could not be verified', `could not verify ${cidToText(cid)}: ${messageOf(err)}`)
+      return 'failed'
     }
-    return true
+    return 'verified'
   }
 
   async #load(): Promise<ScrubProgress> {
     const value = await this.#ledger.get('progress')
     try {
-      const { startedAt, isFirst, after } = JSON.parse(value ?? '') as Partial<Record<keyof ScrubProgress, unknown>>
+      const saved = JSON.parse(value ?? '') as Partial<Record<keyof ScrubProgress, unknown>>
+      const { startedAt, isFirst, after, hasSkipped } = saved
       if (typeof startedAt === 'number') {
-        return { startedAt, isFirst: isFirst === true, ...(typeof after === 'string' && { after }) }
+        return {
+          startedAt,
+          isFirst: isFirst === true,
+          hasSkipped: hasSkipped === true,
+          ...(typeof after === 'string' && { after })
+        }
       }
     } catch {
       // There is none, or it is damaged: start again.

@@ -45,7 +45,7 @@ function evaluate(state: ClusterState): Result[] {
   const results = [...clusterChecks, ...comparisons, ...state.peerChecks].map((check): Result => {
     const { name, ok } = check
     const problem = check.find(state)
-    const detail = check.detail?.(state.peers)
+    const detail = check.detail?.(state)
     if (problem === undefined)
       return { name, ...NO_PROBLEM, text: ok, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
     // A peer that does not know yet which others are online takes them for lost.

@@ -11,11 +11,15 @@ import type { Disk } from '../members/disk-usage.ts'
 import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
 import type { ClusterNetwork } from '../members/member.ts'
 import type { PinTracker } from '../tracker/index.ts'
+import { deadlinesCheck } from './deadlines.ts'
 import * as checks from './peer-checks.ts'
 import { HealthRegistry } from './registry.ts'
 
 /** Milliseconds for which a pin can be queued. */
 const MAX_WAIT = 6 * 3_600_000
+
+/** Free bytes below which a datastore cannot be written reliably. */
+const FULL_DISK = 1024 * 1024
 
 export interface HealthDependencies {
   peerId: PeerId
@@ -39,13 +43,22 @@ export function createHealth(
   health.register(checks.ipfs)
   health.register({ ...checks.consensus, isFailing: () => consensus.stalled?.includes(peerId) === true })
   health.register(checks.disk)
+  health.register({
+    ...checks.commits,
+    isFailing: ({ diskFree = Infinity }) =>
+      diskFree < FULL_DISK || consensus.cannotMerge === true || consensus.fault !== undefined
+  })
+  health.register({ ...checks.loss, isFailing: async () => (await consensus.hasLoss?.()) === true })
   health.register({ ...checks.checksums, isFailing: () => disk.hasUnverifiedTables() })
   health.register({ ...checks.datastore, isFailing: () => disk.isDamaged() })
   health.register(checks.capacity)
   health.register(checks.storage)
   health.register(checks.bucket)
   health.register(checks.gc)
-  health.register(checks.scrub)
+  health.register({
+    ...checks.scrub,
+    isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined || controllers.scrub.isOverdue
+  })
   health.register(checks.swarmKey)
   health.register({ ...checks.swarm, isFailing: () => swarm.hasUnconnectedMembers })
   health.register(checks.network)
@@ -62,7 +75,10 @@ export function createHealth(
   })
   health.register({ ...checks.history, isDisabled: () => !records.deletesHistory })
   health.register(checks.removals)
-  health.register({ ...checks.pins, isFailing: () => tracker.operationTotals().failed > 0 })
+  health.register({
+    ...checks.pins,
+    isFailing: async () => (await content.neverStoredFailures()) < tracker.operationTotals().failed
+  })
   health.register({ ...checks.blocks, isFailing: async () => (await content.replicas.damaged()).length > 0 })
   health.register({ ...checks.queue, isFailing: () => isStuck(tracker.queuedSince()) })
   health.register({ ...checks.discovery, isFailing: () => network.isIsolated?.() === true })
@@ -71,6 +87,7 @@ export function createHealth(
     isDisabled: () => controllers.webhooks.local.length === 0,
     isFailing: () => controllers.webhooks.hasProblems
   })
+  health.register(deadlinesCheck)
   health.register(checks.api)
   health.register({
     ...checks.denylist,

@@ -64,6 +64,11 @@ export class HealthWatch implements Startable {
     return performance.now() - this.#startedAt >= this.#settleTime
   }
 
+  /** The state of each check that has failed in the last round in which it had a result. */
+  get failing(): [name: string, state: string][] {
+    return [...this.#last].flatMap(([name, { state }]) => (state === 'ok' ? [] : [[name, state]]))
+  }
+
   afterStart(): void {
     this.#startedAt = performance.now()
     this.#task.start()

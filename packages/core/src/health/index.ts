@@ -11,6 +11,8 @@
 export { BUCKET_FAULTS } from './bucket-faults.ts'
 export { healthChecks, nextSteps } from './checks.ts'
 export { clusterChecks, comparisons } from './cluster-checks.ts'
+export { deadlinesCheck } from './deadlines.ts'
+export type { Deadlines, ServedCertificate } from './deadlines.ts'
 export type { HealthWatchComponents, HealthWatchInit } from './health-watch.ts'
 export { HealthWatch, isSharedCheck } from './health-watch.ts'
 export { findHistoryFaults, HISTORY_FAULTS } from './history-faults.ts'

@@ -1,4 +1,4 @@
-import type { Alias, ClusterFacts, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
+import type { Alias, ClusterFacts, Deadline, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../allocation/policies/index.ts'
 import type { RepairProgress } from '../controllers/placement/index.ts'
 import type { IpfsNetworkProblems } from '../ipfs/index.ts'
@@ -28,7 +28,14 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   /** See `PeerReport.settings`. */
   readonly settings: ReadonlyMap<PeerId, Readonly<Record<string, string>> | undefined>
   readonly writeFailures: readonly WriteFailure[]
+  /** Without the aliases whose pending version was never stored. */
   readonly aliases: readonly Alias[]
+  /** See `Safety.possiblyUnavailable`. */
+  readonly possiblyUnavailable: number
+  /** Peers that are up, but have failed to report the results of their checks. */
+  readonly unreported: readonly PeerId[]
+  /** Peers whose blocks are not verified periodically. */
+  readonly unscrubbed: readonly PeerId[]
   readonly policies: PolicyReport
   /** The checks whose results the peers report in `problems`. */
   readonly peerChecks: readonly Check[]
@@ -61,9 +68,14 @@ export interface PeerFacts {
   readonly removalObstacle?: string | undefined
   /** APIs that should require credentials, but do not. */
   readonly openApis?: readonly string[] | undefined
+  /** See `PeerOverview.deadlines`. */
+  readonly deadlines?: readonly Deadline[] | undefined
 }
 
-/** A problem that a check has found. */
+/**
+ * A problem that a check has found. It is `critical` if stored content is unavailable, if clients cannot read or write, or
+ * if pinset data is lost. It is a `warning` if that will happen unless someone acts.
+ */
 export interface Problem {
   /** `unknown` if the check can explain why it has no result yet. */
   readonly state: 'unknown' | 'warning' | 'critical'
@@ -83,7 +95,7 @@ export interface Check {
   /** Statement that is true if there is no problem. */
   readonly ok: string
   /** Figures to show whether or not there is a problem. */
-  readonly detail?: ((peers: ClusterState['peers']) => string | undefined) | undefined
+  readonly detail?: ((state: ClusterState) => string | undefined) | undefined
   /** True if the cluster does not use the feature that the check covers. @default false */
   readonly isDisabled?: ((state: ClusterState) => boolean) | undefined
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */
@@ -98,7 +110,7 @@ export interface ClusterCheck extends Check {
 
 /** A check that each peer makes of itself. */
 export interface PeerCheck extends Omit<Check, 'find'> {
-  readonly severity: Problem['state'] | ((peers: readonly PeerOverview[]) => Problem['state'])
+  readonly severity: Problem['state'] | ((peers: readonly PeerOverview[], state: ClusterState) => Problem['state'])
   /** Milliseconds for which the problem has to last. @default 0 */
   readonly after?: number
   /** True if the facts come from the IPFS node, and are unknown while it is down. @default false */

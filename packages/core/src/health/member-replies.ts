@@ -5,6 +5,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Member } from '../members/member.ts'
 import type { PeerReport } from '../members/peer-report.ts'
+import { MAX_DEADLINES } from './deadlines.ts'
 import { API_NAMES, BUCKET_FAULTS, HISTORY_FAULTS, isGoPeer } from './index.ts'
 import * as checks from './peer-checks.ts'
 
@@ -38,6 +39,10 @@ export interface MemberReply {
   readonly failedRepairs?: number | undefined
   /** True if the member refused a call, and so does not trust this peer. */
   readonly isRefusing: boolean
+  /** True if the member is up, but its report has failed. @default false */
+  readonly isUnreported?: boolean
+  /** See {@link PeerReport.isScrubbed}. Absent if it was not asked. */
+  readonly isScrubbed?: boolean
 }
 
 /** Queries a member for an overview. Never throws: a member that does not respond has the state `unreachable`. */
@@ -65,7 +70,9 @@ export async function queryMember(
     settings: facts.settings,
     failedRepairs: facts.failedRepairs,
     distrusts,
-    isRefusing: report.status === 'rejected' && isRefusal(report.reason)
+    isRefusing: report.status === 'rejected' && isRefusal(report.reason),
+    isUnreported: report.status === 'rejected' && !isRefusal(report.reason),
+    isScrubbed: facts.isScrubbed === true
   }
 }
 
@@ -85,6 +92,7 @@ export async function ownReply(
     peer: withReport(presumedReply(self, true).peer, report),
     stalled: report.stalled,
     settings: report.settings,
+    isScrubbed: report.isScrubbed === true,
     isRefusing: false
   }
 }
@@ -100,6 +108,8 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     stalled: _stalled,
     settings: _settings,
     failedRepairs: _failedRepairs,
+    isScrubbed: _isScrubbed,
+    deadlines,
     ...facts
   } = report
   return {
@@ -110,6 +120,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     problems,
     ...(BUCKET_FAULTS.has(bucketFault) && { bucketFault }),
     ...(historyFaults && { historyFaults: HISTORY_FAULTS.filter((name) => historyFaults.includes(name)) }),
+    ...(deadlines && { deadlines: deadlines.slice(0, MAX_DEADLINES) }),
     ...(openApis && { openApis: API_NAMES.filter((name) => openApis.includes(name)) })
   }
 }

@@ -6,7 +6,7 @@ import type { PolicySurvey } from '../allocation/policies/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import { PEER_CREATORS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
-import { findLastReplicas } from '../content/replicas/index.ts'
+import { findLastReplicas, findNeverStored } from '../content/replicas/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { ClusterErasure } from '../content/shards/index.ts'
 import type { ClusterRepair } from '../controllers/placement/index.ts'
@@ -16,6 +16,7 @@ import { pingOf } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
 import type { DownMember, PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
+import { pinKey } from '../state/codec/index.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
 import { nextSteps } from './index.ts'
 import type { ClusterState } from './index.ts'
@@ -87,7 +88,7 @@ export async function readState(
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, peerTable } = components
   const members = await consensus.peers(options)
-  const [{ pins, erasure }, replicas, policies, writeFailures, replies] = await Promise.all([
+  const [{ pins, erasure, possiblyUnavailable }, replicas, policies, writeFailures, replies] = await Promise.all([
     assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
     components.policySurvey.report(options),
@@ -161,7 +162,10 @@ export async function readState(
     volunteers: shares.size === 0 ? undefined : coverageOf(shares),
     peers: all.filter((peer) => !isOptional(peer)),
     policies,
-    aliases: await components.aliases.describe(),
+    aliases: await withoutNeverStored(components, await components.aliases.describe()),
+    possiblyUnavailable,
+    unreported: replies.flatMap(({ peer, isUnreported }) => (isUnreported === true ? peer.id : [])),
+    unscrubbed: replies.flatMap(({ peer, isScrubbed }) => (isScrubbed === false ? peer.id : [])),
     repair: { ...repair, failed: others.reduce((sum, { failedRepairs = 0 }) => sum + failedRepairs, repair.failed) },
     clocks: new Map([...components.clocks()].filter(([peer]) => isTrusted(peer) || allocated.has(peer))),
     peerChecks: components.health.checks,
@@ -181,6 +185,9 @@ export function overviewOf(state: ClusterState): Overview {
     writeFailures: _writeFailures,
     policies: _policies,
     aliases: _aliases,
+    possiblyUnavailable: _possiblyUnavailable,
+    unreported: _unreported,
+    unscrubbed: _unscrubbed,
     peerChecks: _peerChecks,
     repair: _repair,
     clocks: _clocks,
@@ -189,6 +196,14 @@ export function overviewOf(state: ClusterState): Overview {
     ...overview
   } = state
   return { ...overview, peers: [...overview.peers, ...followers].sort(byName), next: nextSteps(state) }
+}
+
+/** Content that no peer can find is the problem of the user who has deployed it. */
+async function withoutNeverStored({ consensus, holdings }: OverviewComponents, aliases: Alias[]): Promise<Alias[]> {
+  const pendingKey = ({ versions: [newest] }: Alias): string => (newest?.state === 'pending' ? pinKey(newest.cid) : '')
+  const keys = aliases.map(pendingKey).filter(Boolean)
+  const neverStored = new Set(await findNeverStored(consensus.state, holdings.latest(), keys))
+  return aliases.filter((alias) => !neverStored.has(pendingKey(alias)))
 }
 
 function byName(a: PeerOverview, b: PeerOverview): number {

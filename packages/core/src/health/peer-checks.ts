@@ -1,10 +1,12 @@
 /** The checks that each peer makes of itself. `createHealth` registers them, and supplies the missing conditions. */
+import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { LOSS_ADVICE } from '../consensus/records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { MIN_FREE_DISK } from './defaults.ts'
 import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
-import type { CheckTexts, ClusterState, PeerCheck } from './interface.ts'
+import type { CheckTexts, ClusterState, PeerCheck, Problem } from './interface.ts'
+import { namesOf } from './names.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
 
 /** Share of free storage below which an IPFS node counts as nearly full. */
@@ -14,7 +16,7 @@ const MINUTE = 60_000
 
 export const ipfs: PeerCheck = {
   name: 'ipfs',
-  severity: 'critical',
+  severity: ifNoPeerServes,
   ok: 'all IPFS nodes are responding',
   isFailing: ({ ipfsError = '' }) => ipfsError !== '',
   text: (names) => `the IPFS node on ${names} is not responding, so pinning is paused there`,
@@ -23,7 +25,7 @@ export const ipfs: PeerCheck = {
 
 export const consensus: CheckTexts = {
   name: 'consensus',
-  severity: 'critical',
+  severity: 'warning',
   ok: 'all running peers participate in consensus',
   text: (names) => `the Raft log is not replicated to ${names}, so the cluster tolerates fewer failures`,
   advice: (names) => `check the log of ${names} for a diverged Raft log or a lost connection to the leader`
@@ -31,11 +33,28 @@ export const consensus: CheckTexts = {
 
 export const disk: PeerCheck = {
   name: 'disk',
-  severity: 'critical',
+  severity: 'warning',
   ok: 'all peers have enough disk space for the pinset',
   isFailing: ({ diskFree = Infinity }) => diskFree < MIN_FREE_DISK,
   text: (names) => `the datastore on ${names} has less than 1 GiB of free disk space`,
   advice: (names) => `free disk space for the datastore on ${names} (with Raft, also for data_folder)`
+}
+
+export const commits: CheckTexts = {
+  name: 'commits',
+  severity: 'critical',
+  ok: 'all peers can store changes to the pinset',
+  text: (names) => `${names} cannot store changes to the pinset, so the requests of clients fail there`,
+  advice: (names) => `check the disk space and the log of ${names}. Until then, send changes to another peer`
+}
+
+export const loss: CheckTexts = {
+  name: 'loss',
+  severity: 'critical',
+  ok: 'no peer has lost changes to the pinset',
+  text: (names) => `the datastore on ${names} has lost changes to the pinset, and no other peer has supplied them`,
+  advice: (names) =>
+    `start the peers that are down. If there are none, run "ipfs-cluster-ctl state accept-loss" on ${names}, and restore a backup`
 }
 
 export const checksums: CheckTexts = {
@@ -57,10 +76,10 @@ export const datastore: CheckTexts = {
 export const capacity: PeerCheck = {
   name: 'capacity',
   needsNode: true,
-  severity: 'critical',
+  severity: ifAllPeersFail,
   ok: 'no IPFS node is full',
   isFailing: ({ isFull = false }) => isFull,
-  text: (names) => `the IPFS node on ${names} is full, and writes are failing`,
+  text: (names) => `the IPFS node on ${names} is full, so writes are failing there`,
   advice: (names) => `free disk space or raise limits.storage on ${names}, or add a peer`
 }
 
@@ -81,10 +100,10 @@ export const storage: PeerCheck = {
 export const bucket: PeerCheck = {
   name: 'bucket',
   needsNode: true,
-  severity: 'critical',
+  severity: ifNoPeerServes,
   ok: 'no S3 bucket is failing',
   isDisabled: ({ peers }) => peers.every(({ bucketBacklog }) => bucketBacklog === undefined),
-  detail: describeBacklog,
+  detail: ({ peers }) => describeBacklog(peers),
   isFailing: ({ bucketFault }) => BUCKET_FAULTS.has(bucketFault),
   text: (_names, peers) => describeBucketFaults(peers),
   advice: (_names, peers) => bucketAdvice(peers)
@@ -101,22 +120,25 @@ export const gc: PeerCheck = {
   advice: (names) => `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
 }
 
-export const scrub: PeerCheck = {
+export const scrub: CheckTexts = {
   name: 'scrub',
   needsNode: true,
   severity: 'warning',
-  ok: 'no embedded IPFS node reports an overdue scrub. Kubo and blocks in S3 are not covered',
-  isDisabled: hasNoEmbeddedNode,
-  isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined,
-  text: (names) => `the IPFS node on ${names} needs more than 30 days to verify its blocks, so damage is detected late`,
+  ok: 'no scrub is overdue',
+  isDisabled: ({ peers, unscrubbed }) => peers.every(({ id, state }) => state !== 'up' || unscrubbed.includes(id)),
+  detail({ peers, unscrubbed }) {
+    const skipped = peers.filter(({ id }) => unscrubbed.includes(id))
+    return skipped.length === 0 ? undefined : `no scrub runs on ${namesOf(skipped)}`
+  },
+  text: (names) => `${names} could not verify all blocks within the scrub interval, so damage is detected late`,
   advice: (names) =>
-    `check the disk of ${names} for errors and other load, or add a peer and run "ipfs-cluster-ctl rebalance"`
+    `check the log and the disk of ${names} for errors and other load, or add a peer and run "ipfs-cluster-ctl rebalance"`
 }
 
 export const swarmKey: PeerCheck = {
   name: 'swarm_key',
   needsNode: true,
-  severity: 'critical',
+  severity: ifAllPeersFail,
   ok: 'no swarm.key is malformed',
   isDisabled: hasNoEmbeddedNode,
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.swarmKey !== undefined,
@@ -342,6 +364,16 @@ function missingChangesAdvice(names: string): string {
     `check the disk space and the log of ${names}, and start the peers that are down. ` +
     'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
   )
+}
+
+/** The other peers take over the work of an IPFS node that has failed. */
+function ifAllPeersFail(failing: readonly PeerOverview[], { peers }: ClusterState): Problem['state'] {
+  return peers.every((peer) => peer.state !== 'up' || failing.includes(peer)) ? 'critical' : 'warning'
+}
+
+/** The replicas on a node that does not respond count as unknown, so the `replicas` check does not report them. */
+function ifNoPeerServes(failing: readonly PeerOverview[], state: ClusterState): Problem['state'] {
+  return state.possiblyUnavailable > 0 ? 'critical' : ifAllPeersFail(failing, state)
 }
 
 function hasNoEmbeddedNode({ networks }: ClusterState): boolean {

@@ -49,13 +49,15 @@ function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled
     ok,
     detail,
     isDisabled,
-    find({ peers }) {
+    find(state) {
+      const { peers, unreported } = state
       const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
       const names = namesOf(failing)
-      const isUnknown = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
+      const lacksNode = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
+      const isUnknown = lacksNode || peers.some(({ id }) => unreported.includes(id))
       if (failing.length === 0) return isUnknown ? 'unknown' : undefined
       return {
-        state: typeof severity === 'string' ? severity : severity(failing),
+        state: typeof severity === 'string' ? severity : severity(failing, state),
         text: text(names, failing),
         advice: advice(names, failing),
         peers: failing.map(({ id }) => id)

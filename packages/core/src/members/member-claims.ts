@@ -66,7 +66,7 @@ export function claimedId(id: Id): Id {
 
 /** @param maxPins - upper bound of its counts, which are added to those of other members */
 export function claimedReport(
-  { stalled: _others, apiUrl: _url, removalObstacle: _text, ipfsAgent, ...own }: PeerReport,
+  { stalled: _others, apiUrl: _url, removalObstacle: _text, deadlines: _texts, ipfsAgent, ...own }: PeerReport,
   maxPins: number
 ): PeerReport {
   for (const key of ['inProgress', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))

@@ -1,4 +1,4 @@
-import type { IpfsRepoStat, PeerId, Time } from '@ipfs-cluster/api'
+import type { Deadline, IpfsRepoStat, PeerId, Time } from '@ipfs-cluster/api'
 import { msgpack } from '../state/codec/index.ts'
 import type { OperationTotals } from '../tracker/index.ts'
 
@@ -28,11 +28,23 @@ export interface PeerReport extends Partial<OperationTotals> {
   historyFaults?: string[] | undefined
   /** See `PeerOverview.openApis`. */
   openApis?: string[] | undefined
+  /** See `PeerOverview.deadlines`. */
+  deadlines?: Deadline[] | undefined
+  /** True if the peer or its IPFS node verifies all blocks periodically. */
+  isScrubbed?: boolean | undefined
   /** The options that should be equal on all peers, as text by their keys in service.json. */
   settings?: Record<string, string> | undefined
 }
 
-const { absentable, int, ipfsRepoStatMsgpack, list, optional, record, struct, text, time } = msgpack
+const { absentable, boolean, int, ipfsRepoStatMsgpack, list, optional, record, struct, text, time } = msgpack
+
+const deadlineMsgpack = struct<Deadline>({
+  kind: optional('k', text),
+  name: optional('n', text),
+  at: optional('a', time),
+  warnAt: optional('w', time),
+  error: optional('e', text)
+})
 
 export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerReport>({
   ipfsAgent: optional('a', absentable(text)),
@@ -50,5 +62,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   removalObstacle: optional('ro', absentable(text)),
   historyFaults: optional('hf', absentable(list(text))),
   openApis: optional('oa', absentable(list(text))),
+  deadlines: optional('d', absentable(list(deadlineMsgpack))),
+  isScrubbed: optional('sc', absentable(boolean)),
   settings: optional('se', absentable(record(text)))
 })

@@ -95,7 +95,7 @@ export function createOperations(
     peers,
     allocation: { policies, space, allocator },
     access: { users, denials, tokens, creations },
-    content: { finder, content, holdings },
+    content: { accepted, finder, content, holdings },
     members: { statuses, removalGate },
     recordSize
   } = parts
@@ -126,6 +126,7 @@ export function createOperations(
       isTrustedToStore,
       childPins,
       placements,
+      accepted,
       allocator: space.reserving(allocator),
       goPeers: () =>
         peers
@@ -155,7 +156,7 @@ export function createOperations(
     recordSize
   })
   const reservations = new Reservations({ log, records, users })
-  const requests = new PinRequests({ records, denials, users, policies, placements, state, pinning })
+  const requests = new PinRequests({ records, denials, users, policies, placements, state, pinning, accepted })
   const table = new AliasTable(records, events)
   const aliases = new Aliases({
     peerId,

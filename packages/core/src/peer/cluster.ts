@@ -17,6 +17,7 @@ import { accessView } from './views/access-view.ts'
 import { aliasesView } from './views/aliases-view.ts'
 import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
+import { explainNeverStored } from './views/never-stored.ts'
 import { ownerView } from './views/owner-view.ts'
 import { policiesView } from './views/policies-view.ts'
 import { callUnpin, trashView } from './views/removal-views.ts'
@@ -130,7 +131,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         const isNewContent = isAdded && !(await consensus.state.has(cid, options))
         const pinned = await (isNewContent
           ? adder.pinStored(cid, pinOptions, options)
-          : pinning.pin(cid, pinOptions, options))
+          : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
         if (old !== undefined) await replacements.start(old.cid, cid)
         return withWarning(pinned)
       }
@@ -145,7 +146,9 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     async changePin(cid, input, options) {
       const changes = withoutControl(input)
       const change = async (): Promise<PinResult> => {
-        const changed = await pinning.change(cid, changes, options)
+        const write = (): Promise<Pin> => pinning.change(cid, changes, options)
+        const isNew = options?.create === true && !(await consensus.state.has(cid, options))
+        const changed = await (isNew ? useCases.accepted.accept(cid, write) : write())
         if (!changesPlacement(changes)) return changed
         if (options?.create !== true) await requests.dropDefaults(cid)
         return withWarning(changed)
@@ -172,9 +175,10 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
 }
 
 function statusMethods(
-  { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers }: UseCases,
+  useCases: UseCases,
   { call, stream }: Gate
 ): Pick<Cluster, 'status' | 'statusAll' | 'listStatuses' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'> {
+  const { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers } = useCases
   return {
     ...reads(statuses, 'status', 'statusAll'),
     listStatuses: (filter, options) => statuses.list(filter, options),
@@ -188,7 +192,8 @@ function statusMethods(
       for (const [peer, entry] of Object.entries(info.peerMap)) entry.peername ||= peers.nameOf(peer)
       explainStatuses(info, ids, consensus)
       const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)
-      return { info, ...(allocation !== undefined && { allocation }), ...(policy !== undefined && { policy }) }
+      const neverStored = await explainNeverStored(useCases, info, options)
+      return { info, ...(allocation && { allocation }), ...(policy && { policy }), ...(neverStored && { neverStored }) }
     },
     recover: (cid, options) => call({ kind: 'recover', cid }, options, () => statuses.recover(cid, options)),
     recoverLocal: (cid, options) => call({ kind: 'recover', cid }, options, () => recoverLocal(cid, options)),
@@ -199,7 +204,7 @@ function statusMethods(
 function localView({ local }: UseCases, { stream }: Gate): Cluster['local'] {
   return {
     ...reads(local, 'id', 'version', 'peers', 'bandwidthByProtocol', 'isFull', 'diskUsage'),
-    ...reads(local, 'status', 'list', 'pinCounts', 'queuedSince', 'workers'),
+    ...reads(local, 'status', 'list', 'pinCounts', 'queuedSince', 'workers', 'setCertificate'),
     recoverAll: (options) => stream({ kind: 'recover', cid: undefined }, options, () => local.recoverAll(options)),
     repoGc: (options) => stream({ kind: 'repo-gc' }, options, () => local.repoGc(options))
   }

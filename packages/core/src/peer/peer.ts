@@ -96,6 +96,8 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     // Loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
     tracking.localTrash,
+    useCases.accepted,
+    useCases.tokenUse,
     useCases.webhooks.publisher.pins,
     consensus,
     stores.recordsStore,

@@ -60,6 +60,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
       counting = undefined
     }))
   gauge('pins_unavailable', async () => (await safety()).unavailable)
+  gauge('pins_never_stored', async () => (await safety()).pins.neverStored)
+  gauge('pins_never_stored_errors', () => useCases.neverStoredFailures())
   gauge('pins_under_replicated', async () => (await safety()).underReplicated)
   gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
   gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
@@ -91,6 +93,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     return { placed, trimmed }
   })
 
+  registerHealthMetrics(metrics, useCases)
   registerPolicyMetrics(metrics, useCases)
   registerWebhookMetrics(metrics, useCases)
   registerAliasMetrics(metrics, useCases)
@@ -139,6 +142,23 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('ipfs_full', () => Number(useCases.local.isFull()))
   gauge('datastore_size_bytes', async () => (await useCases.local.diskUsage())?.datastore ?? NaN)
   gauge('datastore_free_bytes', async () => (await useCases.local.diskUsage())?.free ?? NaN)
+}
+
+function registerHealthMetrics(metrics: Metrics, { members, deadlines }: UseCases): void {
+  metrics.registerMetricGroup('ipfscluster_health_check', {
+    calculate: () => Object.fromEntries(members.failingChecks.map(([check, state]) => [`${check} ${state}`, 1]))
+  })
+  for (const [name, field] of [
+    ['deadline', 'at'],
+    ['deadline_warning', 'warnAt']
+  ] as const) {
+    metrics.registerMetricGroup(`ipfscluster_${name}_timestamp_seconds`, {
+      calculate: async () =>
+        Object.fromEntries(
+          (await deadlines.list()).map((each) => [`${each.kind} ${each.name}`, each[field].toMilliseconds() / 1000])
+        )
+    })
+  }
 }
 
 function registerPolicyMetrics(metrics: Metrics, { policySurvey, transitions }: UseCases): void {

@@ -14,6 +14,7 @@ import { createControllers } from '../controllers/create.ts'
 import type { ControllersParts } from '../controllers/create.ts'
 import { DEFAULT_RELEASE_AFTER } from '../controllers/defaults.ts'
 import { createHealth } from '../health/create.ts'
+import { Deadlines } from '../health/deadlines.ts'
 import { isSharedCheck } from '../health/index.ts'
 import type { HealthRegistry } from '../health/index.ts'
 import { contentPeers } from '../members/content-peers.ts'
@@ -56,6 +57,7 @@ export interface UseCases
   readonly peers: PeerDirectory
   readonly local: LocalMember
   readonly members: Members
+  readonly deadlines: Deadlines
   readonly policySurvey: PolicySurvey
   readonly readiness: Readiness
   readonly recoverLocal: Cluster['recoverLocal']
@@ -87,7 +89,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
   const health = createHealth(components, { access, content, members, controllers })
   const { local, ...reports } = createReports(
     components,
-    { peers, allocation, content, members, operations, controllers, health },
+    { peers, allocation, access, content, members, operations, controllers, health },
     init
   )
 
@@ -127,21 +129,21 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
 /** Creates this peer as other members see it, and the cluster as this peer reports it. */
 function createReports(
   components: PeerComponents,
-  parts: Omit<LowerParts, 'access'> & {
+  parts: LowerParts & {
     operations: OperationsParts
     controllers: ControllersParts
     health: HealthRegistry
   },
   init: ClusterInit
-): Pick<UseCases, 'readiness' | 'local' | 'policySurvey' | 'members'> {
+): Pick<UseCases, 'readiness' | 'local' | 'deadlines' | 'policySurvey' | 'members'> {
   const { peerId, logger, events, consensus, ipfs, records } = components
   const {
     peers,
     allocation: { policies },
-    content: { shards, replicas, damaged, sampler, proofs, holdings, erasure },
+    content: { accepted, shards, replicas, damaged, sampler, proofs, holdings, erasure },
     members: { trust, exclusion, removalGate },
     operations: { pinning, adder, childPins, aliasTable: aliases, owners },
-    controllers: { repair, webhooks },
+    controllers: { repair, scrub, webhooks },
     health
   } = parts
   const { peername, openApis = [], followerMode: isFollower = false, clusterName = '', disableRepinning = true } = init
@@ -150,9 +152,11 @@ function createReports(
   const readiness = new Readiness({ log, peerId, consensus, ipfs, records, events })
   const apiUrl = (): string | undefined =>
     isFollower || readiness.waitingFor !== undefined ? undefined : init.advertiseUrl
+  const deadlines = new Deadlines({ tokens: parts.access.tokens, aliases })
   const local = new LocalMember({
     ...components,
     member,
+    accepted,
     shards,
     replicas,
     damaged,
@@ -161,6 +165,8 @@ function createReports(
     removalGate,
     trust,
     health,
+    deadlines,
+    scrub,
     peername,
     openApis,
     isExposed: () => peers.isExposed(peerId),
@@ -197,7 +203,7 @@ function createReports(
       pingTtl: pingTtl(init.monitorPingInterval)
     }
   )
-  return { readiness, local, policySurvey, members }
+  return { readiness, local, deadlines, policySurvey, members }
 }
 
 /** Retries the failed operations of this peer for a pin and its child pins. @throws ClusterError `ERR_NOT_PINNED` */

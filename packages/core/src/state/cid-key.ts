@@ -1,4 +1,4 @@
-import { cidFromBytes } from '@ipfs-cluster/api'
+import { cidFromBytes, encodeBase32Upper } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from './codec/index.ts'
 
@@ -33,4 +33,9 @@ export function bytesOfKey(key: CidKey): Uint8Array {
 
 export function cidOfKey(key: CidKey): CID {
   return cidFromBytes(Buffer.from(key, 'latin1'))
+}
+
+/** The key of a CID in the pinset. */
+export function pinKeyOf(key: CidKey): string {
+  return encodeBase32Upper(bytesOfKey(key))
 }

@@ -7,6 +7,8 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
  * `/ts/NAME/`. With `sync`, an entry is on disk before its write resolves.
  */
 const LEDGERS = {
+  /** Incomplete pins that this peer has accepted by CID, with the peers that they were allocated to. */
+  accepted: { sync: false },
   /** Added content whose pin has not arrived, by CID. */
   added: { sync: true },
   /** The ID by which backups show that the datastore was replaced. */
@@ -21,8 +23,12 @@ const LEDGERS = {
   members: { sync: true },
   /** The progress of the periodic verification. */
   scrub: { sync: false },
+  /** The time at which each token was last used on this peer. */
+  'token-use': { sync: false },
   /** The running time by which the trash ages. */
-  'trash-clock': { sync: false }
+  'trash-clock': { sync: false },
+  /** Pins that were allocated to this peer, and that it has never completed. */
+  unfetched: { sync: false }
 }
 
 /**
@@ -46,10 +52,11 @@ export function ledgerPrefix(name: keyof typeof LEDGERS | BatchedLedger): string
 
 /**
  * Deletes the entries that make an outdated datastore dangerous: pending removals, whose content may be pinned again by
- * now, invitations, which may be used, and the record of the first sync, without which the peer cannot be its own majority.
+ * now, invitations, which may be used, evidence that pins were never stored, and the record of the first sync, without which
+ * the peer cannot be its own majority.
  */
 export async function dropOutdatedLedgers(datastore: Datastore): Promise<void> {
-  for (const name of ['status', 'trash', 'added', 'invitations'] as const)
+  for (const name of ['status', 'trash', 'added', 'invitations', 'accepted', 'unfetched'] as const)
     await datastore.deleteRange({ prefix: ledgerPrefix(name) })
   await datastore.batch([{ type: 'del', key: ledgerPrefix('members') + JOINED }], { sync: true })
 }
@@ -93,5 +100,60 @@ export class Ledger {
   /** Resolves when the pending writes have ended. */
   idle(): Promise<void> {
     return this.#writes.idle()
+  }
+}
+
+/**
+ * A bounded map for entries that usually end within seconds. Only those that live until a {@link save} cost a write, but
+ * their deletion is written at once. After a crash, recent entries are therefore absent, and deleted ones do not return.
+ */
+export class LedgerMap {
+  readonly #ledger: Ledger | undefined
+  readonly #max: number
+  readonly #onError: (err: unknown) => void
+  readonly #entries = new Map<string, { value: string; saved?: string }>()
+
+  /** @param init - `ledger`: undefined to store nothing. `max`: further keys are ignored. `onError`: for failed writes */
+  constructor({ ledger, max, onError }: { ledger: Ledger | undefined; max: number; onError: (err: unknown) => void }) {
+    this.#ledger = ledger
+    this.#max = max
+    this.#onError = onError
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  async load(): Promise<void> {
+    for await (const [key, value] of this.#ledger?.entries() ?? []) this.#entries.set(key, { value, saved: value })
+  }
+
+  get(key: string): string | undefined {
+    return this.#entries.get(key)?.value
+  }
+
+  keys(): string[] {
+    return [...this.#entries.keys()]
+  }
+
+  set(key: string, value = ''): void {
+    const entry = this.#entries.get(key)
+    if (entry !== undefined) entry.value = value
+    else if (this.size < this.#max) this.#entries.set(key, { value })
+  }
+
+  delete(key: string): void {
+    if (this.#entries.get(key)?.saved !== undefined) this.#ledger?.delete(key).catch(this.#onError)
+    this.#entries.delete(key)
+  }
+
+  /** Resolves when the entries are written, by default all. Never rejects. */
+  async save(isWanted: (key: string) => boolean = () => true): Promise<void> {
+    for (const [key, entry] of this.#entries) {
+      if (entry.saved === entry.value || !isWanted(key)) continue
+      entry.saved = entry.value
+      this.#ledger?.put(key, entry.value).catch(this.#onError)
+    }
+    await this.#ledger?.idle()
   }
 }

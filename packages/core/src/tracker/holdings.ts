@@ -1,8 +1,8 @@
-import { cidBytesToText, encodeBase32Upper } from '@ipfs-cluster/api'
+import { cidBytesToText } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { PinState } from '../state/interface.ts'
-import { bytesOfKey, cidOfKey } from '../state/cid-key.ts'
+import { bytesOfKey, cidOfKey, pinKeyOf } from '../state/cid-key.ts'
 import { AUDIT_SIZE, MAX_LISTED_HOLDINGS } from './defaults.ts'
 import type { Operation } from './queue/operation.ts'
 import type { Operations } from './queue/operations.ts'
@@ -20,6 +20,8 @@ export interface Holdings {
   unverified: string[]
   /** Pins that the node holds although they are allocated to other peers. */
   retained: string[]
+  /** Pins that this peer has never completed since they were first allocated to it. Can omit any. @default none */
+  unfetched?: string[] | undefined
   /** Upper bound of the allocated pins that are missing or unverified, but not listed. */
   unlisted: number
   /** Number of retained pins that are not listed. */
@@ -101,5 +103,5 @@ function selectOperations(
 }
 
 function keyOf({ key }: Operation): string {
-  return encodeBase32Upper(bytesOfKey(key))
+  return pinKeyOf(key)
 }

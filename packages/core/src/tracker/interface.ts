@@ -95,6 +95,8 @@ export interface PinTracker extends Startable {
   lastCounts(): Promise<StatusCounts>
   /** Always fast, unlike {@link counts}. */
   operationTotals(): OperationTotals
+  /** Keys of the failed pins that are in {@link Holdings.unfetched}. Absent: there are none. */
+  failedFirstFetches?(): string[]
   /**
    * Differences between the pins that are allocated to this peer and those of its IPFS node. Audits some pins first.
    *

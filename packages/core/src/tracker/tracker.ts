@@ -6,14 +6,21 @@ import type { AbortOptions, ComponentLogger, EventBus, Logger } from '@ipfs-clus
 import type { CID } from 'multiformats/cid'
 import { keyToText, pinKey, pinKeyToCid } from '../state/codec/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import type { PinChange } from '../state/index.ts'
+import { Ledger, LedgerMap } from '../state/index.ts'
+import type { LedgerStore, PinChange } from '../state/index.ts'
 import type { PinState } from '../state/interface.ts'
 import { unreadablePin } from '../state/errors.ts'
 import { Audit } from './audit.ts'
 import type { CidKey } from '../state/cid-key.ts'
-import { cidOfKey, keyOfCid, keyOfPinKey } from '../state/cid-key.ts'
+import { cidOfKey, keyOfCid, keyOfPinKey, pinKeyOf } from '../state/cid-key.ts'
 import type { PinTrackerInit } from './defaults.ts'
-import { DEFAULT_AUDIT_INTERVAL, limitsOf, OPERATION_BATCH_SIZE, PROBE_TIMEOUT } from './defaults.ts'
+import {
+  DEFAULT_AUDIT_INTERVAL,
+  limitsOf,
+  MAX_LISTED_HOLDINGS,
+  OPERATION_BATCH_SIZE,
+  PROBE_TIMEOUT
+} from './defaults.ts'
 import { operationDetail, settledDetail } from './explain.ts'
 import type { Holdings } from './holdings.ts'
 import { listHoldings } from './holdings.ts'
@@ -34,7 +41,7 @@ import { sortKeys } from './listing/key-order.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
-import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, placementOf, TRACKING } from './placement.ts'
+import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor, placementOf, TRACKING } from './placement.ts'
 import type { Tie } from './placement.ts'
 import { Backlog } from './queue/backlog.ts'
 import { Requeue } from './queue/requeue.ts'
@@ -74,7 +81,7 @@ export interface PinTrackerComponents {
   /** Receives status changes. */
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'>
   /** Stores operations across restarts. Absent: they are not stored. */
-  datastore?: Pick<Datastore, 'entries' | 'batch'>
+  datastore?: LedgerStore & Pick<Datastore, 'batch'>
 }
 
 /** What a recover has to know of a pin. */
@@ -98,6 +105,8 @@ export class StatelessTracker implements PinTracker {
   readonly #audit: Audit
   /** Changed pins that stay allocated to this peer, from the batch that is being written. */
   readonly #kept = new Set<CidKey | undefined>()
+  /** See {@link Holdings.unfetched}. */
+  readonly #unfetched: LedgerMap
   /** True until the recover after the start has requested all missing pins. */
   #isStarting: boolean
   /** True while pins of other peers are being reallocated to this one. */
@@ -111,7 +120,15 @@ export class StatelessTracker implements PinTracker {
     this.#log = logger.forComponent('pintracker')
     const log = this.#log
     this.#ipfsPinset = new IpfsPinset(ipfs)
-    const onPinned = (key: CidKey): void => this.#ipfsPinset.onChange(key)
+    this.#unfetched = new LedgerMap({
+      ledger: datastore && new Ledger(datastore, 'unfetched'),
+      max: MAX_LISTED_HOLDINGS,
+      onError: (err) => log.debug(`could not save the incomplete pins: ${messageOf(err)}`)
+    })
+    const onPinned = (key: CidKey): void => {
+      this.#ipfsPinset.onChange(key)
+      this.#unfetched.delete(pinKeyOf(key))
+    }
     const onForgotten = ({ error }: Operation): void => {
       this.#settledCounts.onChange()
       if (error === FULL_QUEUE) this.#requeue.schedule()
@@ -155,6 +172,7 @@ export class StatelessTracker implements PinTracker {
   }
 
   async start(options?: AbortOptions): Promise<void> {
+    await this.#unfetched.load()
     this.#requeue.start()
     await this.#runner.start(options)
   }
@@ -163,6 +181,7 @@ export class StatelessTracker implements PinTracker {
     this.#log.info('stopping pin tracker')
     await this.#requeue.stop()
     await this.#runner.stop()
+    await this.#unfetched.save()
   }
 
   outbox(changes: readonly PinChange[]): readonly Write[] {
@@ -190,6 +209,7 @@ export class StatelessTracker implements PinTracker {
       this.#settledCounts.onDeferred()
       return this.#requeue.schedule()
     }
+    if (placement === 'here' && tie === 'new') this.#unfetched.set(pinKeyOf(key))
     this.#runner.request(placement === 'here' ? 'pin' : 'remote', pin.cid, pin.timestamp.seconds, tie !== 'new')
   }
 
@@ -208,6 +228,7 @@ export class StatelessTracker implements PinTracker {
 
   untrack(cid: CID): void {
     this.#kept.delete(keyOfCid(cid))
+    this.#unfetched.delete(pinKey(cid))
     this.#retryStore?.acknowledge(cid)
     this.#settledCounts.onChange()
     this.#ipfsPinset.onChange(keyOfCid(cid))
@@ -251,9 +272,35 @@ export class StatelessTracker implements PinTracker {
     const wasCatchingUp = this.#isCatchingUp
     if (!wasCatchingUp) await this.#audit.run(options)
     const pinsetSize = await this.#components.state.count()
-    const holdings = { pinsetSize, ...(await listHoldings(this.#runner.operations, this.#components, options)) }
+    const listed = await listHoldings(this.#runner.operations, this.#components, options)
+    const holdings = { pinsetSize, ...listed, unfetched: await this.#listUnfetched(options) }
     // Any pin may be missing until the pinset has been compared with the IPFS node.
     return wasCatchingUp || this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
+  }
+
+  async #listUnfetched(options: AbortOptions): Promise<string[]> {
+    const { state, peerId, share } = this.#components
+    const isSettled = (key: string): boolean => !this.#isCatchingUp && this.#operationOf(key) === undefined
+    // A pin without an operation is complete, for example because the IPFS node has finished it during a restart.
+    for (const key of this.#unfetched.keys().filter(isSettled)) {
+      const pin = await state.get(pinKeyToCid(key), options)
+      if (isSettled(key) && operationFor(pin, peerId, share) !== 'remote') this.#unfetched.delete(key)
+    }
+    // A burst of queued pins would cost two writes each.
+    void this.#unfetched.save((key) => (this.#operationOf(key)?.attempts ?? 1) > 0)
+    return this.#unfetched.keys()
+  }
+
+  failedFirstFetches(): string[] {
+    return this.#unfetched.keys().filter((key) => {
+      const operation = this.#operationOf(key)
+      return operation?.kind === 'pin' && (operation.phase === 'error' || operation.isRetry)
+    })
+  }
+
+  /** @param key - a key of the pinset */
+  #operationOf(key: string): Operation | undefined {
+    return this.#runner.operations.get(keyOfPinKey(key) ?? '')
   }
 
   async checkCollectable(options: AbortOptions = {}): Promise<void> {

@@ -21,6 +21,7 @@ import { Placements } from '../../src/operations/pin/placements.ts'
 import { PinRequests } from '../../src/operations/requests/index.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { openGate, testFreshness, testOwnership, TestRuntime } from '../helpers/controllers.ts'
+import { NO_ACCEPTED } from '../helpers/accepted.ts'
 
 const [A, B] = [parseCid('bafkqaalb'), parseCid('bafkqaalc')]
 const SELF = 'QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc' as PeerId
@@ -69,7 +70,7 @@ async function setUp(creator = SELF) {
       withFactors: <T>(options: T) => options
     }
   }
-  const requests = new PinRequests(base)
+  const requests = new PinRequests({ ...base, accepted: NO_ACCEPTED })
   const confirm = async ({ cid }: { cid: CID }) =>
     world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
   const holders = { replicasOf: () => ({ held: [creator], presumed: [], unknown: [] }) } as unknown as Holders

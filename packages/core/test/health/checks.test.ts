@@ -36,7 +36,15 @@ function peer(peername: string, change: Partial<PeerOverview> = {}): PeerOvervie
 }
 
 function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {}, repinning = false): ClusterState {
-  const none = { everywhere: 0, complete: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
+  const none = {
+    everywhere: 0,
+    complete: 0,
+    reduced: 0,
+    underReplicated: 0,
+    unavailable: 0,
+    neverStored: 0,
+    uncertain: 0
+  }
   return {
     ...NO_FACTS,
     peer: '12D3KooWnode1',

@@ -6,7 +6,7 @@ import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
 import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
-const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
+const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, neverStored: 0, uncertain: 0 }
 const pins = {
   ...none,
   total: 3,

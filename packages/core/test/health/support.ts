@@ -35,12 +35,23 @@ export const EMPTY_POLICY_REPORT: PolicyReport = { policies: [], unknown: Policy
 /** The part of a cluster state that is the same unless a test is about facts, settings or writes. */
 export const NO_FACTS: Pick<
   ClusterState,
-  'followers' | 'facts' | 'otherEpochs' | 'networks' | 'settings' | 'writeFailures'
+  | 'followers'
+  | 'facts'
+  | 'otherEpochs'
+  | 'networks'
+  | 'settings'
+  | 'writeFailures'
+  | 'possiblyUnavailable'
+  | 'unreported'
+  | 'unscrubbed'
 > = {
   followers: [],
   facts: ClusterFacts.zero(),
   otherEpochs: new Map(),
   networks: new Map(),
   settings: new Map(),
+  possiblyUnavailable: 0,
+  unreported: [],
+  unscrubbed: [],
   writeFailures: []
 }

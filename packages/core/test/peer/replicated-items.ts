@@ -18,6 +18,7 @@ import type { TestBlocks, TestReplica } from '../consensus/crdt/helpers.ts'
 import { testCid } from '../tracker/fakes.ts'
 import { HOLDERS } from './coded-peer.ts'
 import { FakeIpfsNode } from './fakes.ts'
+import { NO_ACCEPTED } from '../helpers/accepted.ts'
 
 /** Shards of a group, the index shard first. */
 const SHARDS = 3
@@ -62,6 +63,7 @@ export class ItemPeer {
       {
         policies: NO_POLICIES,
         placements: NO_PLACEMENTS,
+        accepted: NO_ACCEPTED,
         denials: { check: async () => {}, checkPath: async () => {} },
         writer,
         schedulingStates: { list: () => [] },

@@ -114,7 +114,7 @@ class IndexedPins {
       else if (replicas < (allocations ?? []).length) counts.reduced++
       else counts.complete++
     }
-    return { ...counts, byReplicas }
+    return { ...counts, neverStored: 0, byReplicas }
   }
 
   /** Computed from the index. */
@@ -243,7 +243,7 @@ describe('a list of pins that lack replicas', () => {
         await place(pins, batches)
         const reads = jest.spyOn(pins.state, 'listLines')
         const { reduced, underReplicated, unavailable } = pins.replicas(alive)
-        const wanted = { reduced, under_replicated: underReplicated, unavailable, uncertain: 0 }
+        const wanted = { reduced, under_replicated: underReplicated, unavailable, never_stored: 0, uncertain: 0 }
         for (const state of REPLICATION_STATES) {
           reads.mockClear()
           const filter = { states: new Set([state]), holders: holdersOf(alive) }

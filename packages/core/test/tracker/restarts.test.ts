@@ -87,6 +87,9 @@ class Life {
       ipfsIdentity: () => ({ id: IPFS_ID, addresses: [] }),
       datastore: {
         entries: (range, options) => datastore.entries(range, options),
+        get: (key) => datastore.get(key),
+        put: (key, value) => this.write([{ type: 'put', key, value }]),
+        delete: (key) => this.write([{ type: 'del', key }]),
         batch: (writes) => this.write(writes)
       }
     })

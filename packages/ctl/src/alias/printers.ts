@@ -54,6 +54,7 @@ export const aliasLogPrinter: Printer<Alias> = {
     const summary = [
       `Keeps ${retentionText(alias)}.`,
       alias.encrypt ? 'Accepts only encrypted versions.' : '',
+      alias.maxAge === 0 ? '' : `Expects a successful run every ${formatGoDuration(1000 * alias.maxAge)}.`,
       alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`
     ]
     return [{ columns: VERSION_COLUMNS, rows }, '', ...summary.filter(Boolean)]

@@ -8,6 +8,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
+import { neverStoredHints } from '../wait.ts'
 
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }
@@ -57,10 +58,11 @@ export async function waitForAlias(
   } catch (error) {
     const isTimeout = signal?.aborted === true
     const reason = isTimeout ? `timed out: ${lastReason}` : messageOf(error)
+    const hints = error instanceof StallError ? [error.next] : cid && (await neverStoredHints(client, cid))
     throw new ExitError(
       `error : waiting for the alias: ${escapeControls(reason)}`,
       isTimeout ? EXIT.timedOut : EXIT.failed,
-      { hints: error instanceof StallError ? [error.next] : [] }
+      { hints: hints ?? [] }
     )
   } finally {
     line.clear()

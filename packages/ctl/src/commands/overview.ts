@@ -23,6 +23,7 @@ groups:
   - reduced redundancy: Some replicas are missing, but the minimum is met.
   - under-replicated: The pin has fewer replicas than its minimum.
   - unavailable: No replica is available.
+  - not fetched yet: The pin was added by CID, and no peer has found its content.
   - unknown: Some peers have not reported their replicas.
 `
   static override flags = {

@@ -19,7 +19,8 @@ export const explainPrinter: Printer<ExplainedPinInfo> = {
       details: [
         [['CID:'], cidToText(info.cid)],
         [['Name:'], info.name],
-        [['Policy:'], ...policyLines(info)]
+        [['Policy:'], ...policyLines(info)],
+        [['Content:'], info.neverStored ?? '']
       ]
     },
     '',

@@ -11,6 +11,7 @@ export function pinsSummary(pins: PinsOverview): string[] {
     [pins.reduced, 'with reduced redundancy'],
     [pins.underReplicated, 'under-replicated'],
     [pins.unavailable, 'unavailable'],
+    [pins.neverStored, 'not fetched yet'],
     [pins.uncertain, 'uncertain']
   ])
   const retained = `Peers retain ${countOf(pins.retained, 'old replica')} until the new replicas are confirmed. See "ipfs-cluster-ctl peers release --help".`

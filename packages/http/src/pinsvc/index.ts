@@ -24,7 +24,7 @@ import { pinsvcRoutes } from './routes.ts'
 export { pinsvcRoutes } from './routes.ts'
 
 export interface PinsvcApiComponents extends HttpServerComponents {
-  cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
+  cluster: Pick<Cluster, 'as' | 'access' | 'facts' | 'local'>
 }
 
 export function pinsvcApi(init: HttpApiInit): (components: PinsvcApiComponents) => HttpApi {
@@ -41,6 +41,7 @@ export function pinsvcApi(init: HttpApiInit): (components: PinsvcApiComponents) 
       errorReply: quotaReply,
       errorBody: pinsvcErrorBody
     }
-    return new HttpServer(init, new ApiHandler(init, api, components.logger.forComponent(api.name)), components)
+    const handler = new ApiHandler(init, api, components.logger.forComponent(api.name))
+    return new HttpServer(init, handler, { ...components, onCertificate: cluster.local.setCertificate })
   }
 }

@@ -4,8 +4,8 @@ import type { AllocationExplanation, PeerVerdict } from '@ipfs-cluster/core/allo
 import type { PinExplanation } from '@ipfs-cluster/core/peer'
 
 /** Status of a pin, with the explanation of its allocation. */
-export function explainedInfo({ info, allocation, policy }: PinExplanation): ExplainedPinInfo {
-  return { ...info, allocation: allocation && allocationInfo(allocation, info), policy }
+export function explainedInfo({ info, allocation, policy, neverStored }: PinExplanation): ExplainedPinInfo {
+  return { ...info, allocation: allocation && allocationInfo(allocation, info), policy, neverStored }
 }
 
 function allocationInfo(explanation: AllocationExplanation, info: GlobalPinInfo): AllocationInfo {

@@ -60,7 +60,8 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
       stateHeaders: ({ method }: IncomingMessage) => (method === 'GET' ? outageHeaders(cluster) : []),
       onStop: () => feed.close()
     }
-    return new HttpServer(init, new ApiHandler(init, api, components.logger.forComponent(api.name)), components)
+    const handler = new ApiHandler(init, api, components.logger.forComponent(api.name))
+    return new HttpServer(init, handler, { ...components, onCertificate: cluster.local.setCertificate })
   }
 }
 

@@ -21,7 +21,7 @@ import { RequestMetrics } from './request-metrics.ts'
 import type { Router } from '../routing/router.ts'
 import type { StreamSocket } from './stream-socket.ts'
 import { acceptTls, readTlsFiles, tlsReloader } from './tls.ts'
-import type { TlsFiles } from './tls.ts'
+import type { TlsFiles, TlsReloaderInit } from './tls.ts'
 import { traceRequest } from './trace-request.ts'
 
 /** Handler of all requests of a server. */
@@ -49,6 +49,7 @@ export class HttpServer<C> implements HttpApi {
   readonly #accessLogger: Logger
   readonly #metrics: RequestMetrics | undefined
   readonly #tracer: Tracer | undefined
+  readonly #onRead: TlsReloaderInit['onRead']
   readonly #budgets: MemoryBudgets
   readonly #inFlight = new InFlight()
   readonly #pipeline = new PipelineQueue()
@@ -64,12 +65,13 @@ export class HttpServer<C> implements HttpApi {
   constructor(
     init: HttpApiInit,
     handler: RequestHandler<C>,
-    { logger, metrics, libp2p, tracer, budgets = processBudgets }: HttpServerComponents
+    { logger, metrics, libp2p, tracer, onCertificate, budgets = processBudgets }: HttpServerComponents
   ) {
     this.#init = init
     this.#handler = handler
     this.#peerHost = libp2p
     this.#tracer = tracer
+    this.#onRead = (certificate) => onCertificate?.(handler.name, certificate)
     this.#budgets = budgets
     this.#logger = logger.forComponent(handler.name)
     this.#accessLogger = logger.forComponent(`${handler.name}log`)
@@ -175,7 +177,7 @@ export class HttpServer<C> implements HttpApi {
   #reloadTls(server: Server, current: TlsFiles): void {
     const { sslCertFile: certFile = '', sslKeyFile: keyFile = '' } = this.#init
     const onChange = (files: TlsFiles): void => replaceCertificate(server, files)
-    this.#tlsReloader = tlsReloader({ certFile, keyFile, current, onChange, log: this.#logger })
+    this.#tlsReloader = tlsReloader({ certFile, keyFile, current, onChange, onRead: this.#onRead, log: this.#logger })
     this.#tlsReloader.start()
   }
 

@@ -1,5 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Network } from '@ipfs-cluster/core/network'
+import type { ServedCertificate } from '@ipfs-cluster/core/peer'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { MemoryBudgets } from './request-memory.ts'
 
@@ -75,6 +76,8 @@ export interface HttpServerComponents {
   metrics?: Metrics | undefined
   /** @default those of this process, which depend on its heap limit */
   budgets?: MemoryBudgets | undefined
+  /** Receives the TLS certificate at the start, and after each reload. `api` is the section in `service.json`. */
+  onCertificate?: ((api: string, certificate: ServedCertificate) => void) | undefined
   /** Absent: requests are not traced. */
   tracer?: Tracer | undefined
   /**

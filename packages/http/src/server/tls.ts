@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { ClusterError } from '@ipfs-cluster/api'
+import type { ServedCertificate } from '@ipfs-cluster/core/peer'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { refuseConnection } from '../reply/linger.ts'
@@ -18,6 +19,8 @@ const RELOAD_INTERVAL = 1000
 
 /** First byte of a TLS handshake record. */
 const HANDSHAKE = 0x16
+
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 const NOT_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
@@ -44,6 +47,8 @@ export interface TlsReloaderInit {
   readonly interval?: number
   /** Receives a new pair that is valid. */
   onChange(files: TlsFiles): void
+  /** Receives the certificate that is being served after each read of the files. */
+  onRead?: ((certificate: ServedCertificate) => void) | undefined
 }
 
 /**
@@ -54,20 +59,34 @@ export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
   const { certFile, keyFile, log, interval = RELOAD_INTERVAL } = init
   let { current } = init
   let previous = current
+  let validity = validityOf(current)
+  init.onRead?.(validity)
+  const reload = async (): Promise<void> => {
+    const files = await readPair(certFile, keyFile)
+    // Two equal reads, since a chain that is half written may be valid.
+    const isSettled = isSame(files, previous)
+    previous = files
+    if (!isSettled) return
+    if (!isSame(files, current)) {
+      const renewed = validityOf(checked(files))
+      if (isValidNow(validity) && !isValidNow(renewed))
+        throw new Error('the new certificate is expired or not valid yet')
+      init.onChange(files)
+      current = files
+      validity = renewed
+      log.info(`reloaded the TLS certificate ${certFile}; it expires on ${new X509Certificate(files.cert).validTo}`)
+    }
+    init.onRead?.(validity)
+  }
   return new RepeatingTask({
     name: 'tls-reload',
     interval,
     delay: interval,
-    run: async () => {
-      const files = await readPair(certFile, keyFile)
-      // Two equal reads, since a chain that is half written may be valid.
-      const isSettled = isSame(files, previous)
-      previous = files
-      if (!isSettled || isSame(files, current)) return
-      init.onChange(checked(files))
-      current = files
-      log.info(`reloaded the TLS certificate ${certFile}; it expires on ${new X509Certificate(files.cert).validTo}`)
-    },
+    run: () =>
+      reload().catch((err: unknown) => {
+        init.onRead?.({ ...validity, error: messageOf(err) })
+        throw err
+      }),
     onError: (err) =>
       log.warn(
         `cannot reload the TLS certificate: ${messageOf(err)}. Serving the previous one until ${certFile} and ${keyFile} are a valid pair`
@@ -84,6 +103,17 @@ function checked(files: TlsFiles): TlsFiles {
   // OpenSSL accepts a key of another algorithm than that of the certificate, and then fails every handshake.
   if (new X509Certificate(files.cert).checkPrivateKey(createPrivateKey(files.key))) return files
   throw new Error('the private key does not match the certificate')
+}
+
+/** A chain ends with its first certificate to expire. */
+function validityOf({ cert }: TlsFiles): ServedCertificate {
+  const chain = (cert.toString().match(PEM_CERTIFICATE) ?? [cert]).map((pem) => new X509Certificate(pem))
+  const first = chain.reduce((a, b) => (b.validToDate < a.validToDate ? b : a))
+  return { notBefore: first.validFromDate.getTime(), notAfter: first.validToDate.getTime() }
+}
+
+function isValidNow({ notBefore, notAfter }: ServedCertificate): boolean {
+  return notBefore <= Date.now() && Date.now() < notAfter
 }
 
 function isSame(a: TlsFiles, b: TlsFiles): boolean {

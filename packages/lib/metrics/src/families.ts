@@ -26,7 +26,15 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     ipfscluster_pins: { type: 'gauge', help: 'Number of pins in the pinset.' },
     ipfscluster_pins_unavailable: {
       type: 'gauge',
-      help: 'Number of pins that have no replica, plus erasure-coded pins that cannot be read.'
+      help: 'Number of stored pins that have no replica, plus erasure-coded pins that cannot be read.'
+    },
+    ipfscluster_pins_never_stored: {
+      type: 'gauge',
+      help: 'Number of pins that were requested by CID, and that no peer has fetched yet.'
+    },
+    ipfscluster_pins_never_stored_errors: {
+      type: 'gauge',
+      help: 'Number of pins that have failed on this peer, and that no other peer has fetched either.'
     },
     ipfscluster_pins_under_replicated: {
       type: 'gauge',
@@ -221,6 +229,21 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       labels: ['version', 'node', 'consensus', 'peer', 'peername'],
       help: 'Identifies this peer and its version in labels. The value is always 1.'
+    },
+    ipfscluster_health_check: {
+      type: 'gauge',
+      labels: ['check', 'state'],
+      help: '1 for each check of the cluster or of this peer that is in the state warning or critical.'
+    },
+    ipfscluster_deadline_timestamp_seconds: {
+      type: 'gauge',
+      labels: ['kind', 'name'],
+      help: 'Time when a certificate or a token in use expires, or when an alias exceeds its maximum age.'
+    },
+    ipfscluster_deadline_warning_timestamp_seconds: {
+      type: 'gauge',
+      labels: ['kind', 'name'],
+      help: 'Time from which the deadlines check warns.'
     },
     ipfscluster_ready: {
       type: 'gauge',

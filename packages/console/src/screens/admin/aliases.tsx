@@ -13,7 +13,7 @@ import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
-import { counted, formatBytes, formatCount } from '../../logic/format.ts'
+import { counted, formatBytes, formatCount, formatDuration } from '../../logic/format.ts'
 import { ageInCluster } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { notifyOfWarning } from '../../state/notices.ts'
@@ -133,10 +133,11 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
 }
 
 function summaryOf(alias: Alias): string {
-  const { encrypt, lastSuccess } = alias
+  const { encrypt, maxAge, lastSuccess } = alias
   return [
     `Keeps ${retentionText(alias)}.`,
     encrypt ? 'Accepts only encrypted versions.' : '',
+    maxAge === 0 ? '' : `Expects a successful run every ${formatDuration(1000 * maxAge)}.`,
     lastSuccess.isZero ? '' : `Last successful run: ${ageInCluster(lastSuccess.toMilliseconds())}.`
   ].join(' ')
 }

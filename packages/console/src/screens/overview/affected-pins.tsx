@@ -25,6 +25,7 @@ export function AffectedPins({ overview: { pins, erasure, peers } }: { overview:
       {list('under_replicated', pins.underReplicated, 'under-replicated')}
       {list('uncertain', pins.uncertain, 'with an unknown replica count')}
       {list('reduced', pins.reduced, 'with fewer replicas than desired')}
+      {list('never_stored', pins.neverStored, 'not fetched yet')}
       {coded > 0 && <CodedAtRisk count={coded} />}
       {failed > 0 && <Failures count={failed} />}
     </>

@@ -89,7 +89,7 @@ function Sections({ pin, info }: { pin: SizedPin; info: ExplainedPinInfo }): JSX
       {can('content:read') && <Content cid={cidToText(pin.cid)} isStored={isStored} />}
       <Card title={isCoded ? 'Shards' : 'Replicas'} actions={<Replicas info={info} isCoded={isCoded} />}>
         {isCoded ? <ShardPlacement cid={pin.cid} /> : <ReplicaPlacement info={info} />}
-        <Notes lines={info.policy?.problems ?? []} />
+        <Notes lines={[info.neverStored ?? '', ...(info.policy?.problems ?? [])]} />
       </Card>
       <Card title="Details">
         <Facts pin={pin} isCoded={isCoded} />
@@ -106,7 +106,7 @@ function Sections({ pin, info }: { pin: SizedPin; info: ExplainedPinInfo }): JSX
 
 async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
-    can('cluster:read') ? client.value.explain(cid, { signal }) : client.value.status(cid, { signal }),
+    client.value.explain(cid, { signal }),
     client.value.allocation(cid, { signal, size: true, owners: true }).catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 404) return undefined
       throw error

@@ -26,6 +26,7 @@ const STATE_FILTERS = {
   unavailable: 'Unavailable',
   under_replicated: 'Under-replicated',
   reduced: 'Fewer replicas than desired',
+  never_stored: 'Not fetched yet',
   uncertain: 'Unknown'
 }
 

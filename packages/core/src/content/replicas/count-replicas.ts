@@ -57,7 +57,7 @@ export async function countReplicas(
   for (const { placement, key, count } of classes) {
     const now = holders.replicasOf(placement, key)
     const left = after === holders ? now : after.replicasOf(placement, key)
-    if (possibleOf(now) === 0) alreadyUnavailable += count
+    if (replicationStateOf(now, true) === 'unavailable') alreadyUnavailable += count
     untrusted.replicas += count * left.claimed.length
     const possible = [...left.held, ...left.presumed, ...left.unknown]
     if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
@@ -231,6 +231,7 @@ class Tally {
     reduced: 0,
     under_replicated: 0,
     unavailable: 0,
+    never_stored: 0,
     uncertain: 0
   }
   readonly #byReplicas: Record<string, number> = {}
@@ -267,9 +268,9 @@ class Tally {
         this.#count({ ...pins, count: pins.count - doubtful }, true)
       }
     }
-    const { under_replicated: underReplicated, ...counts } = this.#counts
+    const { under_replicated: underReplicated, never_stored: neverStored, ...counts } = this.#counts
     const total = Object.values(this.#counts).reduce((sum, count) => sum + count, 0)
-    const pins = { ...counts, underReplicated, total, byReplicas: this.#byReplicas }
+    const pins = { ...counts, underReplicated, neverStored, total, byReplicas: this.#byReplicas }
     return { pins, possiblyUnavailable: this.#possiblyUnavailable }
   }
 
@@ -279,7 +280,7 @@ class Tally {
     const known = replicas.held.length + (isPresuming ? replicas.presumed.length : 0)
     const shown = state === 'complete' && isEverywhere ? 'everywhere' : state
     this.#counts[shown] += count
-    if (shown !== 'uncertain' && shown !== 'everywhere')
+    if (!['uncertain', 'everywhere', 'never_stored'].includes(shown))
       this.#byReplicas[known] = (this.#byReplicas[known] ?? 0) + count
     if (shown === 'uncertain' && known === 0 && isAffected) this.#possiblyUnavailable += count
   }

@@ -17,6 +17,9 @@ export type HolderState =
       readonly missing: ReadonlySet<string>
       readonly unverified: ReadonlySet<string>
       readonly retained: ReadonlySet<string>
+      readonly unfetched?: ReadonlySet<string>
+      /** See `AcceptedPins`: the peers that each pin has been allocated to. Absent for an untrusted peer. */
+      readonly accepted?: ReadonlyMap<string, readonly PeerId[]>
       readonly unlisted: number
       readonly unlistedRetained: number
       /** Pins in the pinset of this peer, less those in the pinset of that one, at the time of its report. */
@@ -37,6 +40,8 @@ export interface Replicas {
   readonly wanted: number
   /** Minimum number of replicas, at least 1. */
   readonly min: number
+  /** True if there is evidence that no peer has ever had the content. */
+  readonly isNeverStored: boolean
 }
 
 export interface HoldersInit {
@@ -137,7 +142,22 @@ export class Holders {
       ].push(peer)
     }
     const { held, presumed, unknown } = found
-    return { held, presumed, unknown, claimed, wanted: allocated.length, min: Math.max(1, pin.replicationFactorMin) }
+    const isNeverStored =
+      key !== undefined && held.length + presumed.length + unknown.length === 0 && this.#isNeverStored(key, allocated)
+    const min = Math.max(1, pin.replicationFactorMin)
+    return { held, presumed, unknown, claimed, wanted: allocated.length, min, isNeverStored }
+  }
+
+  /** A peer that only counts as lost still gives evidence. */
+  #isNeverStored(key: string, allocated: readonly PeerId[]): boolean {
+    const { peers } = this.#init
+    const accepted = [...peers.values()].map((state) => (state.node === 'up' ? state.accepted?.get(key) : undefined))
+    const hasNeverCompleted = (peer: PeerId): boolean => {
+      const state = peers.get(peer)
+      return state?.node === 'up' && state.unfetched?.has(key) === true
+    }
+    const holders = [...allocated, ...accepted.flatMap((each) => each ?? [])]
+    return accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
   }
 }
 
@@ -166,6 +186,6 @@ export function replicationStateOf(replicas: Replicas, isPresuming: boolean): Re
   const known = held.length + (isPresuming ? presumed.length : 0)
   const possible = held.length + presumed.length + unknown.length
   if (known >= min) return known >= wanted ? 'complete' : 'reduced'
-  if (possible === 0) return 'unavailable'
+  if (possible === 0) return replicas.isNeverStored ? 'never_stored' : 'unavailable'
   return known > 0 && possible < min ? 'under_replicated' : 'uncertain'
 }

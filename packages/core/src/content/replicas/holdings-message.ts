@@ -1,5 +1,5 @@
 import { msgpack } from '../../state/codec/index.ts'
-import type { PeerHoldings, PeerLoad } from './interface.ts'
+import type { AcceptedGroup, PeerHoldings, PeerLoad } from './interface.ts'
 
 const { absentable, boolean, int, list, optional, struct, text } = msgpack
 
@@ -15,6 +15,11 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   retained: optional('r', list(text)),
   unlisted: optional('um', int),
   unlistedRetained: optional('ur', int),
+  unfetched: optional('uf', absentable(list(text))),
+  accepted: optional(
+    'a',
+    absentable(list(struct<AcceptedGroup>({ peers: optional('p', list(text)), keys: optional('k', list(text)) })))
+  ),
   load: optional(
     'lo',
     absentable(struct<PeerLoad>({ bytes: optional('b', int), queued: optional('q', int), failed: optional('f', int) }))

@@ -12,7 +12,7 @@ import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import { MAX_CHANGES, MAX_KEYS, MAX_LAST_REPORTS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
 import { Holders } from './holders.ts'
 import type { HolderState } from './holders.ts'
-import type { ClusterHoldings, HoldingsSource, LastReport, PeerLoad } from './interface.ts'
+import type { AcceptedGroup, ClusterHoldings, HoldingsSource, LastReport, PeerLoad } from './interface.ts'
 import { PeerPoll } from './peer-poll.ts'
 import type { Report, Stamp } from './peer-poll.ts'
 
@@ -38,6 +38,8 @@ export interface HoldingsWatchComponents {
   /** ID of the IPFS node of a peer; empty if it is unknown. */
   nodeOf(peer: PeerId): string
   datastore: LedgerStore
+  /** Called before each background round, with the result of the last one. */
+  onRound?: (holders: Holders, options: AbortOptions) => Promise<void>
 }
 
 /** Times in milliseconds. */
@@ -97,7 +99,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     this.#task = new RepeatingTask({
       name: 'holdings',
       interval: init.interval,
-      run: async (signal) => void (await this.#pollAll({ signal })),
+      run: async (signal) => {
+        await components.onRound?.(this.latest(), { signal })
+        await this.#pollAll({ signal })
+      },
       onError: (err) => components.log.error(`could not poll the peers for their replicas: ${messageOf(err)}`)
     })
   }
@@ -244,6 +249,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // An untrusted peer could name the node of another one to hide its replicas.
     if (watched.state.node === 'up' && this.#components.isTrusted(peer))
       watched.state = { ...watched.state, nodeId: this.#components.nodeOf(peer) || undefined }
+    // It could also pass off lost content as never stored.
+    if (watched.state.node === 'up' && (peer === this.#components.peerId || this.#components.isTrusted(peer)))
+      watched.state = { ...watched.state, accepted: acceptedIn(report?.holdings.accepted ?? []) }
     const load = report?.holdings.load
     watched.load =
       load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
@@ -355,8 +363,14 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     missing: listedMissing,
     unverified: listedUnverified,
     retained: listedRetained,
+    unfetched: new Set(holdings.unfetched?.slice(0, limit).filter(isPinKey)),
     unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),
     unlistedRetained: Math.max(0, holdings.unlistedRetained) + dropped(retained),
     lag: stamp.pinsetSize - holdings.pinsetSize
   }
+}
+
+function acceptedIn(groups: readonly AcceptedGroup[]): Map<string, readonly PeerId[]> {
+  const entries = groups.values().flatMap(({ peers, keys }) => keys.map((key) => [key, peers] as const))
+  return new Map(entries.take(MAX_LISTED_HOLDINGS))
 }

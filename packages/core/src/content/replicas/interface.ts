@@ -22,6 +22,15 @@ export interface PeerHoldings extends Holdings {
   mergeFailedAt?: number | undefined
   /** Absent for a Go peer, and unless the node is `up`. */
   load?: PeerLoad | undefined
+  /** See `AcceptedPins`. Absent if there are none. */
+  accepted?: AcceptedGroup[] | undefined
+}
+
+/** Incomplete pins that a peer has accepted by CID. */
+export interface AcceptedGroup {
+  /** Peers that these pins have been allocated to. */
+  peers: PeerId[]
+  keys: string[]
 }
 
 /** Figures for the trends of a peer. They travel with its holdings, so they need no requests of their own. */

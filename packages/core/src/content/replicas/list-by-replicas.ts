@@ -16,7 +16,7 @@ export async function* listByReplicas(
   options: LineOptions = {}
 ): AsyncGenerator<PinLines, void, undefined> {
   const { pins } = await countReplicas(state, holders, options)
-  const counts = { ...pins, under_replicated: pins.underReplicated }
+  const counts = { ...pins, under_replicated: pins.underReplicated, never_stored: pins.neverStored }
   if (pins.uncertain === 0 && [...states].every((each) => counts[each] === 0)) return
   const isSelected = (replicas: Replicas): boolean => {
     const presumed = replicationStateOf(replicas, true)

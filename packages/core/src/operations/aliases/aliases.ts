@@ -42,6 +42,7 @@ import {
   checkCapacity,
   checkConditions,
   checkKept,
+  checkMaxAge,
   checkRetention,
   checkSeen,
   checkSettings,
@@ -267,9 +268,11 @@ export class Aliases {
   ): Promise<Alias> {
     const [{ records, table }, name] = [this.#components, fullName(alias)]
     checkRetention(settings)
+    checkMaxAge(settings.maxAge)
     const changed = await this.#changes.run(alias.owner, async () => {
       const history = await this.#existing(alias, abort)
-      const result = history.with([], { ...givenRules(settings), encrypt: settings.encrypt ?? history.rules.encrypt })
+      const { encrypt = history.rules.encrypt, maxAge = history.rules.maxAge } = settings
+      const result = history.with([], { ...givenRules(settings), encrypt, maxAge })
       if (dryRun) return result
       await this.#pruning.cancelLowering(name, settings)
       await records.change(table.rules.set(name, result.rules))

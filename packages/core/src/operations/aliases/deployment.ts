@@ -31,6 +31,9 @@ const MAX_LABELS_SIZE = 1024
 /** Versions of one alias that can wait for their replicas. */
 export const MAX_PENDING = 10
 
+/** Highest maximum age, in seconds. */
+const MAX_AGE = 3650 * 86_400
+
 /** More than all rules together keep. An alias reaches it only while it cannot be pruned. */
 const MAX_VERSIONS = 2500
 
@@ -123,6 +126,12 @@ export function checkRetention(changes: RetentionChanges = {}): void {
         : `cannot set ${RETENTION_OPTIONS[rule]} to ${count}. Use a number up to ${MAX_KEEP}, or 0 to turn the rule off`
     )
   }
+}
+
+/** @throws ClusterError `ERR_BAD_REQUEST` */
+export function checkMaxAge(seconds = 0): void {
+  if (!(Number.isInteger(seconds) && seconds >= 0 && seconds <= MAX_AGE))
+    throw invalid(`cannot set the maximum age to ${seconds}s. Use up to 10 years, or 0 for no limit`)
 }
 
 /** Checks what does not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */

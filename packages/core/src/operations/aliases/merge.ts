@@ -99,7 +99,11 @@ function raisedRules(live: History, { rules, versions }: SavedHistory): AliasRul
     return exists ? live.rules : { ...alone.rules, encrypt: alone.newest?.alias.isEncrypted === true }
   }
   if (!exists) return rules
-  const raised = { ...live.rules, encrypt: live.rules.encrypt || rules.encrypt }
+  const raised = {
+    ...live.rules,
+    encrypt: live.rules.encrypt || rules.encrypt,
+    maxAge: live.rules.maxAge || rules.maxAge
+  }
   for (const rule of RETENTION_RULES) raised[rule] = Math.max(live.rules[rule], rules[rule])
   return raised
 }

@@ -4,7 +4,8 @@ import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { ALIAS_RULES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 
-const RULES = [...RETENTION_RULES, 'encrypt'] as const
+const NUMERIC_RULES = [...RETENTION_RULES, 'maxAge'] as const
+const RULES = [...NUMERIC_RULES, 'encrypt'] as const
 
 type Rule = (typeof RULES)[number]
 
@@ -39,7 +40,7 @@ export class StoredRules {
 
   of(alias: string): Partial<AliasRules> {
     const rules: Partial<AliasRules> = this.#value(alias, 'encrypt') > 0 ? { encrypt: true } : {}
-    for (const rule of RETENTION_RULES) if (this.#value(alias, rule) > 0) rules[rule] = this.#value(alias, rule)
+    for (const rule of NUMERIC_RULES) if (this.#value(alias, rule) > 0) rules[rule] = this.#value(alias, rule)
     return rules
   }
 

@@ -36,7 +36,7 @@ import {
   WEBHOOKS
 } from '../../consensus/records/index.ts'
 import type { RecordKind } from '../../consensus/records/index.ts'
-import { checkRetention } from '../aliases/deployment.ts'
+import { checkMaxAge, checkRetention } from '../aliases/deployment.ts'
 import { fullName } from '../aliases/index.ts'
 import { BACKUP_KINDS } from './record-kinds.ts'
 import type { AnyKind } from './record-kinds.ts'
@@ -169,6 +169,7 @@ export class Restore {
     if (!requests.every(isAlias) || entry.versions.some((version) => version.requests.length !== 1 || !alias))
       throw new Error('its requests do not belong together')
     checkRetention(entry.rules)
+    checkMaxAge(entry.rules?.maxAge)
     const chosen = requests.filter((request) => selects(this.#users, request.owner))
     const isSelected =
       (this.#users.size === 0 || chosen.length > 0) &&

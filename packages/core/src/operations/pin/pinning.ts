@@ -24,6 +24,7 @@ import { factorsOf, haveSameFactors } from '../../allocation/policies/index.ts'
 import type { Cause, PinWriter } from '../../consensus/index.ts'
 import type { ChangeOptions, Consensus } from '../../consensus/interface.ts'
 import type { ChildPin, PinAddedOptions, PinChildOptions } from '../../content/import/interface.ts'
+import type { AcceptedPins } from '../../content/replicas/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import { isSamePin } from '../../state/codec/pin.ts'
@@ -66,6 +67,7 @@ export interface PinningComponents extends PinPoliciesComponents {
   writer: PinWriter
   ipfs: Pick<IpfsConnector, 'resolve' | 'getBlock'>
   allocator: Allocator
+  accepted: Pick<AcceptedPins, 'accept'>
   isTrustedToStore: StorageTrust
   childPins: ChildPins
   placements: Placements
@@ -132,13 +134,24 @@ export class Pinning {
     return pin
   }
 
-  async pin(cid: CID, pinOptions: PinOptions, options: ChangeOptions = {}): Promise<Pin> {
+  /** @param options - `isByCid`: a client has named the content, so the cluster may never have had it */
+  async pin(
+    cid: CID,
+    pinOptions: PinOptions,
+    { isByCid = false, ...options }: ChangeOptions & { isByCid?: boolean } = {}
+  ): Promise<Pin> {
     this.checkWritable()
-    await this.#components.denials.check(cid)
+    const { denials, consensus, accepted } = this.#components
+    await denials.check(cid)
+    const existing = await consensus.state.lookup(cid, options)
+    const write = (): Promise<Pin> => this.#pin(cid, pinOptions, existing === 'damaged' ? undefined : existing, options)
+    return isByCid && existing === undefined ? accepted.accept(cid, write) : write()
+  }
+
+  async #pin(cid: CID, pinOptions: PinOptions, existing: Pin | undefined, options: ChangeOptions): Promise<Pin> {
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
     const desired = pinWithOptions(cid, pinOptions)
-    const existing = await this.#components.consensus.state.get(cid, options)
     if (existing !== undefined && isCodedPin(existing)) return this.#repinCoded(existing, desired, options)
     const own = existing && this.#components.placements.unshared(existing)
     return this.#put(await this.#components.policies.select(desired, own, options), existing, options)

@@ -8,6 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Users } from '../../access/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Denials } from '../../access/denylist/index.ts'
+import type { AcceptedPins } from '../../content/replicas/index.ts'
 import { retentionOf } from '../../state/retention.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import { hasChosenPlacement } from '../pin/placements.ts'
@@ -47,6 +48,7 @@ export interface PinRequestsComponents {
   pinning: Pick<Pinning, 'pinRequested'>
   placements: Pick<Placements, 'resolve' | 'viewFor'>
   denials: Pick<Denials, 'check'>
+  accepted: Pick<AcceptedPins, 'accept'>
 }
 
 export interface PutRequestOptions extends AbortOptions {
@@ -176,12 +178,13 @@ export class PinRequests {
     labelsFor: (previous: PinRequest | undefined) => RequestLabels,
     { isSeparate = false, isReplacement = false, bytes, margin, version, ...options }: PutRequestOptions = {}
   ): Promise<OwnedPin> {
-    const { placements, pinning } = this.#components
+    const { placements, pinning, accepted } = this.#components
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
       // Before the request is written, because other peers act on it.
       await this.#components.denials.check(cid)
-      checkNotDirect(await this.#components.state.get(cid))
+      const pinned = await this.#components.state.get(cid)
+      checkNotDirect(pinned)
       // Earlier requests for the CID were accepted without its size.
       if (bytes !== undefined) await this.#judge(key, bytes, true, margin)
       const existing = await this.find(owner, key)
@@ -224,7 +227,9 @@ export class PinRequests {
       })
       try {
         const origins = publicOrigins(request.origins)
-        return ownedPin(request, await pinning.pinRequested(cid, { ...options, origins, request }), placements)
+        const write = (): Promise<Pin> => pinning.pinRequested(cid, { ...options, origins, request })
+        const isByCid = pinned === undefined && options.allocations === undefined
+        return ownedPin(request, await (isByCid ? accepted.accept(cid, write) : write()), placements)
       } catch (err) {
         await this.#write(request, previous)
         throw err

@@ -20,6 +20,7 @@ import type {
 } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { ServedCertificate } from '../../health/index.ts'
 import type { SafetyOptions } from '../../health/safety.ts'
 import type { DiskUsage } from '../../members/disk-usage.ts'
 import type { DownMember } from '../../members/peer-table.ts'
@@ -38,6 +39,12 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   isFull(): boolean
   /** Used and free disk space of the datastore; undefined for an in-memory datastore. */
   diskUsage(): Promise<DiskUsage | undefined>
+  /**
+   * Records the TLS certificate that an API serves, for the `deadlines` check.
+   *
+   * @param api - its section in `service.json`
+   */
+  setCertificate(api: string, certificate: ServedCertificate): void
   /** The background work of this peer, sorted by name. */
   workers(): WorkerStatus[]
   /** Traffic with other peers by libp2p protocol. */

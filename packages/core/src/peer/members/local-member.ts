@@ -23,13 +23,13 @@ import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
-import type { PeerHoldings } from '../../content/replicas/index.ts'
+import type { AcceptedPins, PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
 import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import { findHistoryFaults } from '../../health/index.ts'
-import type { HealthRegistry, OpenApi } from '../../health/index.ts'
+import type { Deadlines, HealthRegistry, OpenApi, ServedCertificate } from '../../health/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { Capacity, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
@@ -61,7 +61,10 @@ export interface LocalMemberComponents {
   workers: Pick<WorkerRegistry, 'list'>
   records: Records
   health: Pick<HealthRegistry, 'evaluate'>
+  deadlines: Pick<Deadlines, 'due' | 'setCertificate'>
+  scrub: { isEnabled(options?: AbortOptions): Promise<boolean> }
   capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
+  accepted: Pick<AcceptedPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
   damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
@@ -231,7 +234,8 @@ export class LocalMember implements Member, LocalPeer {
         isFull: this.isFull(),
         isLimited: this.#components.capacity.isLimited,
         isBehind,
-        mergeFailedAt: this.#mergeFailedAt
+        mergeFailedAt: this.#mergeFailedAt,
+        accepted: this.#components.accepted.list()
       }
     } catch (err) {
       this.#wasNodeUp = false
@@ -270,12 +274,14 @@ export class LocalMember implements Member, LocalPeer {
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
     const { ipfs, tracker, consensus, records, health } = this.#components
-    const [ipfsAgent, repoStat, ipfsNetwork, disk, histories] = await Promise.all([
+    const [ipfsAgent, repoStat, ipfsNetwork, disk, histories, deadlines, isScrubbed] = await Promise.all([
       ipfs.agentVersion?.(options).catch(() => undefined),
       ipfs.repoStat(options).catch(() => undefined),
       ipfs.networkProblems?.(options).catch(() => undefined),
       this.diskUsage().catch(() => undefined),
-      readHistories({ consensus, records })
+      readHistories({ consensus, records }),
+      this.#components.deadlines.due(),
+      this.#components.scrub.isEnabled(options).catch(() => undefined)
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
@@ -298,7 +304,8 @@ export class LocalMember implements Member, LocalPeer {
       diskFree: disk?.free,
       historyFaults,
       removalObstacle,
-      openApis
+      openApis,
+      deadlines
     })
     return {
       ...totals,
@@ -313,8 +320,14 @@ export class LocalMember implements Member, LocalPeer {
       stalled: stalled?.slice(),
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(removalObstacle !== undefined && { removalObstacle }),
-      ...(openApis.length > 0 && { openApis })
+      ...(openApis.length > 0 && { openApis }),
+      ...(deadlines.length > 0 && { deadlines }),
+      isScrubbed
     }
+  }
+
+  setCertificate(api: string, certificate: ServedCertificate): void {
+    this.#components.deadlines.setCertificate(api, certificate)
   }
 
   workers(): WorkerStatus[] {

@@ -107,6 +107,11 @@ export class Members implements ClusterMembers, Startable {
     await this.#health.stop()
   }
 
+  /** See `HealthWatch.failing`. */
+  get failingChecks(): HealthWatch['failing'] {
+    return this.#health.failing
+  }
+
   down(): readonly DownMember[] {
     return this.#components.peerTable.down()
   }

@@ -14,6 +14,7 @@ import { notPinned } from '../../state/index.ts'
 import { aliasesView } from './aliases-view.ts'
 import { reads } from './bound-methods.ts'
 import type { Cluster } from '../interface.ts'
+import { explainNeverStored } from './never-stored.ts'
 import { ownerChanges } from './owner-changes.ts'
 import type { UseCases } from '../use-cases.ts'
 
@@ -55,7 +56,11 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     ...changes,
     ...statuses,
     pinGet,
-    explain: refuse('explain'),
+    // The allocator and the trust between peers are not the concern of a user.
+    async explain(cid, options) {
+      const info = await statuses.status(cid, options)
+      return { info, neverStored: await explainNeverStored(useCases, info, options) }
+    },
     verify: refuse('verify'),
     replacements: refuse('replacements'),
     events: ownedEvents(useCases, owner, state),

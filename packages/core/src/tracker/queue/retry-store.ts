@@ -1,11 +1,11 @@
-import { encodeBase32Upper, peerIdToBytes, Time } from '@ipfs-cluster/api'
+import { peerIdToBytes, Time } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore, Entry, Write } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { bytesOfKey, keyOfCid, keyOfPinKey } from '../../state/cid-key.ts'
+import { keyOfCid, keyOfPinKey, pinKeyOf } from '../../state/cid-key.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import { ledgerPrefix } from '../../state/index.ts'
@@ -171,7 +171,7 @@ export class RetryStore {
     this.#timer = undefined
     if (this.#waiting.size === 0) return
     const writes = Array.from(this.#waiting, ([key, record]): Write => {
-      const path = RETRY_PREFIX + encodeBase32Upper(bytesOfKey(key))
+      const path = RETRY_PREFIX + pinKeyOf(key)
       return record === undefined ? { type: 'del', key: path } : { type: 'put', key: path, value: record }
     })
     this.#waiting = new Map()

@@ -11,6 +11,7 @@ import { Pinning } from '../../../src/operations/pin/pinning.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { FakeState, NO_OPTIONS, testCid, testPin } from '../../tracker/fakes.ts'
 import { NO_PLACEMENTS, NO_POLICIES } from '../policies/no-policies.ts'
+import { NO_ACCEPTED } from '../../helpers/accepted.ts'
 
 /** A case that was recorded on a Go peer v1.1.6. */
 interface Case {
@@ -104,6 +105,7 @@ async function run(test: Case): Promise<readonly PeerId[]> {
     {
       policies: NO_POLICIES,
       placements: NO_PLACEMENTS,
+      accepted: NO_ACCEPTED,
       denials: { check: async () => {}, checkPath: async () => {} },
       goPeers: () => [],
       ...components,

@@ -17,6 +17,7 @@ import { openGate, testFreshness, testOwnership, TestRuntime } from '../../helpe
 import { scratchDatastore } from '../../helpers/datastore.ts'
 import { FakeIpfsNode } from '../../peer/fakes.ts'
 import { PEER } from '../../tracker/fakes.ts'
+import { NO_ACCEPTED } from '../../helpers/accepted.ts'
 
 /** The parts of a peer that start and finish replacements. */
 export interface ReplacingPeer {
@@ -53,6 +54,7 @@ export function replacingPeer(
     policies: NO_POLICIES,
     placements: NO_PLACEMENTS,
     records: new Records({ datastore: scratchDatastore(), logger: nullLogger }),
+    accepted: NO_ACCEPTED,
     denials: { check: async () => {}, checkPath: async () => {} }
   }
   const pinning = new Pinning(

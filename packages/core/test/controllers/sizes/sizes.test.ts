@@ -21,6 +21,7 @@ import { FakeConsensus, FakeIpfsNode } from '../../peer/fakes.ts'
 import { PEER as GO_PEER } from '../../tracker/fakes.ts'
 import { PEERS } from '../placement/simulation.ts'
 import { falseRoot, randomBlock } from './dags.ts'
+import { NO_ACCEPTED } from '../../helpers/accepted.ts'
 
 let records: Records
 let requests: PinRequests
@@ -36,6 +37,7 @@ beforeEach(async () => {
   requests = new PinRequests({
     policies: NO_POLICIES,
     placements: NO_PLACEMENTS,
+    accepted: NO_ACCEPTED,
     denials: { check: async () => {} },
     records,
     users: new Users(records),

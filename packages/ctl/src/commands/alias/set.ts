@@ -34,6 +34,9 @@ const versionFlags = {
 const flags = {
   ...retentionFlags,
   encrypt: bool({ summary: 'refuse plaintext versions, or with --encrypt=false accept them again. Takes no target' }),
+  'max-age': duration({
+    summary: 'fail a health check if the last successful run is older, such as 26h, or 0 for never. Takes no target'
+  }),
   'dry-run': bool({ summary: 'list the versions with the rules that would keep them, and change nothing' }),
   ...versionFlags
 }
@@ -41,7 +44,7 @@ const flags = {
 type Flags = FlagValues<typeof flags>
 
 export class AliasSetCommand extends CtlCommand {
-  static override summary = 'Point an alias to new content, or change its retention'
+  static override summary = 'Point an alias to new content, or change its rules'
   static override description = `
 Pins the target as a new version of the alias, and creates the alias if
 necessary. The alias switches when the content has its minimum number of
@@ -75,6 +78,7 @@ A version inherits the replication factors or the policy of the previous one.
   #deploy(name: string, target: string, values: Flags, given: ReadonlySet<string>): Promise<number> {
     if (given.has('encrypt'))
       throw new ExitError('error : --encrypt changes a rule, and does not encrypt the target. Omit the target')
+    if (given.has('max-age')) throw new ExitError('error : --max-age changes a rule of the alias. Omit the target')
     const version = {
       target,
       ...readRetention(values, given),
@@ -99,7 +103,11 @@ A version inherits the replication factors or the policy of the previous one.
   #change(name: string, values: Flags, given: ReadonlySet<string>): Promise<number> {
     const needless = Object.keys(versionFlags).find((flag) => given.has(flag))
     if (needless !== undefined) throw new ExitError(`error : --${needless} needs the CID or the path of the content`)
-    const settings = { ...readRetention(values, given), ...(given.has('encrypt') && { encrypt: values.encrypt }) }
+    const settings = {
+      ...readRetention(values, given),
+      ...(given.has('encrypt') && { encrypt: values.encrypt }),
+      ...(given.has('max-age') && { maxAge: Math.ceil(values['max-age'] / 1000) })
+    }
     if (Object.keys(settings).length === 0)
       throw new ExitError('error : specify the CID or the path of the content, or a rule such as --keep-daily')
     return this.ask(async (client, output, hosts) => {

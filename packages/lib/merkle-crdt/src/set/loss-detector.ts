@@ -11,6 +11,15 @@ export interface RecordedState {
   readonly id?: BlockId
 }
 
+/** Damage that no other replica has made up for yet. */
+interface Loss {
+  /** The newest change before the damage, if the store lacks it. Older ones are known by the links to them. */
+  readonly cutOff?: BlockId | undefined
+}
+
+/** Word in the mark after which a {@link Loss} follows. */
+const LOST = 'lost'
+
 /** Options of a {@link LossDetector}. */
 export interface LossDetectorInit {
   replica: Pick<Replica, 'size' | 'heads' | 'missing' | 'skipped' | 'mustRepair' | 'filterMerged' | 'setDirty'>
@@ -31,8 +40,7 @@ export class LossDetector {
   /** Size of the set before the loss; 0 if nothing is missing. */
   #sizeBefore = 0
   #hasReportedLoss = false
-  /** The newest change of the mark, if the store lacked it at the start. */
-  #cutOff: BlockId | undefined
+  #loss: Loss | undefined
 
   constructor(init: LossDetectorInit) {
     this.#init = init
@@ -42,8 +50,9 @@ export class LossDetector {
   read(): RecordedState | undefined {
     const text = this.#init.mark?.read()
     if (text === undefined) return undefined
-    const [size, id] = text.split(' ')
-    this.#id = id
+    const [size, id, flag, cutOff] = text.split(' ')
+    this.#id = id || undefined
+    this.#loss = flag === LOST ? { cutOff: cutOff || undefined } : undefined
     return { size: Number(size), ...(id && { id }) }
   }
 
@@ -56,7 +65,8 @@ export class LossDetector {
     const { replica, mark } = this.#init
     // The heads of a base are heads before they are merged.
     if (isSynced) this.#id = replica.heads.ids().find((id) => !replica.missing.has(id) && !replica.skipped.has(id))
-    mark?.write([replica.size, ...(this.#id === undefined ? [] : [this.#id])].join(' '))
+    const loss = this.#loss === undefined ? [] : [LOST, this.#loss.cutOff]
+    mark?.write([replica.size, this.#id, ...loss].join(' ').trimEnd())
     if (this.#hasReportedLoss && replica.size >= this.#sizeBefore) this.#reportRecovery()
   }
 
@@ -64,24 +74,34 @@ export class LossDetector {
   async detect({ id, size }: RecordedState): Promise<void> {
     const { replica, texts, log } = this.#init
     const isCutOff = id !== undefined && (await replica.filterMerged([id])).size === 0
-    this.#cutOff = isCutOff ? id : undefined
     if (isCutOff) await replica.setDirty(true)
     if (!replica.mustRepair) return
     this.#sizeBefore = size
     const left = replica.size
     if (left >= size && !isCutOff) return
+    this.#loss = { cutOff: this.#loss?.cutOff ?? (isCutOff ? id : undefined) }
+    this.record(false)
     log.error(
       `the datastore has lost changes: ${left} of ${size} ${texts.entries} are left. Fetching the rest from other peers`
     )
   }
 
-  /** True until another replica has supplied the lost changes, or until {@link accept}. */
+  /** True until another replica has supplied the lost changes, or until {@link accept}. That lasts across restarts. */
   async hasLoss(): Promise<boolean> {
-    return this.#cutOff !== undefined && (await this.#init.replica.filterMerged([this.#cutOff])).size === 0
+    const { replica } = this.#init
+    if (this.#loss === undefined) return false
+    const { cutOff } = this.#loss
+    if (cutOff !== undefined && (await replica.filterMerged([cutOff])).size === 0) return true
+    if (replica.missing.size > 0) return true
+    // A repair can still find missing changes.
+    if (!replica.mustRepair) this.accept()
+    return false
   }
 
   accept(): void {
-    this.#cutOff = undefined
+    if (this.#loss === undefined) return
+    this.#loss = undefined
+    this.record(false)
   }
 
   /** Logs how much is still missing after a repair. */

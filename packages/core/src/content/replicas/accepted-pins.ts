@@ -1,0 +1,127 @@
+/**
+ * Tells content that was never stored, such as a mistyped CID, from content that is lost. That takes two kinds of evidence,
+ * which peers report with their holdings (docs/dev/spec/wire.md#never-stored-pins):
+ *
+ * - A trusted peer has accepted the pin by CID, when it was not in the pinset. It names the peers that the pin was allocated to.
+ * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`).
+ *
+ * Any pin without both counts as stored, so the loss of either piece of evidence can only cause a false alarm.
+ */
+import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { isPinnedEverywhere, Ledger, LedgerMap } from '../../state/index.ts'
+import type { LedgerStore, PinState } from '../../state/index.ts'
+import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
+import type { Holders } from './holders.ts'
+import type { AcceptedGroup } from './interface.ts'
+
+export interface AcceptedPinsComponents {
+  log: Logger
+  state: Pick<PinState, 'get'>
+  datastore: LedgerStore
+  /** Peers that store the pins for every peer. */
+  everywhere(): readonly PeerId[]
+}
+
+/** The pins that this peer has accepted by CID, until one of their replicas is complete. */
+export class AcceptedPins implements Startable {
+  readonly #components: AcceptedPinsComponents
+  /** By pin key: the allocated peers, separated by spaces. */
+  readonly #pins: LedgerMap
+  /** Keys that the last review has found complete or absent. */
+  #ending = new Set<string>()
+
+  constructor(components: AcceptedPinsComponents) {
+    this.#components = components
+    this.#pins = new LedgerMap({
+      ledger: new Ledger(components.datastore, 'accepted'),
+      max: MAX_LISTED_HOLDINGS,
+      onError: (err) => components.log.debug(`could not save the accepted pins: ${messageOf(err)}`)
+    })
+  }
+
+  start(): Promise<void> {
+    return this.#pins.load()
+  }
+
+  stop(): Promise<void> {
+    return this.#pins.save()
+  }
+
+  /**
+   * Records a CID that is not in the pinset, before any other peer can see its pin.
+   *
+   * @param write - adds the pin
+   */
+  async accept(cid: CID, write: () => Promise<Pin>): Promise<Pin> {
+    const key = pinKey(cid)
+    this.#pins.set(key)
+    this.#ending.delete(key)
+    try {
+      const pin = await write()
+      this.#addHolders(key, pin)
+      return pin
+    } catch (err) {
+      this.#pins.delete(key)
+      throw err
+    }
+  }
+
+  /** For the holdings of this peer. */
+  list(): AcceptedGroup[] {
+    const groups = Map.groupBy(this.#pins.keys(), (key) => this.#pins.get(key) ?? '')
+    return Array.from(groups, ([peers, keys]) => ({ peers: peersIn(peers), keys }))
+  }
+
+  /**
+   * Forgets the pins that are complete or removed, and saves the others. A pin has to be so in two consecutive calls, because
+   * a peer that has not received it yet does not report it as missing.
+   */
+  async review(holders: Holders, options: AbortOptions): Promise<void> {
+    const [ending, incomplete] = [new Set<string>(), new Set<string>()]
+    for (const key of this.#pins.keys()) {
+      const pin = await this.#components.state.get(pinKeyToCid(key), options)
+      if (pin !== undefined && holders.replicasOf(pin, key).held.length === 0) {
+        this.#addHolders(key, pin)
+        incomplete.add(key)
+      } else if (this.#ending.has(key)) this.#pins.delete(key)
+      else ending.add(key)
+    }
+    this.#ending = ending
+    await this.#pins.save((key) => incomplete.has(key))
+  }
+
+  #addHolders(key: string, pin: Pin): void {
+    const known = this.#pins.get(key)
+    if (known === undefined) return
+    const allocated = isPinnedEverywhere(pin) ? this.#components.everywhere() : (pin.allocations ?? [])
+    this.#pins.set(key, [...new Set([...peersIn(known), ...allocated])].sort().join(' '))
+  }
+}
+
+/**
+ * Selects the pins that were never stored. It includes those that no peer is known to hold while a report is outstanding, so
+ * that a new pin raises no alarm. The `replicas` check is `unknown` for those.
+ *
+ * @param keys - keys of the pinset
+ */
+export async function findNeverStored(
+  state: Pick<PinState, 'get'>,
+  holders: Holders,
+  keys: readonly string[]
+): Promise<string[]> {
+  const found: string[] = []
+  for (const key of keys) {
+    const pin = await state.get(pinKeyToCid(key))
+    const { isNeverStored, held = [], unknown = [] } = pin === undefined ? {} : holders.replicasOf(pin, key)
+    if (isNeverStored === true || (held.length === 0 && unknown.length > 0)) found.push(key)
+  }
+  return found
+}
+
+function peersIn(text: string): PeerId[] {
+  return text === '' ? [] : text.split(' ')
+}
