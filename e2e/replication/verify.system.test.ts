@@ -34,4 +34,13 @@ needs('root', 'kubo').describe('a drain', () => {
     await until(async () => !(await ipfsPins(holder.ipfsRpc)).includes(cid))
     expect(isRestored()).toBe(true)
   })
+
+  it('ends only after the remaining peer has repaired a pin for every peer', async () => {
+    await using bed = await openVerifyBed()
+    const drained = bed.cluster.at(1)
+    const cid = await bed.add('chunker=size-100&replication=-1', randomBytes(16_000))
+    const isRestored = bed.damage((await bed.links(cid))[77]!, 'flipped')
+    expect(await drained.ctl('peers', 'drain', '--wait', drained.id)).toMatchObject({ code: 0 })
+    expect(isRestored()).toBe(true)
+  })
 })

@@ -20,7 +20,7 @@ describe('two nodes on loopback', () => {
     const progress = await lines(await b.post(`pin/add?arg=${cid.toString()}&progress=true`))
     expect(progress.at(-1)).toEqual({ Pins: [cid.toString()] })
     const [dag] = await lines(await a.post(`dag/stat?arg=${cid.toString()}`))
-    expect(progress.at(-2)).toEqual({ Progress: 13, Bytes: (dag as { TotalSize: number }).TotalSize })
+    expect(progress.at(-2)).toEqual({ Progress: 13, Bytes: (dag as { TotalSize: number }).TotalSize, FetchedAll: true })
     // The other node is not needed any more.
     await a.node.stop()
     expect(Buffer.compare(await joined(b.client.cat(cid, { offline: true } as never)), content)).toBe(0)

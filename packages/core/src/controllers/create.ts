@@ -18,6 +18,7 @@ import { replacementController } from './retention/replacements.ts'
 import { trashController } from './retention/trash.ts'
 import { unusedShardsController } from './retention/unused-shards.ts'
 import { ControllerRuntime } from './runtime/index.ts'
+import { DrainVerification } from './drain-verification.ts'
 import { Scrub } from './scrub.ts'
 import { Sizes } from './sizes/index.ts'
 import { shardPolicyController, Transitions } from './transitions/index.ts'
@@ -43,6 +44,7 @@ export interface ControllersInit extends RepairInit {
 /** Reconciles the cluster with the intent in the replicated stores. */
 export interface ControllersParts {
   readonly runtime: ControllerRuntime
+  readonly drainVerification: Pick<DrainVerification, 'finished'>
   readonly scrub: Pick<Scrub, 'isEnabled' | 'isOverdue'>
   readonly repair: Repair
   readonly sizes: Sizes
@@ -69,7 +71,7 @@ export function createControllers(
     extensionRpc
   } = dependencies
   const { policies, space, allocator } = allocation
-  const { holdings, finder, replicas } = content
+  const { holdings, finder, replicas, proofs } = content
   const { ownership, statuses, trust, removalGate } = members
   const { removals, placements } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
@@ -91,6 +93,8 @@ export function createControllers(
     { interval: scrubInterval }
   )
 
+  const drainVerification = new DrainVerification({ peerId, state, proofs, schedulingStates, facts, datastore })
+
   runtime.add(expiryController({ log, state, removals }))
   runtime.add(replacementController({ log, state, events, replacements, confirmations, removals }))
   runtime.add(pinRequestController({ ...operations, state, records, writer, events, removalGate }))
@@ -107,6 +111,7 @@ export function createControllers(
   runtime.add(removedVersionController({ records, table, requests, removalGate }))
   runtime.add(sizes.controller)
   runtime.add(scrub)
+  runtime.add(drainVerification)
 
   // Registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
   const repair = new Repair(
@@ -158,6 +163,7 @@ export function createControllers(
     runtime,
     repair,
     scrub,
+    drainVerification,
     sizes,
     transitions,
     webhooks,

@@ -239,7 +239,7 @@ async function countLastReplicas(
   const leaving = schedulingStates.list().flatMap(({ peer, kind }) => (kind === 'drain' ? peer : []))
   const counts = new Map<PeerId, number>()
   for (const peer of unallocated.filter((each) => leaving.includes(each)).slice(0, MAX_DOWN_PEERS)) {
-    const drained = { report: holdings.lastReport(peer), leaving }
+    const drained = { peer, report: holdings.lastReport(peer), leaving }
     const { count } = await findLastReplicas(consensus.state, holdings.latest(), drained, options)
     if (count > 0) counts.set(peer, count)
   }

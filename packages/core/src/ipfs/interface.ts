@@ -39,6 +39,8 @@ export interface IpfsPinOptions extends AbortOptions {
   onBytes?: (bytes: number) => void
   /** Receives the reason while no block arrives, if the node knows it. */
   onStall?(reason: string): void
+  /** Called if the node declares that it has fetched and verified every block during this call. */
+  onFetchedAll?(): void
 }
 
 /** State of the S3 bucket of an IPFS node. */

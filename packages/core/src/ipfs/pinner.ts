@@ -21,6 +21,8 @@ interface PinAddObject {
   Bytes?: unknown
   /** Why no block arrives. Only the embedded node sends it. */
   Waiting?: unknown
+  /** True if no block was stored before. Only the embedded node sends it. */
+  FetchedAll?: unknown
 }
 
 /** Calls that pin content. They may take days, so their timeout restarts with every block. */
@@ -46,10 +48,11 @@ export class Pinner {
     let progress = 0
     let isPinned = false
     let stall: string | undefined
-    const onObject = ({ Pins, Progress = 0, Bytes, Waiting }: PinAddObject): void => {
+    const onObject = ({ Pins, Progress = 0, Bytes, Waiting, FetchedAll }: PinAddObject): void => {
       stall = typeof Waiting === 'string' ? plainLine(Waiting) : undefined
       if (stall !== undefined) options.onStall?.(stall)
       isPinned ||= Boolean(Pins)
+      if (FetchedAll === true) options.onFetchedAll?.()
       if (isDagSize(Bytes)) options.onBytes?.(Bytes)
       if (Progress <= progress) return
       progress = Progress

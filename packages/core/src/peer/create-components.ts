@@ -33,6 +33,7 @@ import { SchedulingStates } from '../members/scheduling-states.ts'
 import { parsePeerstore } from '../network/index.ts'
 import type { KnownPeer, NetworkInit } from '../network/index.ts'
 import { pinTracker } from '../tracker/index.ts'
+import { isMoving } from '../state/index.ts'
 import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
 import { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { Share, shareInformer } from '../tracker/volunteer/index.ts'
@@ -189,7 +190,9 @@ export function createTracking(
     async pin(pin, options = {}) {
       if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
       await localTrash.beforePin(pin, options)
-      await (share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, options))
+      // Another pin can be stored for a long time before a release depends on it.
+      const onFetchedAll = (): void => (isMoving(pin) ? later.useCases().proofs.onFetched(pin.cid) : undefined)
+      await (share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, { ...options, onFetchedAll }))
     },
     unpin: (cid, options) => share?.unpin(cid, options) ?? localTrash.discard(cid, options)
   }

@@ -143,7 +143,7 @@ function createReports(
     content: { accepted, shards, replicas, damaged, sampler, proofs, holdings, erasure },
     members: { trust, exclusion, removalGate },
     operations: { pinning, adder, childPins, aliasTable: aliases, owners },
-    controllers: { repair, scrub, webhooks },
+    controllers: { repair, scrub, drainVerification, webhooks },
     health
   } = parts
   const { peername, openApis = [], followerMode: isFollower = false, clusterName = '', disableRepinning = true } = init
@@ -167,6 +167,7 @@ function createReports(
     health,
     deadlines,
     scrub,
+    verifiedDrains: () => (isFollower ? Promise.resolve(undefined) : drainVerification.finished()),
     peername,
     openApis,
     isExposed: () => peers.isExposed(peerId),

@@ -15,6 +15,8 @@ const LEDGERS = {
   backup: { sync: true },
   /** Pins with damage that is not repaired yet. */
   damaged: { sync: true },
+  /** How far the pins for every peer are verified, by drained peer. */
+  'drain-verification': { sync: false },
   /** Invitations for new peers, by the hash of their code. */
   invitations: { sync: true },
   /** The pins that each peer lacked when it went down. */

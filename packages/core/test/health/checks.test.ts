@@ -155,7 +155,7 @@ describe('nextSteps', () => {
       'an IPFS node that is full',
       state([node1, peer('node2', { problems: { capacity: since } })]),
       [
-        'the IPFS node on node2 is full, and writes are failing. Free disk space or raise limits.storage on node2, or add a peer'
+        'the IPFS node on node2 is full, so writes are failing there. Free disk space or raise limits.storage on node2, or add a peer'
       ]
     ],
     [
@@ -284,7 +284,7 @@ describe('healthChecks', () => {
     expect(failing(current).map(({ name, state: result }) => `${name} ${result}`)).toEqual([expected])
   })
 
-  it('lists critical problems first, with their earliest start time', () => {
+  it('lists problems before unknown results, with their earliest start time', () => {
     const later = new Time(since.seconds + 9)
     const peers: Record<string, Time>[] = [
       { pins: since },
@@ -294,7 +294,7 @@ describe('healthChecks', () => {
     ]
     const found = failing(state(peers.map((problems, n) => peer(`node${n}`, { problems }))))
     expect(found.map(({ name, state: result }) => `${name} ${result}`)).toEqual([
-      'ipfs critical',
+      'ipfs warning',
       'pins warning',
       ...[
         'capacity',
@@ -313,6 +313,28 @@ describe('healthChecks', () => {
       ].map((name) => `${name} unknown`)
     ])
     expect(found[0]).toMatchObject({ since, peers: ['12D3KooWnode1', '12D3KooWnode2', '12D3KooWnode3'] })
+  })
+
+  it.each<[string, Partial<ClusterState>, string]>([
+    ['another peer serves all pins', {}, 'warning'],
+    ['it may have the only replica of a pin', { possiblyUnavailable: 1 }, 'critical'],
+    ['no other peer is up', { peers: [peer('node1', { problems: { ipfs: since } }), down] }, 'critical']
+  ])('rates a failed IPFS node if %s', (_, change, severity) => {
+    const current = { ...state([peer('node1', { problems: { ipfs: since } }), node2]), ...change }
+    expect(failing(current).find(({ name }) => name === 'ipfs')?.state).toBe(severity)
+  })
+
+  it('passes no check of a peer that has not reported its results', () => {
+    const current = { ...state([node1, node2]), unreported: [node2.id] }
+    const unknown = failing(current).filter((check) => check.state === 'unknown')
+    expect(unknown.map(({ name }) => name)).toEqual(current.peerChecks.map(({ name }) => name))
+  })
+
+  it('names the peers without a scrub, and is off if no peer has one', () => {
+    const scrubWithout = (...unscrubbed: string[]): unknown =>
+      healthChecks({ ...state([node1, node2]), unscrubbed }).find(({ name }) => name === 'scrub')
+    expect(scrubWithout(node2.id)).toMatchObject({ text: 'no scrub is overdue (no scrub runs on node2)' })
+    expect(scrubWithout(node1.id, node2.id)).toMatchObject({ disabled: true })
   })
 
   it.each<[string, Partial<ClusterState>, string]>([

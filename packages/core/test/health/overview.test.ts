@@ -141,6 +141,7 @@ describe('an overview', () => {
     const { peers, pins, ...rest } = await createOverview(components, init)
     expect(rest).toMatchObject({ peer: PEER, cluster: 'films', repinning: false })
     expect(pins).toEqual({
+      neverStored: 0,
       total: 8,
       everywhere: 4,
       complete: 3,
@@ -204,7 +205,7 @@ describe('an overview', () => {
       { peername: 'ours', height: 7, problems: { storage: since } },
       { peername: 'self', problems: {} }
     ])
-    expect(next.map(({ reason }) => reason)).toEqual(['ipfs', 'replicas', 'storage', 'drained'])
+    expect(next.map(({ reason }) => reason)).toEqual(['replicas', 'ipfs', 'storage', 'drained'])
   })
 
   it('queries no other peer for the local state', async () => {

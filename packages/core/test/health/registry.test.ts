@@ -22,7 +22,7 @@ describe('the checks of a peer', () => {
     [['discovery'], { isIsolated: () => true }],
     [['blocks'], { damaged: () => [testCid(1)] }],
     [['history'], { historyFaults: ['held'] }],
-    [['wildcard', 'records', 'tokens'], { hasUsers: true, isStalled: true, hasLoss: () => true }],
+    [['loss', 'wildcard', 'records', 'tokens'], { hasUsers: true, isStalled: true, hasLoss: () => true }],
     [['queue'], { queuedSince: () => new Time(Time.now().seconds - 7 * 3600) }],
     [[], { queuedSince: () => new Time(Time.now().seconds - 5 * 3600) }]
   ])('find %j in %j', async (expected, state) => {

@@ -23,9 +23,9 @@ export function testHealth(faults: object = {}): HealthRegistry {
     { disk: part, network: part, consensus: part, records: part, tracker: part, swarm: part } as never,
     {
       access: { denials: part },
-      content: { replicas: part },
+      content: { replicas: part, neverStoredFailures: () => 0 },
       members: { removalGate: part },
-      controllers: { webhooks: part }
+      controllers: { webhooks: part, scrub: part }
     } as never
   )
 }

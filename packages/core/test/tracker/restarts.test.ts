@@ -208,7 +208,7 @@ it('the IPFS node converges on the pinset and keeps foreign pins across any rest
       await peer.life.settled()
       expect(peer.node.held).toEqual(wanted)
       await tracker.stop()
-      expect((await Array.fromAsync(datastore.keys({ prefix: '/' }))).flat()).toEqual([])
+      expect((await Array.fromAsync(datastore.keys({ prefix: '/ts/status/' }))).flat()).toEqual([])
     }),
     { numRuns: 60 }
   )

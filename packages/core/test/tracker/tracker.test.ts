@@ -816,6 +816,7 @@ describe('over a restart', () => {
     await until('the call has been made', () => ipfs.isWaiting('pin', testCid(1)))
     ipfs.finish('pin', testCid(1))
     await statusBecomes(1, 'pinned')
+    await tracker.holdings()
     await tracker.stop()
     expect((await Array.fromAsync(datastore.keys({ prefix: '/ts/' }))).flat()).toEqual([])
   })
@@ -1028,7 +1029,7 @@ describe('a change of the pinset', () => {
 })
 
 describe('holdings', () => {
-  const NONE = { missing: [], unverified: [], retained: [], unlisted: 0, unlistedRetained: 0 }
+  const NONE = { missing: [], unverified: [], retained: [], unfetched: [], unlisted: 0, unlistedRetained: 0 }
   const keysOf = (...numbers: number[]): string[] => numbers.map((n) => pinKey(testCid(n)))
 
   it('list queued, pinning, failed and retained pins, but no settled ones', async () => {
@@ -1042,7 +1043,13 @@ describe('holdings', () => {
     ipfs.finish('pin', testCid(2), new Error('no provider'))
     await statusBecomes(2, 'pin_error')
     await retainedBecomes(1)
-    expect(await tracker.holdings()).toEqual({ ...NONE, pinsetSize: 6, missing: keysOf(2, 3, 4), retained: keysOf(5) })
+    expect(await tracker.holdings()).toEqual({
+      ...NONE,
+      pinsetSize: 6,
+      missing: keysOf(2, 3, 4),
+      unfetched: keysOf(2, 3, 4),
+      retained: keysOf(5)
+    })
   })
 
   it('ask the IPFS node for pins that were edited, or whose release has not been checked', async () => {
@@ -1083,6 +1090,7 @@ describe('holdings', () => {
       ...NONE,
       pinsetSize: MAX_LISTED_HOLDINGS + 1,
       missing: keysOf(1),
+      unfetched: keysOf(...Array.from({ length: MAX_LISTED_HOLDINGS }, (_, n) => n + 1)),
       retained: keysOf(0),
       unlisted: MAX_LISTED_HOLDINGS - 1
     })

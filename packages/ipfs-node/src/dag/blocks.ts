@@ -186,7 +186,10 @@ export class Blocks implements DagBlocks {
   async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {
     for (;;) {
       const stored = await this.#fetchForPin(cid, options).then((bytes) => this.#putIfSpare(cid, bytes))
-      if (stored !== undefined) return stored
+      if (stored !== undefined) {
+        options.onFetched?.()
+        return stored
+      }
       await abortable(Promise.allSettled(this.#fetchedWrites), options)
     }
   }

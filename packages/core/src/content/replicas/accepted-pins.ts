@@ -1,6 +1,6 @@
 /**
  * Tells content that was never stored, such as a mistyped CID, from content that is lost. That takes two kinds of evidence,
- * which peers report with their holdings (docs/dev/spec/wire.md#never-stored-pins):
+ * which peers report with their holdings (docs/dev/spec/wire.md#28-holdings-and-release):
  *
  * - A trusted peer has accepted the pin by CID, when it was not in the pinset. It names the peers that the pin was allocated to.
  * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`).

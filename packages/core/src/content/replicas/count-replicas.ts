@@ -94,6 +94,7 @@ export async function countReplicas(
 
 /** A peer that is being drained, and has no allocations left. */
 export interface DrainedHolder {
+  readonly peer: PeerId
   /** Without a report, the peer may hold any pin. */
   readonly report: LastReport | undefined
   /** All peers that are being drained, this one included. Their replicas do not count. */
@@ -104,20 +105,22 @@ export interface DrainedHolder {
  * Finds the pins that a drained peer may hold, and that no remaining peer confirms. It can still have the pins for every
  * peer, and those that it retains, erasure-coded shards among them. A peer that is down is judged by its last report.
  *
- * @returns an upper bound of their number, how many are known to be pins for every peer, and the keys of those that
- *   some peer reports
+ * @returns an upper bound of their number, how many are known to be pins for every peer, the keys of those that
+ *   some peer reports, and the peers whose replicas do not count before they have verified them
  */
 export async function findLastReplicas(
   state: CountedState,
   holders: Holders,
-  { report, leaving }: DrainedHolder,
+  { peer, report, leaving }: DrainedHolder,
   options: AbortOptions = {}
-): Promise<{ count: number; everywhere: number; keys: string[] }> {
+): Promise<{ count: number; everywhere: number; keys: string[]; verifying: PeerId[] }> {
   const remaining = holders.without(leaving)
   const reported = new Set([...holders.exceptions(), ...(report?.missing ?? []), ...(report?.retained ?? [])])
   const allocations = await state.allocationCounts(options)
   const { classes, shards, uncounted } = await classify(state, allocations, holders, reported, options)
   const tally = new Tally(remaining)
+  const verifying = remaining.verifyingFor(peer)
+  let unverified = 0
   if (uncounted > 0 && report?.retained === undefined)
     tally.addUncounted(uncounted, await uncountedLosses(state, allocations, remaining, options))
   const keys: string[] = []
@@ -128,12 +131,15 @@ export async function findLastReplicas(
     if (report?.missing.has(key ?? '') === true || !(isEverywhere || mayRetain)) continue
     const replicas = remaining.replicasOf(placement, key)
     tally.add({ replicas, count, isEverywhere, isAffected: true })
-    if (replicas.held.length + replicas.presumed.length > 0) continue
+    const isHeld = replicas.held.length + replicas.presumed.length > 0
+    if (isHeld && isEverywhere && verifying.length > 0) unverified += count
+    if (isHeld) continue
     if (isEverywhere) everywhere += count
     if (key !== undefined) keys.push(key)
   }
   const { pins, possiblyUnavailable } = tally.end()
-  return { count: pins.unavailable + possiblyUnavailable, everywhere, keys }
+  const count = pins.unavailable + possiblyUnavailable + unverified
+  return { count, everywhere: everywhere + unverified, keys, verifying: unverified > 0 ? verifying : [] }
 }
 
 /**

@@ -17,9 +17,11 @@ export type HolderState =
       readonly missing: ReadonlySet<string>
       readonly unverified: ReadonlySet<string>
       readonly retained: ReadonlySet<string>
-      readonly unfetched?: ReadonlySet<string>
+      readonly unfetched?: ReadonlySet<string> | undefined
+      /** See `PeerHoldings`. */
+      readonly verifiedDrains?: readonly PeerId[] | undefined
       /** See `AcceptedPins`: the peers that each pin has been allocated to. Absent for an untrusted peer. */
-      readonly accepted?: ReadonlyMap<string, readonly PeerId[]>
+      readonly accepted?: ReadonlyMap<string, readonly PeerId[]> | undefined
       readonly unlisted: number
       readonly unlistedRetained: number
       /** Pins in the pinset of this peer, less those in the pinset of that one, at the time of its report. */
@@ -106,6 +108,14 @@ export class Holders {
   /** The peers whose reports count as evidence. */
   reliable(): ReadonlyMap<PeerId, HolderState> {
     return new Map([...this.peers].filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false))
+  }
+
+  /** The peers that have yet to verify their pins for every peer, before a drained peer can be stopped. */
+  verifyingFor(drained: PeerId): PeerId[] {
+    return this.#init.everywhere.filter((peer) => {
+      const state = this.peers.get(peer)
+      return state?.node === 'up' && state.verifiedDrains?.includes(drained) === false
+    })
   }
 
   /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */

@@ -16,6 +16,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   unlisted: optional('um', int),
   unlistedRetained: optional('ur', int),
   unfetched: optional('uf', absentable(list(text))),
+  verifiedDrains: optional('vd', absentable(list(text))),
   accepted: optional(
     'a',
     absentable(list(struct<AcceptedGroup>({ peers: optional('p', list(text)), keys: optional('k', list(text)) })))

@@ -251,7 +251,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       watched.state = { ...watched.state, nodeId: this.#components.nodeOf(peer) || undefined }
     // It could also pass off lost content as never stored.
     if (watched.state.node === 'up' && (peer === this.#components.peerId || this.#components.isTrusted(peer)))
-      watched.state = { ...watched.state, accepted: acceptedIn(report?.holdings.accepted ?? []) }
+      watched.state = { ...watched.state, accepted: report?.holdings.accepted && acceptedIn(report.holdings.accepted) }
     const load = report?.holdings.load
     watched.load =
       load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
@@ -363,7 +363,8 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     missing: listedMissing,
     unverified: listedUnverified,
     retained: listedRetained,
-    unfetched: new Set(holdings.unfetched?.slice(0, limit).filter(isPinKey)),
+    unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
+    verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),
     unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),
     unlistedRetained: Math.max(0, holdings.unlistedRetained) + dropped(retained),
     lag: stamp.pinsetSize - holdings.pinsetSize

@@ -22,6 +22,8 @@ export interface PeerHoldings extends Holdings {
   mergeFailedAt?: number | undefined
   /** Absent for a Go peer, and unless the node is `up`. */
   load?: PeerLoad | undefined
+  /** Drained peers for which the peer has verified its pins for every peer. Absent for a Go peer and a follower. */
+  verifiedDrains?: PeerId[] | undefined
   /** See `AcceptedPins`. Absent if there are none. */
   accepted?: AcceptedGroup[] | undefined
 }

@@ -7,6 +7,7 @@
  *
  * Restart: results are only in memory, so the next request verifies the replica again.
  */
+import { ClusterError } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Startable } from '@ipfs-cluster/runtime'
@@ -83,6 +84,24 @@ export class ReplicaProofs implements Startable {
     return `cannot verify its replica: ${result.error}`
   }
 
+  /** Records that the IPFS node has just fetched and verified every block of a pin that is moving to this peer. */
+  onFetched(cid: CID): void {
+    const now = performance.now()
+    this.#results.set(pinKey(cid), { at: now, usedAt: now, error: '' })
+  }
+
+  /**
+   * Verifies a pin for as long as that takes. Skips one that the IPFS node lacks. Damage is repaired, or recorded.
+   *
+   * @throws ClusterError if the blocks cannot be read
+   */
+  async verify(cid: CID, options: AbortOptions): Promise<void> {
+    if (!(await this.#servesBlocks(cid, options))) return
+    await this.#walk(cid, options).catch((err: unknown) => {
+      if (!(err instanceof ClusterError) || err.code !== 'ERR_NOT_PINNED') throw err
+    })
+  }
+
   /**
    * False for a node whose `pinned` has to count, like that of a Go peer: one without commands for blocks, and a child
    * cluster, which reads from only one of its nodes.
@@ -104,26 +123,23 @@ export class ReplicaProofs implements Startable {
 
   #begin(cid: CID, key: string): Promise<void> {
     if (this.#pending.size >= MAX_PENDING) return Promise.resolve()
-    const verified = this.#verify(cid).then((error) => {
-      this.#pending.delete(key)
-      this.#results.set(key, { at: performance.now(), error })
-    })
+    const verified = this.#walk(cid, this.#stopping)
+      .catch((err: unknown) => messageOf(err) || 'unknown error')
+      .then((error) => {
+        this.#pending.delete(key)
+        this.#results.set(key, { at: performance.now(), error })
+      })
     this.#pending.set(key, verified)
     return verified
   }
 
   /** @returns why the replica is not intact; empty if it is */
-  async #verify(cid: CID): Promise<string> {
+  async #walk(cid: CID, { signal }: AbortOptions): Promise<string> {
     const verifiedLeaves = {
       has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
       add: (leaf: CID) => void this.#recentLeaves().add(leaf.bytes)
     }
-    try {
-      const options = { signal: this.#stopping.signal, isUncached: true, verifiedLeaves }
-      return (await this.#components.replicas.verify(cid, options)).error
-    } catch (err) {
-      return messageOf(err) || 'unknown error'
-    }
+    return (await this.#components.replicas.verify(cid, { signal, isUncached: true, verifiedLeaves })).error
   }
 
   #recentLeaves(): FingerprintSet {

@@ -168,13 +168,17 @@ export class Drains implements Controller {
     if (state?.node === 'up' && retained > 0)
       return { left: retained, reasons: [], blocking: named(state.retained, RETAINED) }
     const leaving = [...holders.peers.keys()].filter((id) => schedulingStates.kindOf(id) === 'drain')
-    const drained = { report: holdings.lastReport(peer), leaving }
-    const { count, everywhere, keys } = await findLastReplicas(consensus.state, holders, drained, options)
+    const drained = { peer, report: holdings.lastReport(peer), leaving }
+    const { count, everywhere, keys, verifying } = await findLastReplicas(consensus.state, holders, drained, options)
     const next =
       state?.node === 'up'
         ? 'Keep it running until another peer has fetched them'
         : 'Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke", and add the content again'
-    const reasons = count === 0 ? [] : [`${label(peer)} may have the last replica of some pins. ${next}`]
+    const reason =
+      verifying.length > 0
+        ? `the pins for every peer are still being verified on ${verifying.map(label).join(', ')}. For errors, run "ipfs-cluster-ctl health workers" there`
+        : `${label(peer)} may have the last replica of some pins. ${next}`
+    const reasons = count === 0 ? [] : [reason]
     return { left: count, everywhere, reasons, blocking: named(keys, UNCONFIRMED_ELSEWHERE) }
   }
 

@@ -63,6 +63,8 @@ export interface LocalMemberComponents {
   health: Pick<HealthRegistry, 'evaluate'>
   deadlines: Pick<Deadlines, 'due' | 'setCertificate'>
   scrub: { isEnabled(options?: AbortOptions): Promise<boolean> }
+  /** See `PeerHoldings.verifiedDrains`. */
+  verifiedDrains: () => Promise<PeerId[] | undefined>
   capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
   accepted: Pick<AcceptedPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
@@ -215,6 +217,8 @@ export class LocalMember implements Member, LocalPeer {
     this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
     const isNodeNew = !this.#wasNodeUp
     try {
+      // First, so that the holdings have all damage that the verification has found.
+      const verifiedDrains = await this.#components.verifiedDrains()
       const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
         const { repoSize } = await ipfs.repoStat({ signal })
         await sampler.audit(isNodeNew, { signal })
@@ -235,6 +239,7 @@ export class LocalMember implements Member, LocalPeer {
         isLimited: this.#components.capacity.isLimited,
         isBehind,
         mergeFailedAt: this.#mergeFailedAt,
+        verifiedDrains,
         accepted: this.#components.accepted.list()
       }
     } catch (err) {

@@ -162,6 +162,7 @@ describe('if all differences are listed', () => {
             reduced: count('reduced'),
             underReplicated: count('under_replicated'),
             unavailable: count('unavailable'),
+            neverStored: 0,
             uncertain: 0,
             retained: retained.length,
             byReplicas
@@ -291,7 +292,7 @@ describe('findLastReplicas, for a drained peer that is down', () => {
   const count = async (state: FakeState, online: readonly PeerId[], retained?: string[]): Promise<number> => {
     const holders = holdersOf(Object.fromEntries(online.map((peer) => [peer, nodeUp()])))
     const report = retained && { missing: new Set<string>(), retained: new Set(retained) }
-    return (await findLastReplicas(state, holders, { report, leaving: [A] })).count
+    return (await findLastReplicas(state, holders, { peer: A, report, leaving: [A] })).count
   }
 
   it('includes the pins that the index does not count', async () => {

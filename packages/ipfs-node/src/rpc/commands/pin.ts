@@ -11,7 +11,10 @@ import { checkPinName } from './pin-name.ts'
 /** Progress reports without a new block until they explain the delay. */
 const STALL_REPORTS = 4
 
-/** `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. */
+/**
+ * `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. The last
+ * one has `FetchedAll` if no block was stored before, so that all were verified just now.
+ */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
   options: { recursive: 'bool', r: '=recursive', name: 'string', n: '=name', progress: 'bool' },
@@ -19,11 +22,12 @@ export const pinAdd: Command = {
     const { options, reply } = context
     checkPinName(options.string('name') ?? '')
     if (options.bool('progress') !== true) {
-      await reply.once({ Pins: await pinAll(context, () => {}) })
+      await reply.once({ Pins: await pinAll(context) })
       return
     }
     let blocks = 0
     let bytes: number | undefined = 0
+    let fetched = 0
     let idleReports = 0
     const fetching = new Set<CID>()
     const report = (): void => {
@@ -39,8 +43,10 @@ export const pinAdd: Command = {
     }
     const timer = setInterval(report, PROGRESS_MS)
     try {
-      const pins = await pinAll(context, onBlock, fetching)
-      if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes })
+      const pins = await pinAll(context, { onProgress: onBlock, onFetched: () => fetched++, fetching })
+      // Without the bytes, the walk has skipped the blocks of a base.
+      const hasFetchedAll = fetched === blocks && bytes !== undefined
+      if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes, ...(hasFetchedAll && { FetchedAll: true }) })
       await reply.emit({ Pins: pins })
     } finally {
       clearInterval(timer)
@@ -132,14 +138,17 @@ interface ListedPin {
   Type: string
 }
 
-async function pinAll(context: RpcContext, onBlock: PinOptions['onProgress'], fetching?: Set<CID>): Promise<string[]> {
+async function pinAll(
+  context: RpcContext,
+  hooks: Pick<PinOptions, 'onProgress' | 'onFetched' | 'fetching'> = {}
+): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
   const pinned: string[] = []
   for (const path of args) {
     const cid = await resolveBlock(node.blocks, path, read)
     try {
-      await node.pins.add(cid, mode, { ...read, fetching, name: options.string('name'), onProgress: onBlock })
+      await node.pins.add(cid, mode, { ...read, ...hooks, name: options.string('name') })
       pinned.push(encode(cid))
     } catch (err) {
       throw new KuboError(`pin: ${messageOf(err)}`, { cause: err })

@@ -10,6 +10,8 @@ export interface ReadOptions extends AbortOptions {
   offline?: boolean
   /** Contains the CIDs that this read currently waits for. */
   fetching?: Set<CID>
+  /** Called for each block that a walk with a lease has fetched, verified and stored. */
+  onFetched?: () => void
   /**
    * Blocks of a file or a selection that are read at once, at least 1. They stay in memory until they are consumed.
    *

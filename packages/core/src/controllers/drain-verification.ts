@@ -1,0 +1,97 @@
+/**
+ * Verifies the pins for every peer while another peer is drained. They do not move, so no release checks them, and yet the
+ * drained peer can have their only intact replica.
+ *
+ * States: for each drain, this peer reads those pins once, in order. It then names the drained peer in its holdings.
+ *
+ * Invariant: a drain is complete only when every remaining peer has done so. Damage is repaired from the drained peer, or the
+ * pin is reported as missing.
+ *
+ * Restart: the position is in a ledger.
+ */
+import type { PeerId } from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
+import { PAGE_SIZE } from '../content/verify/defaults.ts'
+import type { ReplicaProofs } from '../content/verify/index.ts'
+import type { SchedulingStates } from '../members/scheduling-states.ts'
+import { pinKey } from '../state/codec/index.ts'
+import { isPinnedEverywhere, Ledger } from '../state/index.ts'
+import type { LedgerStore, PinState } from '../state/index.ts'
+import type { Controller, Queue } from './runtime/index.ts'
+
+/** The position after the last pin. No key of the pinset has lowercase letters. */
+const DONE = 'done'
+
+export interface DrainVerificationComponents {
+  peerId: PeerId
+  state: Pick<PinState, 'list'>
+  proofs: Pick<ReplicaProofs, 'verify'>
+  schedulingStates: Pick<SchedulingStates, 'get' | 'list'>
+  facts: { events: EventSource<{ change: unknown }> }
+  datastore: LedgerStore
+}
+
+export class DrainVerification implements Controller {
+  readonly name = 'drain-verification'
+  readonly concurrency = 1
+  readonly needs = ['pinset'] as const
+  readonly #components: DrainVerificationComponents
+  /** By peer ID: the start of its drain, a space, and the key of the last verified pin. */
+  readonly #ledger: Ledger
+
+  constructor(components: DrainVerificationComponents) {
+    this.#components = components
+    this.#ledger = new Ledger(components.datastore, 'drain-verification')
+  }
+
+  watch(queue: Queue): () => void {
+    return this.#components.facts.events.on('change', () => {
+      for (const peer of this.#drainedPeers()) queue.add(peer)
+    })
+  }
+
+  async *keys(): AsyncGenerator<PeerId> {
+    yield* this.#drainedPeers()
+    for await (const [peer] of this.#ledger.entries()) yield peer
+  }
+
+  async reconcile(peer: PeerId, { signal }: AbortOptions): Promise<void> {
+    const { state, proofs } = this.#components
+    const startedAt = this.#startOf(peer)
+    if (startedAt === undefined) return this.#ledger.delete(peer)
+    let after = await this.#position(peer)
+    while (after !== DONE && this.#startOf(peer) === startedAt) {
+      const page = await Array.fromAsync(state.list({ ...(after && { after }), limit: PAGE_SIZE, signal }))
+      for (const pin of page)
+        if (isPinnedEverywhere(pin) && pin.type !== 'meta-pin') await proofs.verify(pin.cid, { signal })
+      const last = page.at(-1)
+      after = last === undefined ? DONE : pinKey(last.cid)
+      await this.#ledger.put(peer, `${startedAt} ${after}`)
+    }
+  }
+
+  /** The drained peers for which this peer has finished. */
+  async finished(): Promise<PeerId[]> {
+    const peers = this.#drainedPeers()
+    const positions = await Promise.all(peers.map((peer) => this.#position(peer)))
+    return peers.filter((_, i) => positions[i] === DONE)
+  }
+
+  #drainedPeers(): PeerId[] {
+    return this.#components.schedulingStates
+      .list()
+      .flatMap(({ peer }) => (this.#startOf(peer) === undefined ? [] : peer))
+  }
+
+  /** @returns undefined unless another peer is being drained */
+  #startOf(peer: PeerId): string | undefined {
+    const state = this.#components.schedulingStates.get(peer)
+    return state?.kind === 'drain' && peer !== this.#components.peerId ? String(state.at) : undefined
+  }
+
+  /** @returns an empty text at the start of a drain */
+  async #position(peer: PeerId): Promise<string> {
+    const [startedAt, after = ''] = (await this.#ledger.get(peer))?.split(' ') ?? []
+    return startedAt === this.#startOf(peer) ? after : ''
+  }
+}
