@@ -164,6 +164,21 @@ describe('a peer whose datastore is damaged', () => {
     expect(damaged.lines.some((line) => line.includes('0 of 30 pins are left'))).toBe(true)
   })
 
+  it('is critical after a loss, also after a restart, until the loss is accepted', async () => {
+    const lossState = async (): Promise<string | undefined> =>
+      (await damaged.peer.cluster.members.healthChecks()).find(({ name }) => name === 'loss')?.state
+    await rm(join(damaged.directory, 'peerstore'), { force: true })
+    for (const path of await filesOf(damaged, /\.(ldb|log)$/)) await rm(path)
+    await damaged.start()
+    expect(await lossState()).toBe('critical')
+    await damaged.pin(40, 41)
+    await damaged.peer.stop()
+    await damaged.start()
+    expect(await lossState()).toBe('critical')
+    await damaged.peer.cluster.consensus.giveUpUnavailable?.()
+    expect(await lossState()).toBe('ok')
+  })
+
   it('resumes an interrupted replacement', async () => {
     await rename(damaged.store, `${damaged.store}.new`)
     await damaged.start()
