@@ -141,7 +141,7 @@ export interface IpfsNodeInit {
    * @default 0, no limit
    */
   downloadRate?: number | undefined
-  /** Called when removing unpinned blocks frees too little space. @default there is no trash */
+  /** Called when removing unpinned blocks frees too little space for a write. @default there is no trash */
   evictTrash?: EvictTrash | undefined
   /** Automatic garbage collection. */
   gc?: {

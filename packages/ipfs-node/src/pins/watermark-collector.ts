@@ -36,7 +36,7 @@ export interface WatermarkCollectorInit {
 
 /**
  * Collects garbage while the blocks take more than a share of the capacity. Blocks that were written lately are kept, and
- * so are those that were read lately, if removing the others is enough. Trash goes last.
+ * so are those that were read lately, if removing the others is enough. Trash goes last, and only for a refused write.
  */
 export class WatermarkCollector implements Startable {
   readonly #components: WatermarkCollectorComponents
@@ -117,8 +117,10 @@ export class WatermarkCollector implements Startable {
     try {
       // A collection comes first, so trash is also kept if its blocks could not be removed anyway.
       let round = 0
-      do await this.#collectUnpinned(refused, signal)
-      while (round < MAX_ROUNDS && (await this.#evictTrash(refused, round++, signal)))
+      do {
+        const removed = await this.#collectUnpinned(refused, signal)
+        if (removed > 0 && (await this.#excess('compacted', refused, 100)) <= 0) break
+      } while (round < MAX_ROUNDS && (await this.#evictTrash(refused, round++, signal)))
       await this.#shrink(refused, signal)
       this.#outcome = (await this.#excess('size', refused)) > 0 ? 'full' : 'freed'
     } finally {
@@ -130,7 +132,9 @@ export class WatermarkCollector implements Startable {
   /** Each round doubles the request, because trash that shares blocks frees less than its size. */
   async #evictTrash(refused: number, round: number, signal: AbortSignal): Promise<boolean> {
     const { store, evictTrash } = this.#components
-    const bytes = Math.min((await this.#excess('compacted', refused)) * 2 ** round, store.segments.totals().size)
+    if (refused === 0) return false
+    const excess = await this.#excess('compacted', refused, MAX_USAGE_AFTER_REFUSAL)
+    const bytes = Math.min(excess * 2 ** round, store.segments.totals().size)
     return bytes > 0 && (await evictTrash?.(bytes, { signal })) === true
   }
 
@@ -141,7 +145,8 @@ export class WatermarkCollector implements Startable {
     await collector.shrink((await store.segments.capacity()) - refused, { signal })
   }
 
-  async #collectUnpinned(refused: number, signal: AbortSignal): Promise<void> {
+  /** @returns number of removed blocks */
+  async #collectUnpinned(refused: number, signal: AbortSignal): Promise<number> {
     const { store, log } = this.#components
     const { recent } = store
     // A collection sees only indexed blocks, and reads do not flush the blocks that they cache. A full disk must not stop it.
@@ -164,12 +169,21 @@ export class WatermarkCollector implements Startable {
       removed += await this.#collect({ signal, spares: (multihash, location) => recent.isWritten(multihash, location) })
     }
     if (removed > 0) log(`removed ${removed} unpinned blocks because storage usage exceeded ${this.#watermark}%`)
+    return removed
   }
 
-  /** Bytes to free. @param total - `size`: of the files; `compacted`: without their waste */
-  async #excess(total: 'size' | 'compacted', refused: number): Promise<number> {
+  /**
+   * Bytes to free.
+   *
+   * @param total - `size`: of the files; `compacted`: without their waste
+   * @param percent - share of the capacity that may stay used
+   */
+  async #excess(
+    total: 'size' | 'compacted',
+    refused: number,
+    percent = refused > 0 ? Math.min(this.#watermark, MAX_USAGE_AFTER_REFUSAL) : this.#watermark
+  ): Promise<number> {
     const { segments } = this.#components.store
-    const percent = refused > 0 ? Math.min(this.#watermark, MAX_USAGE_AFTER_REFUSAL) : this.#watermark
     const allowed = Math.floor(((await segments.capacity()) * percent) / 100)
     const waste = total === 'size' ? 0 : segments.wasted
     return segments.totals().size - waste + refused - allowed

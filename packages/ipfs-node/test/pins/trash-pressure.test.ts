@@ -50,9 +50,28 @@ it('evicts trash for concurrent uploads when the disk is full', async () => {
   for (const [i, { cid }] of added.entries()) await expectStored(node, cid, files[i]!)
 })
 
-it('evicts trash down to the watermark', async () => {
-  const { trash } = await withTrash(12, { gc: { interval: 10, watermark: 53 } })
-  await until(() => trash.length === 10)
+it('keeps the trash above the watermark while no write needs the space', async () => {
+  const { client, post, trash } = await withTrash(12, { gc: { interval: 10, watermark: 53, gracePeriod: 0 } })
+  // A collection removes each of these, so the first one has ended before the second.
+  for (const seed of [50, 51]) {
+    const { cid } = await client.add(pseudoRandom(1000, seed))
+    await client.pin.rm(cid)
+    await until(async () => !(await post(`block/stat?offline=true&arg=${cid.toString()}`)).ok)
+  }
+  expect(trash).toHaveLength(12)
+})
+
+it('does not evict trash down to the watermark for a small write', async () => {
+  const { client, trash } = await withTrash(19, { gc: { interval: 3_600_000, watermark: 50 } })
+  await client.add(pseudoRandom(1.5 * MB, 50))
+  expect(trash).toHaveLength(17)
+})
+
+it('keeps the trash if garbage collection frees enough for a write', async () => {
+  const { client, trash } = await withTrash(19, { gc: { interval: 3_600_000, gracePeriod: 0 } })
+  await client.pin.rm((await client.add(pseudoRandom(0.8 * MB, 50))).cid)
+  await client.add(pseudoRandom(0.5 * MB, 51))
+  expect(trash).toHaveLength(19)
 })
 
 it('drops cached blocks before trash', async () => {
