@@ -157,12 +157,14 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     await everyPin(CIDS.slice(0, 20), view, ({ held, allocations }) => held === 2 && !allocations.includes(leaving.id))
     await leaving.stop()
     const gone = new RegExp(
-      `^${leaving.id} \\| peer2 \\| Down, last seen: .* \\| Pins: 0 \\| all pins reallocated$`,
+      `^${leaving.id} \\| peer2 \\| Down, last seen: .* \\| Pins: 0 \\| draining, may retain replicas$`,
       'm'
     )
     await until(async () => gone.test((await ctl('peers', 'ls', '--all')).stdout))
     expect((await ctl('peers', 'ls')).stdout).not.toContain(leaving.id)
-    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(/ peer2 +down +- +0 .*; all pins reallocated$/m)
+    expect((await ctl('--enc', 'table', 'peers', 'ls')).stdout).toMatch(
+      / peer2 +down +- +0 .*; draining, may retain replicas$/m
+    )
     // Its name is still good for commands.
     expect(await ctl('peers', 'cordon', '--cancel', 'peer2')).toMatchObject({ code: 2 })
     expect(await ctl('peers', 'drain', '--cancel', 'peer2')).toMatchObject({ code: 0 })

@@ -64,6 +64,6 @@ export function isDrained({ schedulingState, allocated, retained }: DrainFigures
 export function schedulingLabelOf(peer: DrainFigures): string {
   const { schedulingState, allocated, retained } = peer
   if (isDrained(peer)) return 'drained'
-  if (schedulingState === 'drain' && allocated === 0 && retained === undefined) return 'all pins reallocated'
+  if (schedulingState === 'drain' && allocated === 0 && retained === undefined) return 'draining, may retain replicas'
   return SCHEDULING_LABELS[schedulingState] ?? schedulingState
 }

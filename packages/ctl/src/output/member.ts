@@ -2,7 +2,7 @@ import { escapeControls, Id, KnownPeerInfo, plainReason, schedulingLabelOf, Time
 import type { JsonObject, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { idDetails } from './id.ts'
 import type { Columns, Printer, RichCell } from './printer.ts'
-import { humanSize, humanTime } from './text/humanize.ts'
+import { countOf, humanSize, humanTime } from './text/humanize.ts'
 
 /** Peer of the cluster, with data from several requests. */
 export interface Member {
@@ -14,6 +14,8 @@ export interface Member {
   readonly known: KnownPeerInfo | undefined
   /** Free space of its IPFS node in bytes; undefined if unknown. */
   readonly free: bigint | undefined
+  /** Replicas that it keeps until their replacements are confirmed; undefined if unknown. */
+  readonly retained?: number | undefined
 }
 
 const COLUMNS: Columns = {
@@ -34,7 +36,12 @@ export const memberPrinter: Printer<Member> = {
   view: (member) => {
     const { peer, name, id, known } = member
     const ipfsError = id?.ipfs.error && `IPFS: ${plainReason(id.ipfs.error)}`
-    const notes = [lastSeenOf(known), schedulingOf(known), known?.isDown !== true && id?.error, ipfsError]
+    const notes = [
+      lastSeenOf(known),
+      schedulingOf(known, member.retained),
+      known?.isDown !== true && id?.error,
+      ipfsError
+    ]
     const row = [
       peer,
       name,
@@ -65,7 +72,7 @@ export const memberDetailsPrinter: Printer<Member & Partial<Pick<PeerOverview, '
             .map((tag) => tag.join('='))
             .join(' ')
         ],
-        [['Scheduling:'], schedulingOf(member.known)],
+        [['Scheduling:'], schedulingOf(member.known, member.retained)],
         [['Allocated pins:'], String(member.known?.pins ?? '')],
         [['Free space:'], freeOf(member)],
         ...(member.id === undefined ? [] : idDetails(member.id))
@@ -105,8 +112,10 @@ function freeOf({ free }: Member): string {
   return free === undefined ? '' : humanSize(free)
 }
 
-function schedulingOf(known: KnownPeerInfo | undefined): string {
-  return known === undefined ? '' : schedulingLabelOf({ ...known, allocated: known.pins })
+function schedulingOf(known: KnownPeerInfo | undefined, retained?: number): string {
+  if (known === undefined) return ''
+  const label = schedulingLabelOf({ ...known, allocated: known.pins, retained })
+  return [label, retained ? `retains ${countOf(retained)}` : ''].filter(Boolean).join(', ')
 }
 
 function lastSeenOf(known: KnownPeerInfo | undefined): string {

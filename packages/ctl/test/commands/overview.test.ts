@@ -88,7 +88,7 @@ Needs attention:
   it.each([
     ['draining', { allocated: 3 }],
     ['draining', { allocated: 0, retained: 1 }],
-    ['all pins reallocated', { allocated: 0 }],
+    ['draining, may retain replicas', { allocated: 0 }],
     ['drained', { allocated: 0, retained: 0 }]
   ])('shows a drain as %s with %j', async (label, counts) => {
     const peer = { ...peers[0], scheduling_state: 'drain', ...counts }

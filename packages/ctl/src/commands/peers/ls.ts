@@ -1,6 +1,6 @@
 import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { listMembers } from '../../members.ts'
+import { listMembers, withRetained } from '../../members.ts'
 import { idPrinter } from '../../output/id.ts'
 import { downPeerPrinter, memberPrinter } from '../../output/member.ts'
 import { ifOffered } from '../../peer-names.ts'
@@ -19,7 +19,7 @@ peers that are down.
   async run(): Promise<number> {
     const { flags } = this.input(PeersLsCommand)
     return this.ask(async (client, output) => {
-      if (output.isTable) return output.printAll(memberPrinter, await listMembers(client))
+      if (output.isTable) return output.printAll(memberPrinter, await withRetained(client, await listMembers(client)))
       await output.printEach(idPrinter, client.peers())
       if (!flags.all) return
       const known = await ifOffered(client.knownPeers())

@@ -28,8 +28,8 @@ The pin count excludes pins that are allocated to every peer.
           `error : the cluster has no peer ${peer}. To list the peers, run "ipfs-cluster-ctl peers ls".`
         )
       }
-      const { trust, tags } = overview?.peers.find(({ id }) => id === peer) ?? {}
-      output.print(memberDetailsPrinter, { ...member, trust, tags })
+      const { trust, tags, retained } = overview?.peers.find(({ id }) => id === peer) ?? {}
+      output.print(memberDetailsPrinter, { ...member, trust, tags, retained })
     })
   }
 }
