@@ -11,8 +11,8 @@ export class GetCommand extends CtlCommand {
   static override description = `
 Downloads content through the contacted peer, and verifies it against its CID.
 By default, the content is saved in the current directory and named after its
-CID or the last path segment. Use --output to choose another path, or
-"--output -" to write a file to standard output.
+CID, its alias or the last path segment. Use --output to choose another path,
+or "--output -" to write a file to standard output.
 
 The command writes into an existing directory, and keeps its owner, its mode and
 its other files. It replaces a file that differs only with --force. If a file
@@ -59,7 +59,7 @@ download.
         const { download, steps, alias } = location
         await save(this.context, location, {
           ...options,
-          name: steps.at(-1) ?? path.split('/').findLast(Boolean) ?? path
+          name: steps.at(-1) ?? rootName(path)
         })
         // A part of a version is no basis for the next one.
         if (alias !== undefined && steps.length === 0 && !flags.tar)
@@ -74,4 +74,10 @@ download.
       }
     })
   }
+}
+
+/** The name for a whole CID, IPNS name or alias: `@alice:photos@7` is saved as `photos@7`. */
+function rootName(path: string): string {
+  const [first = path, second = path] = path.split('/')
+  return first === 'ipns' ? second : first.replace(/^@(.*:)?/, '')
 }

@@ -287,3 +287,13 @@ it('explains a path that does not exist, and refuses invalid arguments', async (
   for (const words of [['notacid'], ['/ipns/'], [], ['bafkqaaa', 'bafkqaaa']])
     expect(await ctl(['get', ...words])).toMatchObject({ status: 1 })
 })
+
+it('names the content of an alias without its owner and the leading @', async () => {
+  const { name, token } = await served.peer.user()
+  writeFileSync(at('dump'), 'rows')
+  await outputOf(['add', '--wait', '--alias', 'dump', at('dump')], { CLUSTER_TOKEN: token })
+  mkdirSync(at('out'))
+  await outputOf(['get', '-o', at('out'), '@dump'], { CLUSTER_TOKEN: token })
+  await outputOf(['get', '-o', at('out'), `@${name}:dump@1`])
+  expect(list('out')).toEqual(['dump', 'dump@1'])
+})
