@@ -375,3 +375,28 @@ describe('rebalance', () => {
     expect(stdout).toMatch(/^Plan: 0 moves\. No move would improve the balance\.\n\nPEER.*\n(node.*\n){2}$/)
   })
 })
+
+it.each([
+  [1, 'draining, retains 1 pin'],
+  [0, 'drained'],
+  [undefined, 'draining, may retain replicas']
+])('shows a drained peer that retains %s replicas as "%s"', async (retained, label) => {
+  const known = { id: PEER, peername: 'node2', scheduling_state: 'drain' }
+  await using peer = await cannedPeer((request) => {
+    if (request === 'GET /peers') return { stream: [{ id: PEER, peername: 'node2' }] }
+    if (request === 'GET /peers/known') return { document: [known] }
+    return { document: request.includes('overview') ? { peers: [{ ...known, retained }] } : [] }
+  })
+  for (const command of ['peers ls --enc table', 'peers show node2'])
+    expect((await run(['--host', peer.host, ...command.split(' ')])).stdout).toContain(`  ${label}\n`)
+})
+
+it.each(['text', 'json', 'table'])('warns of a refused garbage collection with --enc %s', async (encoding) => {
+  const refused = { peer: PEER, peername: 'node2', error: 'garbage collection could delete blocks' }
+  const collected = { peer: OTHER, peername: 'node1', keys: [{ key: CID }] }
+  await using peer = await cannedPeer(() => ({ document: { peer_map: { [PEER]: refused, [OTHER]: collected } } }))
+  expect(await run(['--host', peer.host, '--enc', encoding, 'ipfs', 'gc'])).toMatchObject({
+    status: 0,
+    stderr: 'warning: node2 has not collected its garbage: garbage collection could delete blocks\n'
+  })
+})

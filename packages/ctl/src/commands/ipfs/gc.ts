@@ -1,4 +1,4 @@
-import { escapeControls, GlobalRepoGc, joinRepoGc } from '@ipfs-cluster/api'
+import { escapeControls, GlobalRepoGc, joinRepoGc, plainReason } from '@ipfs-cluster/api'
 import type { RepoGc } from '@ipfs-cluster/api'
 import { CtlCommand } from '../../command.ts'
 import { localFlag } from '../../arguments/flags.ts'
@@ -13,7 +13,8 @@ deleted blocks. With --local, the command affects only the contacted peer.
 
 A peer refuses while its node has content that is waiting to be pinned, or
 unpinned blocks of a pin that has no replica. A Go peer is skipped while it
-has a pin that is queued, failed or missing.
+has a pin that is queued, failed or missing. The command warns of these peers,
+but exits with status 0, as in the Go release.
 
 Content in the trash stays pinned. To delete it too, first run "trash empty".
 `
@@ -32,10 +33,14 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
       const result = joinRepoGc(parts)
       if (isJson) output.print({ text: () => '', json: GlobalRepoGc.toJSON }, result)
       output.end()
-      for (const { peer, peername, trash } of Object.values(result.peerMap)) {
+      const { stderr } = this.context
+      for (const { peer, peername, error, trash } of Object.values(result.peerMap)) {
+        const name = escapeControls(peername || peer)
+        if (error !== '')
+          stderr.write(`warning: ${name} has not collected its garbage: ${escapeControls(plainReason(error))}\n`)
         if (trash === undefined) continue
-        this.context.stderr.write(
-          `${escapeControls(peername || peer)}: the trash still holds ${countOf(trash.pins)} (${sizeOf(trash.bytes)}). ` +
+        stderr.write(
+          `${name}: the trash still holds ${countOf(trash.pins)} (${sizeOf(trash.bytes)}). ` +
             'To free the space, run "trash empty".\n'
         )
       }
