@@ -12,6 +12,9 @@ export type NameOf = (peer: PeerId) => string
 /** Shows peers by ID. */
 export const byId: NameOf = (peer) => peer
 
+/** For callers who may not list the peers, and so have no command that takes an ID. */
+const byShortId: NameOf = (peer) => `${peer.slice(0, 4)}…${peer.slice(-6)}`
+
 /** Lists the peers of the cluster, including those that are down if the contacted peer knows them. */
 export async function listPeers(client: ClusterClient, options?: AbortOptions): Promise<NamedPeer[]> {
   return (await ifOffered(client.knownPeers(options))) ?? Array.fromAsync<NamedPeer>(client.peers(options))
@@ -25,7 +28,9 @@ export function wordFor({ id, peername }: NamedPeer): string {
 /** Names for tables. The other formats have IDs, which need no request. */
 export async function namesFor(client: ClusterClient, output: Output): Promise<NameOf> {
   try {
-    return output.isTable && (await client.access.can('cluster:read')) ? nameOfPeers(await listPeers(client)) : byId
+    if (!output.isTable) return byId
+    if (await client.access.can('cluster:read')) return nameOfPeers(await listPeers(client))
+    return output.encoding === 'wide' ? byId : byShortId
   } catch {
     // A failed lookup must not hide the result of a change that has succeeded.
     return byId

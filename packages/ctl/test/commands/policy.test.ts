@@ -128,3 +128,14 @@ it.each([
 ])('rejects %s', async (line, message) => {
   expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
 })
+
+it('abbreviates peer IDs in the tables of a user, who cannot look up the names', async () => {
+  const user = await served.user()
+  const [{ cid }] = (await user.add('allocated')).lines
+  await outputOf(`pin set --replication 1 ${cid}`)
+  const list = async (encoding: string): Promise<string> =>
+    (await run(['--host', served.restAddress, '--token', user.token, '--enc', encoding, 'pin', 'ls'])).stdout
+  const { peerId } = served.cluster
+  expect(await list('table')).toContain(` ${peerId.slice(0, 4)}…${peerId.slice(-6)} `)
+  for (const encoding of ['wide', 'text', 'json']) expect(await list(encoding)).toContain(peerId)
+})
