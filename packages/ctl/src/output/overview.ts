@@ -39,7 +39,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     `Cluster${cluster && ` ${cluster}`}: ${up}${quorum === undefined ? '' : `, quorum is ${quorum}`}${workOf(peers)}`,
     ...pinsSummary(pins),
     ...erasureSummary(erasure),
-    ...sizeSummary('Pinned', overview.size),
+    ...sizeSummary('Pinned (before deduplication)', overview.size),
     ...volunteersSummary(overview),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
     '',

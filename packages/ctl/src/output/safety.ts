@@ -21,7 +21,7 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
         ...(without.length === 0 ? [] : ['', `Without ${without.map(nameOf).join(', ')}:`]),
         ...pinsSummary(pins),
         ...erasureSummary(erasure),
-        ...sizeSummary('Pinned', safety.size),
+        ...sizeSummary('Pinned (before deduplication)', safety.size),
         ...(rows.length === 0 ? [] : ['']),
         { columns: { REPLICAS: 'fixed', PINS: 'fixed' }, rows }
       ]

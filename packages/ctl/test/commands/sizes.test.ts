@@ -20,5 +20,5 @@ it('shows known and unknown sizes', async () => {
   expect(await ctl(`pin ls --size ${unknown}`)).toMatch(/ \| Size: unknown\n$/)
   expect(rowsOf(await ctl('--enc table pin ls'))).toContainEqual(expect.stringContaining(`${known} | 2.0 kB | all`))
   for (const command of ['overview', 'safety'])
-    expect(await ctl(command)).toContain('\nPinned: 2.0 kB, and 1 pin of unknown size\n')
+    expect(await ctl(command)).toContain('\nPinned (before deduplication): 2.0 kB, and 1 pin of unknown size\n')
 })

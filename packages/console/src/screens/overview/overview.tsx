@@ -95,7 +95,7 @@ function Answer({ overview, checks, at }: AnswerProps): JSX.Element {
   const facts = [
     `${up} of ${counted(members, 'peer')} up`,
     followers > 0 && counted(followers, 'follower'),
-    bytes > 0 && `${formatBytes(bytes)} pinned`,
+    bytes > 0 && `${formatBytes(bytes)} pinned before deduplication`,
     unknown > 0 && `${counted(unknown, 'pin')} of unknown size`,
     checks && (failing.length === 0 ? 'all health checks passed' : counted(failing.length, 'problem'))
   ]
