@@ -80,5 +80,7 @@ it.each([
   const commands = lines.filter((line) => !/^(#|$)/.test(line))
   expect(commands).toHaveLength(count)
   for (const command of commands)
-    expect(command).toMatch(/^(ipfs-cluster-ctl|runuser .* init|systemctl enable) [^;&|]*$/)
+    expect(command.replace(/^\(umask 077 && /, '')).toMatch(
+      /^(ipfs-cluster-ctl|runuser .* init|systemctl enable) [^;&|]*$/
+    )
 })
