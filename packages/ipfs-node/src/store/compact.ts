@@ -34,16 +34,25 @@ export async function compact(
     const { size } = store.segments.totals()
     if (targetSize !== undefined && size <= targetSize) return
     await store.retire(segment)
+    store.segments.compacting = segment
     try {
-      if (segment.row.count > 0) await moveBlocks(store, segment)
-    } catch (err) {
-      // The object is kept until its blocks are repaired. A health check reports it.
-      if (!isBucketFault(err, 'damaged')) throw err
+      await rewrite(store, segment)
+    } finally {
+      store.segments.compacting = undefined
     }
-    if (segment.object === undefined || segment.row.count === 0) await store.drop(segment)
     // The waste is an estimate, so each refused write could otherwise rewrite all segments.
     if (targetSize !== undefined && store.segments.totals().size >= size) return
   }
+}
+
+async function rewrite(store: BlockStore, segment: Segment): Promise<void> {
+  try {
+    if (segment.row.count > 0) await moveBlocks(store, segment)
+  } catch (err) {
+    // The object is kept until its blocks are repaired. A health check reports it.
+    if (!isBucketFault(err, 'damaged')) throw err
+  }
+  if (segment.object === undefined || segment.row.count === 0) await store.drop(segment)
 }
 
 async function moveBlocks(store: BlockStore, segment: Segment): Promise<void> {

@@ -30,6 +30,8 @@ export interface SegmentsInit {
 
 /** Segments in a directory, one of them open for appending. */
 export class Segments {
+  /** The segment whose blocks a compaction is moving. */
+  compacting: Segment | undefined
   readonly remote: RemoteStorage | undefined
   readonly #init: SegmentsInit
   readonly #segments = new Map<number, Segment>()
@@ -163,6 +165,12 @@ export class Segments {
 
   totals(): SegmentRow {
     return { ...this.#totals }
+  }
+
+  /** Size of all segments after the running step of a compaction, during which the moved blocks exist twice. */
+  get settledSize(): number {
+    const { compacting } = this
+    return this.#totals.size - (compacting !== undefined && this.#segments.has(compacting.id) ? compacting.wasted : 0)
   }
 
   /** Approximate number of bytes that compaction would free. */

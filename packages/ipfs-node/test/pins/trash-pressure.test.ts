@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { IpfsNodeInit } from '../../src/index.ts'
+import { BlockStore } from '../../src/store/block-store.ts'
 import { Segments } from '../../src/store/segments.ts'
 import { after, collect, form, joined, pseudoRandom, startNode, until } from '../helpers.ts'
 import type { TestNode } from '../helpers.ts'
@@ -104,4 +105,17 @@ it('keeps the trash while garbage collection is suspended', async () => {
   await writeFile(join(node.repo, 'restored'), '')
   await expect(node.client.add(UPLOAD)).rejects.toThrow('no space left on device')
   expect(node.trash).toHaveLength(12)
+})
+
+it('does not report the copies of a running compaction as used space', async () => {
+  const { client } = await withTrash(19)
+  const sizes: number[] = []
+  const drop = jest.spyOn(BlockStore.prototype, 'drop').mockImplementation(async function (this: BlockStore, segment) {
+    sizes.push(Number((await client.repo.stat()).repoSize))
+    drop.mockRestore()
+    return this.drop(segment)
+  })
+  after(async () => drop.mockRestore())
+  await client.add(pseudoRandom(1.5 * MB, 50))
+  expect(sizes[0]).toBeLessThan(CAPACITY)
 })

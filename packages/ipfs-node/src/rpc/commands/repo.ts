@@ -10,10 +10,11 @@ export const repoStat: Command = {
     const { blocks, bucket, repo } = node
     // The flush fails on a full disk, and the cluster peer takes a node without statistics for one that is down.
     await blocks.store.flush().catch(() => {})
-    const { size, count } = blocks.store.segments.totals()
+    const { count } = blocks.store.segments.totals()
     const { hits, misses, evictions } = node.cacheStat()
     const stat = {
-      RepoSize: size,
+      // The cluster peer aborts uploads at the storage limit, also those that a compaction is making space for.
+      RepoSize: blocks.store.segments.settledSize,
       StorageMax: await blocks.store.segments.capacity(),
       CacheHits: hits,
       CacheMisses: misses,
