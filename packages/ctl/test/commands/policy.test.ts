@@ -139,3 +139,12 @@ it('abbreviates peer IDs in the tables of a user, who cannot look up the names',
   expect(await list('table')).toContain(` ${peerId.slice(0, 4)}…${peerId.slice(-6)} `)
   for (const encoding of ['wide', 'text', 'json']) expect(await list(encoding)).toContain(peerId)
 })
+
+it('refers a user who sets replication factors to policies', async () => {
+  const { token } = await served.user()
+  const words = ['--host', served.restAddress, '--token', token, ...'pin add --rmin 2 --rmax 3 bafkqaalb'.split(' ')]
+  expect(await run(words)).toMatchObject({
+    status: 2,
+    stdout: expect.stringMatching(/403[^]*placement policy.*whoami/)
+  })
+})

@@ -15,6 +15,9 @@ const TRANSPORTS = new Set('tcp udp quic-v1 webtransport webrtc-direct certhash 
 /** Origins that an IPFS node dials. */
 const MAX_ORIGINS = 10
 
+const USE_POLICY =
+  'Omit the option, or select a placement policy with --policy. "ipfs-cluster-ctl whoami" lists the policies that an administrator has allowed'
+
 /**
  * Checks the options that a user has given for a pin.
  *
@@ -23,11 +26,9 @@ const MAX_ORIGINS = 10
 export function labelsOf(options: PinOptions): RequestLabels {
   const { name, metadata, origins, expireAt } = withoutControl(options)
   const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt }
-  refuseAny({
-    'replication factors': options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0,
-    allocations: (options.userAllocations ?? []).length > 0,
-    'the pin mode': options.mode !== 'recursive'
-  })
+  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
+  refuseAny({ 'replication factors': hasFactors, allocations: (options.userAllocations ?? []).length > 0 }, USE_POLICY)
+  refuseAny({ 'the pin mode': options.mode !== 'recursive' })
   if (labelsSize(labels) > MAX_LABELS_SIZE) {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
@@ -40,12 +41,8 @@ export function labelsOf(options: PinOptions): RequestLabels {
 
 /** Like {@link labelsOf}, for an upload. */
 export function labelsOfAdd(params: AddParams): RequestLabels {
-  refuseAny({
-    sharding: params.shard,
-    redundancy: params.redundancy !== 'none',
-    'no-pin': params.noPin,
-    nocopy: params.noCopy
-  })
+  refuseAny({ redundancy: params.redundancy !== 'none' }, USE_POLICY)
+  refuseAny({ sharding: params.shard, 'no-pin': params.noPin, nocopy: params.noCopy })
   return labelsOf(params)
 }
 
@@ -67,8 +64,7 @@ function isPublic(origin: Multiaddr): boolean {
   }
 }
 
-function refuseAny(isSet: Readonly<Record<string, boolean>>): void {
+function refuseAny(isSet: Readonly<Record<string, boolean>>, next = 'Omit the option'): void {
   const option = Object.keys(isSet).find((name) => isSet[name])
-  if (option !== undefined)
-    throw new ClusterError('ERR_FORBIDDEN', `the role "user" cannot set ${option}. Omit the option`)
+  if (option !== undefined) throw new ClusterError('ERR_FORBIDDEN', `the role "user" cannot set ${option}. ${next}`)
 }
