@@ -8,6 +8,7 @@ import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
+import { preferenceWarning } from '../operations/pin/pin-checks.ts'
 import { changesPlacement, updatedPin } from '../operations/pin/pinning.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { byPlacement, withoutControl } from '../state/index.ts'
@@ -92,9 +93,9 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
   const { call, stream } = gate
   const warningFor = async (pin: Pin | undefined): Promise<string | undefined> =>
     pin !== undefined && (await owners.exist(pinKey(pin.cid))) ? placements.warningForOperator(pin) : undefined
-  const withWarning = async (pin: Pin): Promise<PinResult> => {
-    const warning = await warningFor(pin)
-    return warning === undefined ? pin : { ...pin, warning }
+  const withWarning = (pin: Pin, ...warnings: (string | undefined)[]): PinResult => {
+    const warning = warnings.filter(Boolean).join('; ')
+    return warning === '' ? pin : { ...pin, warning }
   }
   const upload = uploads(useCases, gate, async function* (entries, params, options) {
     const shared: CID[] = []
@@ -129,11 +130,17 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
           replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
         if (old !== undefined) replacements.checkLimit()
         const isNewContent = isAdded && !(await consensus.state.has(cid, options))
+        const hasPreference = (pinOptions.userAllocations ?? []).length > 0
+        const mayIgnore = hasPreference && (await consensus.state.has(cid, options))
         const pinned = await (isNewContent
           ? adder.pinStored(cid, pinOptions, options)
           : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
         if (old !== undefined) await replacements.start(old.cid, cid)
-        return withWarning(pinned)
+        return withWarning(
+          pinned,
+          await warningFor(pinned),
+          mayIgnore ? preferenceWarning(pinned, pinOptions) : undefined
+        )
       }
     )
   }
@@ -149,9 +156,10 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         const write = (): Promise<Pin> => pinning.change(cid, changes, options)
         const isNew = options?.create === true && !(await consensus.state.has(cid, options))
         const changed = await (isNew ? useCases.accepted.accept(cid, write) : write())
-        if (!changesPlacement(changes)) return changed
+        const ignored = isNew ? undefined : preferenceWarning(changed, changes)
+        if (!changesPlacement(changes)) return withWarning(changed, ignored)
         if (options?.create !== true) await requests.dropDefaults(cid)
-        return withWarning(changed)
+        return withWarning(changed, await warningFor(changed), ignored)
       }
       if (options?.create !== true) return call({ kind: 'change-pin', cid, changes }, options, change)
       const changed = withPinChanges((await consensus.state.get(cid, options)) ?? emptyPin(cid), changes)

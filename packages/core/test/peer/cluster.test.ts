@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultPinOptions, Id, joinRepoGc, Time, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { PinOptions, TrackerStatus } from '@ipfs-cluster/api'
+import type { PinOptions, PinResult, TrackerStatus } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../tracker/fakes.ts'
@@ -206,6 +206,18 @@ describe('changePin', () => {
     const prefer = (id: string): Promise<unknown> => peer.cluster.changePin(testCid(1), { userAllocations: [id] })
     await expect(prefer(OTHER_PEER)).rejects.toThrow('the preferred peers would be ignored')
     expect(await prefer(PEER)).toMatchObject({ allocations: [PEER] })
+  })
+
+  it('warns of preferred peers that an existing pin does not get', async () => {
+    const pin = (id: string): Promise<PinResult> => peer.cluster.pin(testCid(1), { ...options, userAllocations: [id] })
+    const keep = (id: string): Promise<PinResult> =>
+      peer.cluster.changePin(testCid(1), { userAllocations: [id] }, { create: true })
+    await peer.cluster.pin(testCid(1), options)
+    for (const repin of [pin, keep]) {
+      const warning = expect.stringContaining('the preferred peers were ignored')
+      expect(await repin(OTHER_PEER)).toMatchObject({ allocations: [PEER], warning })
+      expect(await repin(PEER)).not.toHaveProperty('warning')
+    }
   })
 
   it('keeps concurrent changes', async () => {

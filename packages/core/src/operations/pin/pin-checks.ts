@@ -82,19 +82,36 @@ export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, us
   )
 }
 
+type Preference = Pick<PinChanges, 'userAllocations'>
+
+const PREFERENCE_RULE = 'they must be available, and apply only to replicas that you add or keep'
+
+/** True if a pin is on as many preferred peers as it can be. The allocator uses them only for missing replicas. */
+function isPreferenceApplied({ allocations }: Pin, { userAllocations }: Preference): boolean {
+  const [preferred, allocated] = [new Set(userAllocations), new Set(allocations)]
+  if (preferred.size === 0) return true
+  return allocated.size > 0 && (preferred.isSubsetOf(allocated) || allocated.isSubsetOf(preferred))
+}
+
 /**
- * Checks that a changed pin is on as many preferred peers as it can be. The allocator uses them only for missing replicas.
+ * Checks that a changed pin is on its preferred peers.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
-export function checkPreferenceApplied({ allocations }: Pin, { userAllocations }: PinChanges): void {
-  const [preferred, allocated] = [new Set(userAllocations), new Set(allocations)]
-  if (preferred.size === 0) return
-  if (allocated.size > 0 && (preferred.isSubsetOf(allocated) || allocated.isSubsetOf(preferred))) return
+export function checkPreferenceApplied(pin: Pin, preference: Preference): void {
+  if (isPreferenceApplied(pin, preference)) return
   throw new ClusterError(
     'ERR_BAD_REQUEST',
-    'the preferred peers would be ignored: they must be available, and apply only to replicas that you add or keep. ' +
-      'Also change --replication, or move the pin with --policy'
+    `the preferred peers would be ignored: ${PREFERENCE_RULE}. Also change --replication, or move the pin with --policy`
+  )
+}
+
+/** Like {@link checkPreferenceApplied}, for a CID that was pinned again, which the Go release does not refuse. */
+export function preferenceWarning(pin: Pin, preference: Preference): string | undefined {
+  if (isPreferenceApplied(pin, preference)) return undefined
+  return (
+    `the preferred peers were ignored for the existing pin: ${PREFERENCE_RULE}. ` +
+    'Use "ipfs-cluster-ctl pin set" with --replication and --allocations, or with --policy'
   )
 }
 
