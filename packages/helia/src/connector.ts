@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, parseCid, parseIpfsPath } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { IPFS_HTTP_DEFAULTS, KuboError } from '@ipfs-cluster/core/ipfs'
+import { IPFS_HTTP_DEFAULTS, KuboError, UNPIN_DISABLED } from '@ipfs-cluster/core/ipfs'
 import type {
   Block,
   IpfsConnector,
@@ -126,7 +126,7 @@ export class HeliaConnector implements IpfsConnector {
 
   async unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
     if (this.#settings.unpinDisable) {
-      throw new ClusterError('ERR_UNPIN_DISABLED', 'ipfs unpinning is disallowed by configuration on this peer')
+      throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
     await this.#run('pin/rm', options, () => this.#roots.delete(cid))
   }

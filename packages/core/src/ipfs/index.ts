@@ -22,7 +22,14 @@ export { behindProxy, parseEndpoint } from './endpoint.ts'
 export type { Endpoint } from './endpoint.ts'
 export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'
-export { connectReason, isMissingBlock, isNodeUnreachable, isOutOfSpace, KuboError } from './kubo-error.ts'
+export {
+  connectReason,
+  isMissingBlock,
+  isNodeUnreachable,
+  isOutOfSpace,
+  KuboError,
+  UNPIN_DISABLED
+} from './kubo-error.ts'
 export { isPinnedAs } from './pin-status.ts'
 export type * from './interface.ts'
 

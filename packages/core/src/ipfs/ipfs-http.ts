@@ -24,7 +24,14 @@ import { parseEndpoint } from './endpoint.ts'
 import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { JsonObjects } from './json-objects.ts'
-import { invalidResponse, KuboError, parseResponseCid, responseError, isNotPinnedResponse } from './kubo-error.ts'
+import {
+  invalidResponse,
+  KuboError,
+  parseResponseCid,
+  responseError,
+  isNotPinnedResponse,
+  UNPIN_DISABLED
+} from './kubo-error.ts'
 import { KuboRpc, parseObjects } from './kubo-rpc.ts'
 import { parsePinList } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
@@ -185,7 +192,7 @@ export class IpfsHttp implements IpfsConnector {
 
   async unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
     if (this.#settings.unpinDisable) {
-      throw new ClusterError('ERR_UNPIN_DISABLED', 'ipfs unpinning is disallowed by configuration on this peer')
+      throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
     const timeout = { milliseconds: this.#settings.unpinTimeout, setting: 'unpin_timeout' }
     try {

@@ -131,3 +131,6 @@ function kuboMessageIn(text: string): string | undefined {
     return undefined
   }
 }
+
+/** The error of the Go release for an unpin with `unpin_disable`. Statuses have only the text. */
+export const UNPIN_DISABLED = 'ipfs unpinning is disallowed by configuration on this peer'

@@ -470,6 +470,15 @@ describe('status', () => {
     expect(peerMap[PEER]).toMatchObject({ status: 'cluster_error', error: DOWN })
   })
 
+  it('is unpinned if the configuration forbids unpins, so that clients stop waiting', async () => {
+    await peer.cluster.pin(testCid(1), pinOptions())
+    await statusBecomes(testCid(1), 'pinned')
+    peer.ipfs.unpin = () => Promise.reject(new Error('ipfs unpinning is disallowed by configuration on this peer'))
+    await peer.cluster.unpin(testCid(1))
+    await until('the unpin fails', async () => (await peer.cluster.local.status(testCid(1))).status === 'unpin_error')
+    expect((await peer.cluster.status(testCid(1))).peerMap[PEER]).toMatchObject({ status: 'unpinned', error: '' })
+  })
+
   it('is unpin_error for a failed unpin, until that is recovered', async () => {
     await peer.cluster.pin(testCid(1), pinOptions())
     await statusBecomes(testCid(1), 'pinned')

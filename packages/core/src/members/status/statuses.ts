@@ -15,6 +15,7 @@ import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import { trustAdvice } from '../../consensus/trust-advice.ts'
+import { UNPIN_DISABLED } from '../../ipfs/index.ts'
 import { settledDetail } from '../../tracker/explain.ts'
 import type { ListPinsOptions } from '../../tracker/interface.ts'
 import type { StatusEntry } from '../../tracker/listing/status-entry.ts'
@@ -68,9 +69,10 @@ export class Statuses {
     const pin = await this.#find(cid, options)
     if (pin !== undefined) return (await this.#codedStatus(pin, options)) ?? this.#queryHolders(pin, query, options)
     // As in the Go release, a running unpin counts as done. Only this peer is queried for a failed one, so that the
-    // reply never waits for a peer that is offline.
+    // reply never waits for a peer that is offline. With `unpin_disable`, the operator expects the content to stay.
     const own = await query(this.#components.member(this.#components.peerId), options)
-    return this.#unpinned(cid, own.status === 'unpin_error' ? [own] : [], options)
+    const hasFailed = own.status === 'unpin_error' && own.error !== UNPIN_DISABLED
+    return this.#unpinned(cid, hasFailed ? [own] : [], options)
   }
 
   /**
