@@ -65,7 +65,7 @@ export interface LocalMemberComponents {
   scrub: { isEnabled(options?: AbortOptions): Promise<boolean> }
   /** See `PeerHoldings.verifiedDrains`. */
   verifiedDrains: () => Promise<PeerId[] | undefined>
-  capacity: Pick<Capacity, 'fullReason' | 'isLimited'>
+  capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'withoutTrash'>
   accepted: Pick<AcceptedPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
@@ -302,7 +302,7 @@ export class LocalMember implements Member, LocalPeer {
     const removalObstacle = this.#components.removalGate.obstacle
     const problems = await health.evaluate({
       ...bucket,
-      ...repoStat,
+      ...(repoStat && { ...repoStat, repoSize: this.#components.capacity.withoutTrash(repoStat.repoSize) }),
       ipfsError: repoStat === undefined ? 'no response' : '',
       isFull: this.isFull(),
       ipfsNetwork,

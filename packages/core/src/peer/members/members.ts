@@ -363,9 +363,9 @@ export class Members implements ClusterMembers, Startable {
       yield* this.#components.member(peer).repoGc(options)
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (isRefusal(err)) return
       const { peername } = pingOf(this.#components.metrics, peer)
-      yield { peer, peername, keys: [], error: messageOf(err) }
+      const error = isRefusal(err) ? 'it does not trust this peer. Run "ipfs gc --local" there' : messageOf(err)
+      yield { peer, peername, keys: [], error }
     }
   }
 
