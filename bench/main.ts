@@ -20,6 +20,7 @@ import { cluster } from './scenarios/cluster.ts'
 import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
+import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
 import { history, historyLoad, historyPins } from './scenarios/history.ts'
 import { idle } from './scenarios/idle.ts'
@@ -60,6 +61,7 @@ const SCENARIOS: readonly Scenario[] = [
   nightly,
   oneFile,
   replacement,
+  drain,
   codedAdds,
   repairs,
   webConsole

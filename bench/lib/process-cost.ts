@@ -17,6 +17,11 @@ export function memory(pid: number | undefined, field: 'VmRSS' | 'RssAnon' = 'Vm
   return childrenOf(pid).reduce((sum, child) => sum + memory(child, field), own)
 }
 
+/** Bytes that a process has read from files and sockets, also from the page cache. */
+export function bytesRead(pid: number): number {
+  return Number(/rchar: (\d+)/.exec(proc(pid, 'io'))?.[1] ?? 0)
+}
+
 /** Processes that a process has started. */
 export function childrenOf(pid: number | undefined): number[] {
   return proc(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number)

@@ -41,11 +41,16 @@ export class Stack implements AsyncDisposable {
     return bins === OUR_BINS || KUBO_BIN !== undefined
   }
 
-  /** Starts a peer, and connects its node to the others. @param roundTrip - between the nodes, in milliseconds */
-  async add(roundTrip = 0): Promise<Peer> {
+  /**
+   * Starts a peer, and connects its node to the others.
+   *
+   * @param roundTrip - between the nodes, in milliseconds
+   * @param env - for this peer only
+   */
+  async add(roundTrip = 0, env: Record<string, string> = {}): Promise<Peer> {
     const others = this.cluster.peers.filter(({ running }) => running)
     const kubo = this.#bins === OUR_BINS ? undefined : await this.#startKubo()
-    const peer = await this.cluster.add(this.#bins, { ipfsPort: kubo?.port })
+    const peer = await this.cluster.add(this.#bins, { ipfsPort: kubo?.port, env })
     if (kubo !== undefined) this.#kubos.set(peer, kubo)
     for (const other of others) {
       const { Addresses } = JSON.parse(await ipfs(other, 'id')) as { Addresses: string[] }

@@ -103,12 +103,12 @@ function lastMatch(text: string, pattern: RegExp): string {
   return [...text.matchAll(pattern)].at(-1)?.[1] ?? ''
 }
 
-function largeFile(mebibytes: number, seed: number): FormData {
+export function largeFile(mebibytes: number, seed: number): FormData {
   return formOf([['file', noise(seed, mebibytes * MIB)]])
 }
 
 /** Files of 1 to 23 KiB, 50 in each directory. */
-function tree(count: number, seed: number): FormData {
+export function tree(count: number, seed: number): FormData {
   const entries: [string, Uint8Array<ArrayBuffer> | undefined][] = [['tree', undefined]]
   for (let i = 0; i < count; i++) {
     const directory = `tree/${Math.floor(i / 50)}`
