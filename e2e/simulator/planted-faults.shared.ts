@@ -55,6 +55,14 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'regressions/move-after-block-loss'
   },
   {
+    name: 'a sample justifies a release',
+    file: 'core/src/peer/members/local-member.ts',
+    from: "proof === 'verification' ? await",
+    to: 'false ? await',
+    invariant: 'verification',
+    workload: 'block-rot'
+  },
+  {
     name: 'the trash is due at once',
     file: 'core/src/tracker/trash/local-trash.ts',
     from: 'this.now + Math.ceil(this.retention)',

@@ -15,6 +15,12 @@ it(
 )
 
 it(
+  'releases no intact block in favor of a corrupt one',
+  async () => void (await expectToPass(await loadPlan(`${SCENARIOS}/block-rot.yaml`, { seeds: 4 }))),
+  BATCH_TIMEOUT
+)
+
+it(
   'follows placement policies, with both consensuses',
   async () => {
     const plan = await loadPlan(`${SCENARIOS}/policies.yaml`, { seed: 8, seeds: 3 })

@@ -2,6 +2,7 @@ import type { Cluster } from '@ipfs-cluster/core/peer'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Cut } from '../network/fabric.ts'
 import type { Fault } from '../scenario/steps.ts'
+import { corruptBlocks } from './block-rot.ts'
 import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
 
@@ -74,6 +75,8 @@ export class Faults {
       case 'block-loss':
         this.#eraseNode(machine, () => machine.node.repository.loseBlocks())
         return machine.impose('ipfs-down')
+      case 'block-rot':
+        return corruptBlocks(this.#world, machine, this.#world.scheduler.random(`rot at ${fault.at}`))
       case 'disk-full':
       case 'ipfs-full':
       case 'ipfs-down':

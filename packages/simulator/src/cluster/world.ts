@@ -136,7 +136,7 @@ export class World {
         find: (key) =>
           this.externalBlocks.get(key) ??
           this.machines
-            .find((other) => other.node.repository.blocks.has(key) && isReachable(other))
+            .find((other) => other.node.repository.intact(key) !== undefined && isReachable(other))
             ?.node.repository.blocks.get(key)
       }
     })

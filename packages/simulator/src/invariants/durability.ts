@@ -4,11 +4,12 @@ import { blockKey } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
-import type { NodePin, Repository } from '../ipfs/repository.ts'
+import type { NodePin, RemovedPin, Repository } from '../ipfs/repository.ts'
 import { BlockIndex } from './block-index.ts'
 import type { ChangeLog } from './change-log.ts'
 import { CONFIRMATION_WINDOW, Minimums } from './minimums.ts'
 import { Uploads } from './uploads.ts'
+import { checkVerified } from './verification.ts'
 
 /** The content of a pin that a client has created. Times are in virtual milliseconds. */
 export interface Content {
@@ -148,7 +149,7 @@ export class Durability {
     for (const content of contents) this.#update(content)
   }
 
-  #onUnpinned(machine: Machine, pin: NodePin): void {
+  #onUnpinned(machine: Machine, pin: RemovedPin): void {
     const { scheduler, checks, timeline } = this.#world
     for (const content of this.#contentsOf([pin])) {
       const wasStored = content.isStored
@@ -157,6 +158,7 @@ export class Durability {
       this.#update(content)
       if (isUnpinned && content.degradedSince !== undefined) content.losses = Infinity
       if (!wasStored || !isWanted) continue
+      if (!isUnpinned) this.#checkVerified(machine, pin, content)
       const isChecked = checks.applies('durability', {
         'concurrent-unpin': isUnpinned,
         'recent-disk-loss': !this.isGuaranteed(content) && scheduler.now - content.lastLossAt < CONFIRMATION_WINDOW
@@ -168,6 +170,12 @@ export class Durability {
         )
     }
     if (pin.isDamaged !== true) this.#minimums.checkRelease(machine, pin.cid)
+  }
+
+  #checkVerified(machine: Machine, { cid, intact }: RemovedPin, content: Content): void {
+    // The parity of an obsolete shard is no longer needed.
+    const blocks = this.#minimums.isRemoved(cid) ? intact.filter((key) => content.blocks.includes(key)) : intact
+    checkVerified(this.#world, machine, { cid, blocks, copies: this.#minimums.required(cid) })
   }
 
   /** True if the release of a CID can be the late effect of a removal, although the content was pinned again. */

@@ -62,9 +62,10 @@ export class Health {
   /** Checks that no peer of a recovered cluster reports a problem that does not exist. */
   async checkPessimism(pinset: Pinset): Promise<string | undefined> {
     const { length } = this.#deficient(pinset, this.#world.scheduler.now)
+    const isCorrupt = this.#world.members.some(({ node }) => node.repository.corrupt.size > 0)
     for (const machine of this.#world.members) {
       const safety = await machine.call(safetyOf)
-      this.#world.finalChecks.applies('health')
+      if (!this.#world.finalChecks.applies('health', { 'corrupt-block': isCorrupt })) continue
       if (unhealthyCount(safety) <= length) continue
       const { underReplicated, unavailable, uncertain } = safety.pins
       const report = `${underReplicated} under-replicated, ${unavailable} unavailable and ${uncertain} uncertain pins`

@@ -44,6 +44,11 @@ export class Minimums {
     return this.#lowest(cid) === REMOVED
   }
 
+  /** The replicas that a release of the CID must leave. */
+  required(cid: string): number {
+    return Math.max(1, this.#lowest(cid))
+  }
+
   /** Call it after the IPFS node of a machine has unpinned the CID. */
   checkRelease(machine: Machine, cid: string): void {
     const { members, scheduler, checks, timeline } = this.#world

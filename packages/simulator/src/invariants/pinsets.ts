@@ -110,7 +110,11 @@ export async function checkReadable(
     const { pin, root, blocks } = content
     const machine = members[pin % members.length]
     if (machine === undefined || blocks.length === 1) continue
-    if (!finalChecks.applies('durability', { 'no-redundancy': !durability.isGuaranteed(content) })) continue
+    const isChecked = finalChecks.applies('durability', {
+      'no-redundancy': !durability.isGuaranteed(content),
+      'corrupt-block': blocks.some((key) => machine.node.repository.corrupt.has(key))
+    })
+    if (!isChecked) continue
     const error = await tryRead(machine, root)
     if (error !== undefined) return `${machine.name} cannot read pin${pin}: ${error}`
   }

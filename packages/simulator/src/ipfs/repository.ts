@@ -19,6 +19,12 @@ export interface NodePin {
   readonly isDamaged?: boolean
 }
 
+/** A pin that an IPFS node has just removed. */
+export interface RemovedPin extends NodePin {
+  /** Its blocks that were neither missing nor corrupt. */
+  readonly intact: readonly string[]
+}
+
 /** The blocks and pins of an IPFS node. All changes are durable immediately. */
 export class Repository {
   /** By `blockKey`. */
@@ -27,6 +33,10 @@ export class Repository {
   readonly pins = new Map<string, NodePin>()
   /** The blocks of each running upload or pin, which are safe from garbage collection. */
   readonly leases = new Set<Set<string>>()
+  /** Blocks whose bytes are wrong. The node does not notice that, so they still count as stored and pinned. */
+  readonly corrupt = new Set<string>()
+  /** Blocks that the peer has read intact since the node stored them. */
+  readonly verified = new Set<string>()
   /** Bytes of all blocks. */
   size = 0
   /** Number of pins that include each block. */
@@ -42,6 +52,11 @@ export class Repository {
   /** True if the node has the pin with all of its blocks. */
   holds(cid: string): boolean {
     return this.pins.has(cid) && this.pins.get(cid)?.isDamaged !== true
+  }
+
+  /** Returns a block, unless it is missing or corrupt. */
+  intact(key: string): SizedBlock | undefined {
+    return this.corrupt.has(key) ? undefined : this.blocks.get(key)
   }
 
   /** @returns the damaged pins that the block has completed */
@@ -61,7 +76,7 @@ export class Repository {
     for (const key of pin.blocks) this.#references.set(key, (this.#references.get(key) ?? 0) + 1)
   }
 
-  unpin(cid: string): NodePin | undefined {
+  unpin(cid: string): RemovedPin | undefined {
     const pin = this.pins.get(cid)
     this.pins.delete(cid)
     for (const key of pin?.blocks ?? []) {
@@ -69,7 +84,7 @@ export class Repository {
       if (remaining > 0) this.#references.set(key, remaining)
       else this.#references.delete(key)
     }
-    return pin
+    return pin && { ...pin, intact: [...pin.blocks].filter((key) => this.intact(key) !== undefined) }
   }
 
   /** Deletes the candidates that are neither pinned nor leased, and returns them. */
@@ -77,7 +92,7 @@ export class Repository {
     return [...candidates].flatMap((key) => {
       const block = this.blocks.get(key)
       if (block === undefined || this.isPinned(key) || this.leases.values().some((lease) => lease.has(key))) return []
-      this.blocks.delete(key)
+      for (const each of [this.blocks, this.corrupt, this.verified]) each.delete(key)
       this.size -= block.size
       return block
     })
@@ -87,11 +102,11 @@ export class Repository {
   loseBlocks(): void {
     for (const key of this.#references.keys()) this.#lost.add(key)
     for (const pin of this.pins.values()) this.pins.set(pin.cid, { ...pin, isDamaged: true })
-    this.blocks.clear()
+    for (const each of [this.blocks, this.corrupt, this.verified]) each.clear()
     this.size = 0
   }
 
-  /** @returns a function that returns to the current content */
+  /** @returns a function that returns to the current content, without its corruption */
   snapshot(): () => void {
     const [blocks, pins, lost] = [[...this.blocks.values()], [...this.pins.values()], [...this.#lost]]
     return () => {
@@ -103,7 +118,7 @@ export class Repository {
   }
 
   erase(): void {
-    for (const each of [this.blocks, this.pins, this.#references, this.#lost]) each.clear()
+    for (const each of [this.blocks, this.corrupt, this.verified, this.pins, this.#references, this.#lost]) each.clear()
     this.size = 0
   }
 }

@@ -9,7 +9,7 @@ import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { Repository } from './repository.ts'
-import type { NodePin, PinType, SizedBlock } from './repository.ts'
+import type { NodePin, PinType, RemovedPin, SizedBlock } from './repository.ts'
 
 /** Milliseconds between two searches for a provider, and between two checks whether the node is up. */
 const POLL_INTERVAL = 1000
@@ -43,12 +43,13 @@ export interface VirtualNodeInit {
 export interface NodeEvents {
   stored: Block
   pinned: NodePin
-  unpinned: NodePin
+  unpinned: RemovedPin
 }
 
 /**
  * An IPFS node in memory, behind the interface of the connector. It collects garbage after every unpin, which is the
- * worst case for durability. As in Kubo, a pin of any depth other than 0 is recursive.
+ * worst case for durability. As in Kubo, a pin of any depth other than 0 is recursive, and neither a pin nor
+ * an upload checks a block that the node already has.
  */
 export class VirtualNode implements IpfsConnector {
   readonly repository = new Repository()
@@ -76,6 +77,11 @@ export class VirtualNode implements IpfsConnector {
   onClientExit(): void {
     this.repository.leases.clear()
     this.#transfers = 0
+  }
+
+  /** Stores a block without a pin, unless there is no disk space. */
+  cache(block: SizedBlock): void {
+    if (!this.isDiskFull && block.size <= this.freeSpace) this.#store(block)
   }
 
   async id(options?: AbortOptions): Promise<IpfsId> {
@@ -151,7 +157,15 @@ export class VirtualNode implements IpfsConnector {
 
   async getBlock(cid: CID, options: AbortOptions & { isLocal?: boolean } = {}): Promise<Uint8Array> {
     await this.#receive(options)
-    return new Uint8Array(options.isLocal === true ? this.#readLocal(cid) : await this.#fetch(cid, options))
+    const data = options.isLocal === true ? this.#readLocal(cid) : await this.#fetch(cid, options)
+    if (this.repository.corrupt.has(blockKey(cid))) return data.map((byte) => ~byte)
+    this.repository.verified.add(blockKey(cid))
+    return new Uint8Array(data)
+  }
+
+  async replaceBlocks(blocks: readonly Block[], options?: AbortOptions): Promise<void> {
+    await this.putBlocks(blocks, options)
+    for (const { cid } of blocks) this.repository.corrupt.delete(blockKey(cid))
   }
 
   async dagSize(root: CID, options?: AbortOptions): Promise<number> {

@@ -24,6 +24,7 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   'late-network': 4,
   'disk-rollback': 3,
   'block-loss': 3,
+  'block-rot': 6,
   destroy: 2
 }
 
@@ -214,6 +215,7 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
         return { do: kind, ...fault, by: peer === skewed ? skew() : 0 }
       case 'block-loss':
         return { do: kind, ...fault, for: milliseconds(100, 10_000) }
+      case 'block-rot':
       case 'ipfs-empty':
       case 'ipfs-gc':
       case 'destroy':

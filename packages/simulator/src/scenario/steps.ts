@@ -39,7 +39,8 @@ const FAULT = z.discriminatedUnion('do', [
 /** Faults that leave a peer with outdated or false information. They are random only if `faultKinds` names them. */
 const STALE_FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('late-network'), ...fault, by: duration('-365d').prefault('0s') }),
-  z.strictObject({ do: z.literal(['disk-rollback', 'block-loss']), ...fault })
+  z.strictObject({ do: z.literal(['disk-rollback', 'block-loss']), ...fault }),
+  z.strictObject({ do: z.literal('block-rot'), ...step })
 ])
 
 /** Random steps of the following kinds come only from `policyChanges`. */

@@ -48,6 +48,19 @@ it('can apply a change although the caller gets an error', async () => {
   expect(node.repository.pins.size).toBe(0)
 })
 
+it('pins a corrupt block from its cache, and returns wrong bytes until it is replaced', async () => {
+  const node = createNode()
+  node.cache(REMOTE)
+  node.repository.corrupt.add(blockKey(REMOTE.cid))
+  await node.pin(emptyPin(REMOTE.cid))
+  await node.putBlocks([REMOTE])
+  expect(await node.getBlock(REMOTE.cid)).not.toEqual(REMOTE.data)
+  expect([node.downloaded, node.repository.verified.size]).toEqual([0, 0])
+  await node.replaceBlocks([REMOTE])
+  expect(await node.getBlock(REMOTE.cid)).toEqual(REMOTE.data)
+  expect(node.repository.verified.size).toBe(1)
+})
+
 it('lists a pin whose blocks are lost, but holds it only after their repair', async () => {
   const node = createNode()
   const root = { ...cborBlock([REMOTE.cid]), pin: true }

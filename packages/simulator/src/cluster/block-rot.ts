@@ -1,0 +1,27 @@
+import type { Random } from '../platform/random.ts'
+import type { Machine } from './machine.ts'
+import type { World } from './world.ts'
+
+/**
+ * Corrupts one block of each pin of the cluster on the IPFS node of a machine. The node first caches the blocks that it lacks,
+ * as after a read through its gateway. Every block keeps an intact, pinned copy on another node.
+ */
+export function corruptBlocks({ members, timeline }: World, { name, node }: Machine, random: Random): void {
+  const { repository } = node
+  const others = members.flatMap((other) => (other.node === node ? [] : other.node.repository))
+  const pins = new Map(others.flatMap((other) => [...other.pins]))
+  for (const { cid, blocks } of pins.values()) {
+    const candidates = [...blocks].filter((key) => {
+      const block = others.find((other) => other.isPinned(key) && !other.corrupt.has(key))?.blocks.get(key)
+      if (block === undefined) return false
+      node.cache(block)
+      return repository.intact(key) !== undefined
+    })
+    if (candidates.length === 0) continue
+    // The damage of a block that the peer has read is exempt from the invariant.
+    const unread = candidates.filter((key) => !repository.verified.has(key))
+    const key = random.pick(unread.length > 0 ? unread : candidates)
+    repository.corrupt.add(key)
+    timeline.record(name, 'ipfs', `corrupted a ${repository.isPinned(key) ? 'pinned' : 'cached'} block of ${cid}`)
+  }
+}
