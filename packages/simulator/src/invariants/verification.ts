@@ -1,5 +1,8 @@
+import { cidToText } from '@ipfs-cluster/api'
+import { isPinnedEverywhere } from '@ipfs-cluster/core/state'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
+import { pinsetOf } from './pinsets.ts'
 
 interface Release {
   readonly cid: string
@@ -7,6 +10,8 @@ interface Release {
   readonly blocks: readonly string[]
   /** Pinned copies of each block that must remain. */
   readonly copies: number
+  /** True if the node still has the pin, but its drain is complete. @default false */
+  readonly isDrained?: boolean
 }
 
 /**
@@ -14,16 +19,18 @@ interface Release {
  * its IPFS node has returned it intact since it stored it. Call it after the IPFS node of a machine has unpinned the CID.
  */
 export function checkVerified({ members, checks, timeline }: World, machine: Machine, release: Release): void {
-  const { cid, blocks, copies } = release
+  const { cid, blocks, copies, isDrained = false } = release
+  const remaining = members.filter((each) => !isDrained || each !== machine)
+  const action = isDrained ? 'completed its drain with' : 'released'
   let isLate = false
   for (const key of blocks) {
-    const holders = members.filter(({ node }) => node.repository.isPinned(key))
+    const holders = remaining.filter(({ node }) => node.repository.isPinned(key))
     const corrupt = holders.filter(({ node }) => node.repository.corrupt.has(key))
     if (corrupt.length === 0 || holders.length - corrupt.length >= copies) continue
     const unverified = corrupt.filter(({ node }) => !node.repository.verified.has(key))
     if (unverified.length > 0 && holders.length - unverified.length < copies) {
       const names = unverified.map(({ name }) => name).join(' and ')
-      const problem = `${machine.name} released an intact block of ${cid} in favor of the corrupt copy of ${names}`
+      const problem = `${machine.name} ${action} an intact block of ${cid} in favor of the corrupt copy of ${names}`
       return timeline.fail('verification', `${problem}, which was never verified`)
     }
     // No peer can prevent this loss, and the content must stay readable for the other invariants.
@@ -31,4 +38,23 @@ export function checkVerified({ members, checks, timeline }: World, machine: Mac
     isLate = true
   }
   checks.applies('verification', { 'late-damage': isLate })
+}
+
+/** A drained peer keeps the pins for every peer, but the operator may remove it once the drain is complete. */
+export async function checkDrain(world: World, machine: Machine): Promise<void> {
+  if (world.members.every(({ node }) => node.repository.corrupt.size === 0)) return
+  const pinset = await machine.call(async (cluster) => {
+    const { repair } = cluster
+    const isDraining = (): boolean =>
+      repair.schedulingStates().some(({ peer, kind }) => peer === machine.id && kind === 'drain')
+    if (!isDraining()) return undefined
+    const before = await pinsetOf(cluster)
+    return (await repair.drainProgress(machine.id)).left === 0 && isDraining() ? before : undefined
+  })
+  const { repository } = machine.node
+  for (const pin of pinset?.values().filter(isPinnedEverywhere) ?? []) {
+    const cid = cidToText(pin.cid)
+    const blocks = [...(repository.pins.get(cid)?.blocks ?? [])].filter((key) => repository.intact(key) !== undefined)
+    checkVerified(world, machine, { cid, blocks, copies: 1, isDrained: true })
+  }
 }

@@ -19,6 +19,7 @@ import {
 } from '../invariants/pinsets.ts'
 import { Placement } from '../invariants/placement.ts'
 import { RaftSafety } from '../invariants/raft-safety.ts'
+import { checkDrain } from '../invariants/verification.ts'
 import type { Measurements, Sample, Violation } from '../result.ts'
 import { stepsOf } from '../scenario/generate.ts'
 import { isRequest } from '../scenario/steps.ts'
@@ -211,6 +212,7 @@ export class Simulation {
       await this.#raft.check(machine)
       const problem = await this.#health.checkOptimism(machine)
       if (problem !== undefined) this.#world.timeline.fail('health', problem)
+      await checkDrain(this.#world, machine)
     } catch (error) {
       if (machine.isUp) throw error
     }
