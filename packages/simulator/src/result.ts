@@ -3,7 +3,7 @@ export const INVARIANTS = {
   acknowledged: 'Acknowledged changes hold, unless another change overrides them or all disks that have them are lost.',
   durability:
     'No peer releases a replica that the minimum needs, and content survives as many lost disks as its redundancy allows.',
-  verification: 'No peer releases an intact block in favor of a copy that was corrupt before its peer first read it.',
+  verification: 'No peer releases an intact block in favor of a copy that was corrupt before its verification.',
   owners: 'Shared content stays readable while it has an owner or is in the trash, and is freed afterward.',
   history: 'An alias has every version that its rules keep, with its content. The other versions are freed.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
@@ -40,7 +40,7 @@ export const EXEMPTIONS = {
     'The peer wrote the pin when the operator accepted lost changes, and no removal has followed that write.',
   'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
   'late-damage':
-    'A copy that the release needs was corrupted after its peer had read it. The simulator undoes that damage.',
+    'A copy that the release needs was corrupted after its verification. The simulator undoes that damage.',
   'corrupt-block': 'An IPFS node still has a corrupt block, which a read or a sample can find at any time.',
   'no-redundancy':
     'The content has not reached its redundancy, or not regained it after an unpin or too many lost disks.',

@@ -18,9 +18,9 @@ export function corruptBlocks({ members, timeline }: World, { name, node }: Mach
       return repository.intact(key) !== undefined
     })
     if (candidates.length === 0) continue
-    // The damage of a block that the peer has read is exempt from the invariant.
-    const unread = candidates.filter((key) => !repository.verified.has(key))
-    const key = random.pick(unread.length > 0 ? unread : candidates)
+    // The damage of a verified block is exempt from the invariant.
+    const unverified = candidates.filter((key) => !repository.verified.has(key))
+    const key = random.pick(unverified.length > 0 ? unverified : candidates)
     repository.corrupt.add(key)
     timeline.record(name, 'ipfs', `corrupted a ${repository.isPinned(key) ? 'pinned' : 'cached'} block of ${cid}`)
   }

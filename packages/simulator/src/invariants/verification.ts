@@ -16,7 +16,8 @@ interface Release {
 
 /**
  * Checks that a release does not rely on a corrupt copy of a block. It uses no report of a peer: a copy counts as verified if
- * its IPFS node has returned it intact since it stored it. Call it after the IPFS node of a machine has unpinned the CID.
+ * its IPFS node has returned it intact since it stored it, or has fetched its whole pin.
+ * Call it after the IPFS node of a machine has unpinned the CID.
  */
 export function checkVerified({ members, checks, timeline }: World, machine: Machine, release: Release): void {
   const { cid, blocks, copies, isDrained = false } = release

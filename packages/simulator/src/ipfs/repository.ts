@@ -35,7 +35,7 @@ export class Repository {
   readonly leases = new Set<Set<string>>()
   /** Blocks whose bytes are wrong. The node does not notice that, so they still count as stored and pinned. */
   readonly corrupt = new Set<string>()
-  /** Blocks that the peer has read intact since the node stored them. */
+  /** Blocks that the peer has read intact since the node stored them, and those of pins that the node has fetched in full. */
   readonly verified = new Set<string>()
   /** Bytes of all blocks. */
   size = 0

@@ -98,18 +98,22 @@ export class VirtualNode implements IpfsConnector {
     const existing = this.repository.pins.get(cidToText(pin.cid))?.type
     if (existing === typeOf(pin)) return
     if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
-    let [progress, bytes] = [0, 0]
+    let [progress, bytes, hadBlocks] = [0, 0, false]
     await this.#withLease((lease) =>
       this.#pinDag(pin.cid, typeOf(pin), async (cid) => {
         const key = blockKey(cid)
         const isNew = !lease.has(key)
+        hadBlocks ||= isNew && this.repository.blocks.has(key)
         lease.add(key)
         const data = await this.#fetch(cid, options, () => options.onProgress?.(++progress))
         if (isNew) options.onBytes?.((bytes += this.#sizeOf(key)))
         return data
       })
     )
+    if (!hadBlocks)
+      for (const key of this.repository.pins.get(cidToText(pin.cid))?.blocks ?? []) this.repository.verified.add(key)
     await this.#respond(options)
+    if (!hadBlocks) options.onFetchedAll?.()
   }
 
   async unpin(cid: CID, options?: AbortOptions): Promise<void> {
