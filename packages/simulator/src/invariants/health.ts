@@ -96,5 +96,5 @@ function safetyOf({ members }: Cluster): Promise<Safety> {
 }
 
 function unhealthyCount({ pins }: Safety): number {
-  return pins.underReplicated + pins.unavailable + pins.uncertain
+  return pins.underReplicated + pins.unavailable + pins.neverStored + pins.uncertain
 }
