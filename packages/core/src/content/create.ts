@@ -1,12 +1,12 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../allocation/monitor/index.ts'
 import type { Consensus } from '../consensus/index.ts'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { pinKey } from '../state/codec/index.ts'
-import type { PinTracker } from '../tracker/index.ts'
+import type { PinTracker, PinTrackerEvents } from '../tracker/index.ts'
 import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
@@ -31,7 +31,7 @@ export type ContentPeers = Pick<
 
 export interface ContentDependencies {
   logger: ComponentLogger
-  events: CodedWatchComponents['events']
+  events: CodedWatchComponents['events'] & EventSource<Pick<PinTrackerEvents, 'pin:released'>>
   datastore: Datastore
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
@@ -87,7 +87,7 @@ export function createContent(
   const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore, localTrash })
   const sampler = new Sampler({ log, peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
-  const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events })
+  const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events, events })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
   const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
   const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)

@@ -16,6 +16,7 @@ import type { CID } from 'multiformats/cid'
 import { KuboError } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
+import type { PinTrackerEvents } from '../../tracker/index.ts'
 import type { LocalReplicas } from './local-replicas.ts'
 
 const MINUTE = 60_000
@@ -42,22 +43,34 @@ export interface ReplicaProofsComponents {
   replicas: Pick<LocalReplicas, 'verify'>
   ipfs: Pick<IpfsConnector, 'isCluster' | 'getBlock'>
   damage: EventSource<{ damage: string }>
+  events: EventSource<Pick<PinTrackerEvents, 'pin:released'>>
 }
 
 export class ReplicaProofs implements Startable {
   readonly #components: ReplicaProofsComponents
   readonly #stopping = new AbortController()
   readonly #pending = new Map<string, Promise<void>>()
+  /** Keys of the pending verifications whose replica was released meanwhile. */
+  readonly #outdated = new Set<string>()
   /** By pin key. Times are on the clock of `performance.now`. */
   readonly #results = new LRUCache<string, { at: number; usedAt?: number; error: string }>({ max: MAX_RESULTS })
   #leaves = { set: new FingerprintSet(), since: 0 }
+  /** Increases when the leaves become invalid. A walk that began earlier adds none, since it may have read them before. */
+  #epoch = 0
 
   constructor(components: ReplicaProofsComponents) {
     this.#components = components
     // Other pins can share the damaged block.
     components.damage.on('damage', () => {
       this.#results.clear()
-      this.#leaves = { set: new FingerprintSet(), since: performance.now() }
+      this.#forgetLeaves()
+    })
+    // If the pin returns, or another one shares its leaves, the node can have other copies of the blocks.
+    components.events.on('pin:released', ({ cid }) => {
+      const key = pinKey(cid)
+      this.#results.delete(key)
+      if (this.#pending.has(key)) this.#outdated.add(key)
+      this.#forgetLeaves()
     })
   }
 
@@ -127,7 +140,7 @@ export class ReplicaProofs implements Startable {
       .catch((err: unknown) => messageOf(err) || 'unknown error')
       .then((error) => {
         this.#pending.delete(key)
-        this.#results.set(key, { at: performance.now(), error })
+        if (!this.#outdated.delete(key)) this.#results.set(key, { at: performance.now(), error })
       })
     this.#pending.set(key, verified)
     return verified
@@ -135,11 +148,17 @@ export class ReplicaProofs implements Startable {
 
   /** @returns why the replica is not intact; empty if it is */
   async #walk(cid: CID, { signal }: AbortOptions): Promise<string> {
+    const epoch = this.#epoch
     const verifiedLeaves = {
       has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
-      add: (leaf: CID) => void this.#recentLeaves().add(leaf.bytes)
+      add: (leaf: CID) => void (epoch === this.#epoch && this.#recentLeaves().add(leaf.bytes))
     }
     return (await this.#components.replicas.verify(cid, { signal, isUncached: true, verifiedLeaves })).error
+  }
+
+  #forgetLeaves(): void {
+    this.#epoch++
+    if (this.#leaves.set.size > 0) this.#leaves = { set: new FingerprintSet(), since: performance.now() }
   }
 
   #recentLeaves(): FingerprintSet {

@@ -40,6 +40,8 @@ export interface StatusChange {
 /** Events of the tracker. */
 export interface PinTrackerEvents {
   'pin:status': StatusChange
+  /** The IPFS node may have dropped the replica of this peer, after a removal or a move. */
+  'pin:released': { cid: CID }
 }
 
 /** Options of a pin call. */
@@ -313,7 +315,12 @@ export class OperationRunner {
   async #unpin(cid: CID, signal: AbortSignal): Promise<void> {
     await this.#components.retryStore?.sync()
     signal.throwIfAborted()
-    await this.#components.ipfs.unpin(cid, { signal: this.#stopped.signal })
+    try {
+      await this.#components.ipfs.unpin(cid, { signal: this.#stopped.signal })
+    } finally {
+      // A call that fails can have taken effect.
+      this.#components.events?.emit('pin:released', { cid })
+    }
   }
 
   async #pin(operation: Operation, cid: CID, signal: AbortSignal): Promise<void> {

@@ -13,10 +13,12 @@ function setUp() {
   useFakeClock()
   const verify = jest.fn<LocalReplicas['verify']>(async () => INTACT)
   const damage = new EventBus<{ damage: string }>()
+  const events = new EventBus<{ 'pin:released': { cid: typeof CID } }>()
   return {
     verify,
     damage,
-    proofs: new ReplicaProofs({ replicas: { verify }, ipfs: { getBlock: async () => Uint8Array.of() }, damage })
+    events,
+    proofs: new ReplicaProofs({ replicas: { verify }, ipfs: { getBlock: async () => Uint8Array.of() }, damage, events })
   }
 }
 
@@ -43,6 +45,22 @@ describe('ReplicaProofs', () => {
     await elapse(HOUR)
     await proofs.whyUnverified(CID)
     expect(verify).toHaveBeenCalledTimes(3)
+  })
+
+  it('forgets the result and the leaves of a replica that was released, also during its verification', async () => {
+    const { verify, events, proofs } = setUp()
+    const skipped: unknown[] = []
+    verify.mockImplementation(async (cid, { verifiedLeaves } = {}) => {
+      if (skipped.push(verifiedLeaves?.has(cid)) === 2)
+        await Promise.resolve().then(() => events.emit('pin:released', { cid }))
+      verifiedLeaves?.add(cid)
+      return INTACT
+    })
+    await proofs.whyUnverified(CID)
+    events.emit('pin:released', { cid: CID })
+    expect(await proofs.whyUnverified(CID)).toBe('verifying the blocks of its replica')
+    expect(await proofs.whyUnverified(CID)).toBeUndefined()
+    expect(skipped).toEqual([false, false, false])
   })
 
   it('reports why a verification has failed, and tries again', async () => {
