@@ -18,6 +18,7 @@ import type { IpfsConnector } from '../../ipfs/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinTrackerEvents } from '../../tracker/index.ts'
 import type { LocalReplicas } from './local-replicas.ts'
+import type { VerifiedBlocks } from './replica-walk.ts'
 
 const MINUTE = 60_000
 
@@ -34,7 +35,7 @@ const MAX_RESULTS = 50_000
 /** Verifications that run or wait. */
 const MAX_PENDING = 256
 
-/** Limits of the verified leaves, which pins that share them need not read again. They take up to 12 MiB. */
+/** Limits of the verified leaves and subtrees, which pins that share them need not read again. They take up to 12 MiB. */
 const LEAVES = { count: 500_000, age: 10 * MINUTE }
 
 const VERIFYING = 'verifying the blocks of its replica'
@@ -52,6 +53,8 @@ export class ReplicaProofs implements Startable {
   readonly #pending = new Map<string, Promise<void>>()
   /** Keys of the pending verifications whose replica was released meanwhile. */
   readonly #outdated = new Set<string>()
+  /** The running visit of each block, by pin key. It never rejects. */
+  readonly #visits = new Map<string, Promise<unknown>>()
   /** By pin key. Times are on the clock of `performance.now`. */
   readonly #results = new LRUCache<string, { at: number; usedAt?: number; error: string }>({ max: MAX_RESULTS })
   #leaves = { set: new FingerprintSet(), since: 0 }
@@ -149,11 +152,22 @@ export class ReplicaProofs implements Startable {
   /** @returns why the replica is not intact; empty if it is */
   async #walk(cid: CID, { signal }: AbortOptions): Promise<string> {
     const epoch = this.#epoch
-    const verifiedLeaves = {
+    const initial = this.#recentLeaves()
+    const verifiedBlocks: VerifiedBlocks = {
+      addSubtree: (root) => void (epoch === this.#epoch && initial.add(root.bytes)),
+      exclusively: (block, visit) => this.#exclusively(block, visit),
       has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
       add: (leaf: CID) => void (epoch === this.#epoch && this.#recentLeaves().add(leaf.bytes))
     }
-    return (await this.#components.replicas.verify(cid, { signal, isUncached: true, verifiedLeaves })).error
+    return (await this.#components.replicas.verify(cid, { signal, isUncached: true, verifiedBlocks })).error
+  }
+
+  async #exclusively<T>(block: CID, visit: () => Promise<T>): Promise<T> {
+    const key = pinKey(block)
+    while (this.#visits.has(key)) await this.#visits.get(key)
+    const result = visit().finally(() => this.#visits.delete(key))
+    this.#visits.set(key, Promise.allSettled([result]))
+    return result
   }
 
   #forgetLeaves(): void {

@@ -2,7 +2,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
 import { decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import type { Block } from '../../ipfs/interface.ts'
 import { checkBlock, REPAIR_BATCH_BYTES, restoreBlocks } from '../shards/index.ts'
 import type { ReadOptions, StoredBlocksComponents } from '../shards/index.ts'
@@ -16,6 +16,9 @@ const CONCURRENCY = 4
 /** Visited blocks (12 MiB) after which leaves are no longer remembered, so that a repeated leaf is read again. */
 const MAX_SEEN = 500_000
 
+/** Blocks with links that a walk remembers as verified subtrees. Further ones are read again by the next walk. */
+const MAX_SUBTREES = 10_000
+
 /** Further limits of a batch of intact copies: their number, and the milliseconds until they are stored. */
 const BATCH_BLOCKS = 1000
 const BATCH_DELAY = 60_000
@@ -26,9 +29,19 @@ export interface ReplicaWalkComponents extends StoredBlocksComponents {
   onDamage(): Promise<void>
 }
 
+/** Blocks that need not be read again, nor those below them. Several walks share them. */
+export interface VerifiedBlocks {
+  has(cid: CID): boolean
+  add(cid: CID): void
+  /** Adds a block with links, unless anything was forgotten since the start of the walk. */
+  addSubtree(cid: CID): void
+  /** Runs the visits of one block one after the other, because walks of similar pins advance in step. */
+  exclusively<T>(cid: CID, visit: () => Promise<T>): Promise<T>
+}
+
 export interface WalkOptions extends ReadOptions {
-  /** Blocks without links that need not be read again. The walk adds those that it verifies. @default none */
-  verifiedLeaves?: { has(cid: CID): boolean; add(cid: CID): void }
+  /** The walk adds the blocks that it verifies. @default none */
+  verifiedBlocks?: VerifiedBlocks
 }
 
 /** One pass over the blocks of a replica. Below a damaged block, it follows the links of the intact copy. */
@@ -36,6 +49,7 @@ export class ReplicaWalk {
   readonly #components: ReplicaWalkComponents
   readonly #options: WalkOptions
   readonly #seen = new FingerprintSet()
+  readonly #subtrees: CID[] = []
   readonly #reading: ReplicaReading = { blocks: 0, size: 0, found: 0, repaired: 0, damaged: [], error: '' }
   #batch: { blocks: Block[]; bytes: number; dueAt: number } | undefined
 
@@ -47,9 +61,13 @@ export class ReplicaWalk {
   /** @throws ClusterError if the walk fails before it has found damage. Later failures are part of the result. */
   async run({ cid: root, maxDepth }: Pin): Promise<ReplicaReading> {
     const isPaced = (this.#options.share ?? 1) < 1
+    const { verifiedBlocks } = this.#options
+    const visit = (cid: CID): Promise<Uint8Array | undefined> =>
+      verifiedBlocks?.exclusively(cid, () => this.#visit(cid, maxDepth !== 0)) ?? this.#visit(cid, maxDepth !== 0)
     try {
       // IPFS nodes pin recursively for every depth but 0.
-      await traverse(root, isPaced ? 1 : CONCURRENCY, (cid) => this.#visit(cid, maxDepth !== 0))
+      await traverse(root, isPaced ? 1 : CONCURRENCY, visit)
+      if (this.#reading.found === 0) for (const cid of this.#subtrees) verifiedBlocks?.addSubtree(cid)
     } catch (err) {
       if (this.#reading.found === 0) throw err
       this.#fail(err)
@@ -61,8 +79,8 @@ export class ReplicaWalk {
   /** @returns the links to visit, concatenated */
   async #visit(cid: CID, isRecursive: boolean): Promise<Uint8Array | undefined> {
     this.#options.signal?.throwIfAborted()
-    const { verifiedLeaves } = this.#options
-    if (this.#seen.has(cid.bytes) || verifiedLeaves?.has(cid) === true) return undefined
+    const { verifiedBlocks } = this.#options
+    if (this.#seen.has(cid.bytes) || verifiedBlocks?.has(cid) === true) return undefined
     if (this.#seen.size < MAX_SEEN) this.#seen.add(cid.bytes)
     const data = cid.multihash.code === IDENTITY ? cid.multihash.digest : await this.#read(cid)
     if (this.#isBatchDue) await this.#flush()
@@ -73,7 +91,8 @@ export class ReplicaWalk {
     // Otherwise a small DAG with shared subtrees could take exponential time.
     if (links.length > 0) this.#seen.add(cid.bytes)
     // After damage, the bytes can be those of another peer.
-    else if (this.#reading.found === 0) verifiedLeaves?.add(cid)
+    else if (this.#reading.found === 0) verifiedBlocks?.add(cid)
+    if (links.length > 0 && this.#subtrees.length < MAX_SUBTREES) this.#subtrees.push(CID.decode(cid.bytes.slice()))
     return links
   }
 

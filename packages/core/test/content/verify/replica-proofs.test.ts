@@ -50,10 +50,10 @@ describe('ReplicaProofs', () => {
   it('forgets the result and the leaves of a replica that was released, also during its verification', async () => {
     const { verify, events, proofs } = setUp()
     const skipped: unknown[] = []
-    verify.mockImplementation(async (cid, { verifiedLeaves } = {}) => {
-      if (skipped.push(verifiedLeaves?.has(cid)) === 2)
+    verify.mockImplementation(async (cid, { verifiedBlocks } = {}) => {
+      if (skipped.push(verifiedBlocks?.has(cid)) === 2)
         await Promise.resolve().then(() => events.emit('pin:released', { cid }))
-      verifiedLeaves?.add(cid)
+      verifiedBlocks?.add(cid)
       return INTACT
     })
     await proofs.whyUnverified(CID)
