@@ -63,6 +63,14 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'block-rot'
   },
   {
+    name: 'a drain ends before the pins for every peer are verified',
+    file: 'core/src/controllers/drain-verification.ts',
+    from: 'await proofs.verify(pin.cid, { signal })',
+    to: 'continue',
+    invariant: 'verification',
+    workload: 'regressions/drain-of-pin-everywhere'
+  },
+  {
     name: 'the trash is due at once',
     file: 'core/src/tracker/trash/local-trash.ts',
     from: 'this.now + Math.ceil(this.retention)',

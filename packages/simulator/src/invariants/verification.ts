@@ -4,6 +4,9 @@ import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 import { pinsetOf } from './pinsets.ts'
 
+/** Milliseconds within which all nodes have stored a new pin. */
+const FETCH_TIME = 10_000
+
 interface Release {
   readonly cid: string
   /** The intact blocks that the node has unpinned. */
@@ -44,16 +47,23 @@ export function checkVerified({ members, checks, timeline }: World, machine: Mac
 /** A drained peer keeps the pins for every peer, but the operator may remove it once the drain is complete. */
 export async function checkDrain(world: World, machine: Machine): Promise<void> {
   if (world.members.every(({ node }) => node.repository.corrupt.size === 0)) return
-  const pinset = await machine.call(async (cluster) => {
+  const drain = await machine.call(async (cluster) => {
     const { repair } = cluster
-    const isDraining = (): boolean =>
-      repair.schedulingStates().some(({ peer, kind }) => peer === machine.id && kind === 'drain')
-    if (!isDraining()) return undefined
-    const before = await pinsetOf(cluster)
-    return (await repair.drainProgress(machine.id)).left === 0 && isDraining() ? before : undefined
+    const start = (): number | undefined =>
+      repair.schedulingStates().find(({ peer, kind }) => peer === machine.id && kind === 'drain')?.at
+    const startedAt = start()
+    if (startedAt === undefined) return undefined
+    const pinset = await pinsetOf(cluster)
+    const { left } = await repair.drainProgress(machine.id)
+    return left === 0 && start() === startedAt ? { pinset, startedAt } : undefined
   })
+  if (drain === undefined) return
   const { repository } = machine.node
-  for (const pin of pinset?.values().filter(isPinnedEverywhere) ?? []) {
+  for (const pin of drain.pinset.values().filter(isPinnedEverywhere)) {
+    if (1000 * pin.timestamp.seconds > drain.startedAt - FETCH_TIME) {
+      world.checks.applies('verification', { 'pinned-during-drain': true })
+      continue
+    }
     const cid = cidToText(pin.cid)
     const blocks = [...(repository.pins.get(cid)?.blocks ?? [])].filter((key) => repository.intact(key) !== undefined)
     checkVerified(world, machine, { cid, blocks, copies: 1, isDrained: true })
