@@ -51,8 +51,8 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     file: 'core/src/content/verify/sampler.ts',
     from: "if (block === undefined) return 'passed'",
     to: "return 'passed'",
-    invariant: 'durability',
-    workload: 'regressions/move-after-block-loss'
+    invariant: 'health',
+    workload: 'regressions/silent-block-loss'
   },
   {
     name: 'a sample justifies a release',
