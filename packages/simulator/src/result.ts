@@ -42,7 +42,6 @@ export const EXEMPTIONS = {
   'late-damage':
     'A copy that the release needs was corrupted after its verification. The simulator undoes that damage.',
   'corrupt-block': 'An IPFS node still has a corrupt block, which a read or a sample can find at any time.',
-  'pinned-during-drain': 'A pin for every peer was made during the drain, or up to 10 seconds before it.',
   'no-redundancy':
     'The content has not reached its redundancy, or not regained it after an unpin or too many lost disks.',
   'lost-content': 'No node has the content.',

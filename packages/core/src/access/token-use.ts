@@ -4,8 +4,8 @@ import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { Ledger, LedgerMap } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
 
-/** Milliseconds for which a use is remembered. It covers a weekly job. */
-const REMEMBERED = 8 * 86_400_000
+/** Milliseconds for which a use counts. It covers a weekly job. */
+const RECENT = 8 * 86_400_000
 
 const MAX_TOKENS = 10_000
 
@@ -53,7 +53,7 @@ export class TokenUse implements Startable {
     const used: UsedToken[] = []
     for (const id of this.#times.keys()) {
       const usedAt = Number(this.#times.get(id))
-      const token = Date.now() - usedAt < REMEMBERED ? await find(id) : undefined
+      const token = Date.now() - usedAt < RECENT ? await find(id) : undefined
       if (token === undefined) this.#times.delete(id)
       else used.push({ token, usedAt })
     }

@@ -93,7 +93,7 @@ export function createControllers(
     { interval: scrubInterval }
   )
 
-  const drainVerification = new DrainVerification({ peerId, state, proofs, schedulingStates, facts, datastore })
+  const drainVerification = new DrainVerification({ peerId, state, events, proofs, schedulingStates, facts, datastore })
 
   runtime.add(expiryController({ log, state, removals }))
   runtime.add(replacementController({ log, state, events, replacements, confirmations, removals }))

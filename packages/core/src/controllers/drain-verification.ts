@@ -2,21 +2,24 @@
  * Verifies the pins for every peer while another peer is drained. They do not move, so no release checks them, and yet the
  * drained peer can have their only intact replica.
  *
- * States: for each drain, this peer reads those pins once, in order. It then names the drained peer in its holdings.
+ * States: for each drain, this peer reads those pins once, in order, and each one that it completes later. While nothing
+ * is left, it names the drained peer in its holdings.
  *
  * Invariant: a drain is complete only when every remaining peer has done so. Damage is repaired from the drained peer, or the
  * pin is reported as missing.
  *
- * Restart: the position is in a ledger.
+ * Restart: the position and the later pins are in a ledger.
  */
-import type { PeerId } from '@ipfs-cluster/api'
+import { isPeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import { PAGE_SIZE } from '../content/verify/defaults.ts'
 import type { ReplicaProofs } from '../content/verify/index.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
-import { pinKey } from '../state/codec/index.ts'
+import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
 import { isPinnedEverywhere, Ledger } from '../state/index.ts'
 import type { LedgerStore, PinState } from '../state/index.ts'
+import type { PinTrackerEvents } from '../tracker/index.ts'
 import type { Controller, Queue } from './runtime/index.ts'
 
 /** The position after the last pin. No key of the pinset has lowercase letters. */
@@ -24,7 +27,8 @@ const DONE = 'done'
 
 export interface DrainVerificationComponents {
   peerId: PeerId
-  state: Pick<PinState, 'list'>
+  state: Pick<PinState, 'list' | 'get'>
+  events: EventSource<Pick<PinTrackerEvents, 'pin:status'>>
   proofs: Pick<ReplicaProofs, 'verify'>
   schedulingStates: Pick<SchedulingStates, 'get' | 'list'>
   facts: { events: EventSource<{ change: unknown }> }
@@ -36,7 +40,7 @@ export class DrainVerification implements Controller {
   readonly concurrency = 1
   readonly needs = ['pinset'] as const
   readonly #components: DrainVerificationComponents
-  /** By peer ID: the start of its drain, a space, and the key of the last verified pin. */
+  /** By peer ID: the start of its drain, a space, and the key of the last verified pin. By pin key: a later pin. */
   readonly #ledger: Ledger
 
   constructor(components: DrainVerificationComponents) {
@@ -45,25 +49,53 @@ export class DrainVerification implements Controller {
   }
 
   watch(queue: Queue): () => void {
-    return this.#components.facts.events.on('change', () => {
-      for (const peer of this.#drainedPeers()) queue.add(peer)
-    })
+    const { facts, events } = this.#components
+    const onStatus = ({ cid, status }: PinTrackerEvents['pin:status']): void => {
+      if (status !== 'pinned') return
+      const key = pinKey(cid)
+      const add = (): void => queue.add(key)
+      this.#ledger.put(key).then(add, add)
+    }
+    // Only during a drain, because a listener makes every pin more expensive.
+    let unsubscribe: (() => void) | undefined
+    const onFacts = (): void => {
+      const peers = this.#drainedPeers()
+      unsubscribe?.()
+      unsubscribe = peers.length === 0 ? undefined : events.on('pin:status', onStatus)
+      for (const peer of peers) queue.add(peer)
+    }
+    onFacts()
+    const unwatch = facts.events.on('change', onFacts)
+    return () => {
+      unwatch()
+      unsubscribe?.()
+    }
   }
 
-  async *keys(): AsyncGenerator<PeerId> {
+  async *keys(): AsyncGenerator<string> {
     yield* this.#drainedPeers()
-    for await (const [peer] of this.#ledger.entries()) yield peer
+    for await (const [key] of this.#ledger.entries()) yield key
   }
 
-  async reconcile(peer: PeerId, { signal }: AbortOptions): Promise<void> {
-    const { state, proofs } = this.#components
+  async reconcile(key: string, { signal }: AbortOptions): Promise<void> {
+    if (isPeerId(key)) return this.#verifyAll(key, { signal })
+    const pin = await this.#components.state.get(pinKeyToCid(key), { signal })
+    if (pin !== undefined && this.#drainedPeers().length > 0) await this.#verify(pin, { signal })
+    await this.#ledger.delete(key)
+  }
+
+  async #verify(pin: Pin, options: AbortOptions): Promise<void> {
+    if (isPinnedEverywhere(pin) && pin.type !== 'meta-pin') await this.#components.proofs.verify(pin.cid, options)
+  }
+
+  async #verifyAll(peer: PeerId, { signal }: AbortOptions): Promise<void> {
+    const { state } = this.#components
     const startedAt = this.#startOf(peer)
     if (startedAt === undefined) return this.#ledger.delete(peer)
     let after = await this.#position(peer)
     while (after !== DONE && this.#startOf(peer) === startedAt) {
       const page = await Array.fromAsync(state.list({ ...(after && { after }), limit: PAGE_SIZE, signal }))
-      for (const pin of page)
-        if (isPinnedEverywhere(pin) && pin.type !== 'meta-pin') await proofs.verify(pin.cid, { signal })
+      for (const pin of page) await this.#verify(pin, { signal })
       const last = page.at(-1)
       after = last === undefined ? DONE : pinKey(last.cid)
       await this.#ledger.put(peer, `${startedAt} ${after}`)
@@ -73,6 +105,9 @@ export class DrainVerification implements Controller {
   /** The drained peers for which this peer has finished. */
   async finished(): Promise<PeerId[]> {
     const peers = this.#drainedPeers()
+    if (peers.length === 0) return []
+    await this.#ledger.idle()
+    for await (const [key] of this.#ledger.entries()) if (!isPeerId(key)) return []
     const positions = await Promise.all(peers.map((peer) => this.#position(peer)))
     return peers.filter((_, i) => positions[i] === DONE)
   }

@@ -15,7 +15,7 @@ const LEDGERS = {
   backup: { sync: true },
   /** Pins with damage that is not repaired yet. */
   damaged: { sync: true },
-  /** How far the pins for every peer are verified, by drained peer. */
+  /** How far the pins for every peer are verified during a drain. */
   'drain-verification': { sync: false },
   /** Invitations for new peers, by the hash of their code. */
   invitations: { sync: true },

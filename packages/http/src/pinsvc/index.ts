@@ -42,6 +42,7 @@ export function pinsvcApi(init: HttpApiInit): (components: PinsvcApiComponents) 
       errorBody: pinsvcErrorBody
     }
     const handler = new ApiHandler(init, api, components.logger.forComponent(api.name))
-    return new HttpServer(init, handler, { ...components, onCertificate: cluster.local.setCertificate })
+    const onCertificate = cluster.local.setCertificate.bind(cluster.local)
+    return new HttpServer(init, handler, { ...components, onCertificate })
   }
 }

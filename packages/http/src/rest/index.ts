@@ -61,7 +61,8 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
       onStop: () => feed.close()
     }
     const handler = new ApiHandler(init, api, components.logger.forComponent(api.name))
-    return new HttpServer(init, handler, { ...components, onCertificate: cluster.local.setCertificate })
+    const onCertificate = cluster.local.setCertificate.bind(cluster.local)
+    return new HttpServer(init, handler, { ...components, onCertificate })
   }
 }
 

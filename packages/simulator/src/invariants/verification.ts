@@ -4,9 +4,6 @@ import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 import { pinsetOf } from './pinsets.ts'
 
-/** Milliseconds within which all nodes have stored a new pin. */
-const FETCH_TIME = 10_000
-
 interface Release {
   readonly cid: string
   /** The intact blocks that the node has unpinned. */
@@ -47,7 +44,7 @@ export function checkVerified({ members, checks, timeline }: World, machine: Mac
 /** A drained peer keeps the pins for every peer, but the operator may remove it once the drain is complete. */
 export async function checkDrain(world: World, machine: Machine): Promise<void> {
   if (world.members.every(({ node }) => node.repository.corrupt.size === 0)) return
-  const drain = await machine.call(async (cluster) => {
+  const drained = await machine.call(async (cluster) => {
     const { repair } = cluster
     const start = (): number | undefined =>
       repair.schedulingStates().find(({ peer, kind }) => peer === machine.id && kind === 'drain')?.at
@@ -55,15 +52,11 @@ export async function checkDrain(world: World, machine: Machine): Promise<void> 
     if (startedAt === undefined) return undefined
     const pinset = await pinsetOf(cluster)
     const { left } = await repair.drainProgress(machine.id)
-    return left === 0 && start() === startedAt ? { pinset, startedAt } : undefined
+    return left === 0 && start() === startedAt ? pinset : undefined
   })
-  if (drain === undefined) return
+  if (drained === undefined) return
   const { repository } = machine.node
-  for (const pin of drain.pinset.values().filter(isPinnedEverywhere)) {
-    if (1000 * pin.timestamp.seconds > drain.startedAt - FETCH_TIME) {
-      world.checks.applies('verification', { 'pinned-during-drain': true })
-      continue
-    }
+  for (const pin of drained.values().filter(isPinnedEverywhere)) {
     const cid = cidToText(pin.cid)
     const blocks = [...(repository.pins.get(cid)?.blocks ?? [])].filter((key) => repository.intact(key) !== undefined)
     checkVerified(world, machine, { cid, blocks, copies: 1, isDrained: true })
