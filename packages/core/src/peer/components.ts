@@ -52,7 +52,7 @@ export interface PeerComponents {
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: ProvisionalPins
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
-  capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'reclaimsTrash'>
+  capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'reclaimsTrash' | 'withoutTrash'>
   /** Peers whose clocks are wrong, each with a sentence about it. */
   clocks: () => ReadonlyMap<PeerId, string>
   datastore: Datastore

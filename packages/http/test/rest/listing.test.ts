@@ -190,7 +190,10 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
     ['limit=x', 'parameter limit invalid'],
     ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
     ['order=newest', 'order=newest requires a limit'],
-    ['replicas=none', 'parameter replicas must be one or more of reduced, under_replicated, unavailable, uncertain'],
+    [
+      'replicas=none',
+      'parameter replicas must be one or more of reduced, under_replicated, unavailable, never_stored, uncertain'
+    ],
     ['match=regex', 'parameter match must be one of exact, iexact, partial, ipartial'],
     ['cursor=xyz', 'parameter cursor invalid'],
     [`cursor=${Buffer.from('newest:1:AFKQ').toString('base64url')}`, 'this cursor can be used only with order=newest']

@@ -80,6 +80,7 @@ describe('GET /overview', () => {
         reduced: 0,
         under_replicated: 0,
         unavailable: 0,
+        never_stored: 0,
         uncertain: 0,
         retained: 0,
         by_replicas: {}

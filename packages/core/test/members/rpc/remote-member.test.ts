@@ -212,6 +212,7 @@ describe('the extension protocol', () => {
       failedRepairs: 0,
       ipfsAgent: undefined,
       problems: {},
+      isScrubbed: true,
       settings: {}
     })
     isOffered = false

@@ -193,7 +193,7 @@ describe('a cluster with three members', () => {
     })
   })
 
-  it('omits members that do not trust this one', async () => {
+  it('omits members that do not trust this one from statuses, but not from a garbage collection', async () => {
     await startThree()
     peer.consensus.state.put(testPin(testCid(1)))
     other.error = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to call PinTracker.Status')
@@ -201,9 +201,8 @@ describe('a cluster with three members', () => {
     expect((await collect(peer.cluster.local.peers())).map(({ id }) => id).sort()).toEqual([PEER, THIRD_PEER].sort())
     const all = await collect(peer.cluster.statusAll(0))
     expect(all.map(({ peerMap }) => Object.keys(peerMap).sort())).toEqual([[PEER, THIRD_PEER].sort()])
-    expect(Object.keys(joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc())).peerMap).sort()).toEqual(
-      [PEER, THIRD_PEER].sort()
-    )
+    const { peerMap } = joinRepoGc(await Array.fromAsync(peer.cluster.members.repoGc()))
+    expect(peerMap[OTHER_PEER]?.error).toContain('does not trust this peer')
   })
 
   it('explains the status on all members, including those that do not trust this one', async () => {
