@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { PinsOverview } from '@ipfs-cluster/api'
-import { verdictOf } from '../src/logic/verdict.ts'
+import { severityOf, verdictOf } from '../src/logic/verdict.ts'
 
 function pins(counts: Partial<PinsOverview>): PinsOverview {
   return {
@@ -24,6 +24,11 @@ describe('the verdict', () => {
   it.each([
     [{ total: 0 }, { kind: 'empty' }],
     [{ complete: 10 }, { kind: 'safe', pins: 10 }],
+    [
+      { complete: 9, neverStored: 1 },
+      { kind: 'safe', pins: 9 }
+    ],
+    [{ neverStored: 10 }, { kind: 'empty' }],
     [
       { complete: 8, reduced: 2 },
       { kind: 'reduced', pins: 2 }
@@ -53,5 +58,20 @@ describe('the verdict', () => {
   it('is uncertain for the pins and erasure-coded items on peers with unknown holdings', () => {
     const erasure = { total: 5, reduced: 1, critical: 0, lost: 0, unknown: 2 }
     expect(verdictOf({ pins: pins({ complete: 6, uncertain: 4 }), erasure })).toEqual({ kind: 'uncertain', pins: 6 })
+  })
+})
+
+describe('the severity', () => {
+  it.each([
+    ['safe', ['ok'], 'ok'],
+    ['reduced', ['ok'], 'ok'],
+    ['atRisk', [], 'warning'],
+    ['safe', ['warning', 'critical'], 'critical'],
+    ['uncertain', ['unknown', 'warning'], 'warning'],
+    ['unavailable', ['warning'], 'critical'],
+    ['safe', ['new state'], 'unknown']
+  ] as const)('of %s pins with the checks %j is %s', (kind, states, severity) => {
+    const checks = states.map((state) => ({ state }))
+    expect(severityOf({ kind, pins: 1 }, checks)).toBe(severity)
   })
 })

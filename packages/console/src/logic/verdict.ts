@@ -1,4 +1,4 @@
-import type { Overview } from '@ipfs-cluster/api'
+import type { HealthCheck, Overview } from '@ipfs-cluster/api'
 
 /** Answer to "is my data safe?", the worst that holds. */
 export type Verdict =
@@ -8,9 +8,25 @@ export type Verdict =
 /** Health of a pin, whether it is replicated or erasure-coded. */
 export type Health = Exclude<Verdict['kind'], 'empty'>
 
+/** State of a health check, or of the whole cluster. */
+export type Severity = (typeof SEVERITIES)[number]
+
+/** The worst first. */
+const SEVERITIES = ['critical', 'warning', 'unknown', 'ok'] as const
+
+/** As in the `replicas` check, a pin is fine while it has its minimum number of replicas. */
+const SEVERITY_OF: Readonly<Record<Verdict['kind'], Severity>> = {
+  empty: 'ok',
+  safe: 'ok',
+  reduced: 'ok',
+  uncertain: 'unknown',
+  atRisk: 'warning',
+  unavailable: 'critical'
+}
+
 const WORST_FIRST = ['unavailable', 'atRisk', 'uncertain', 'reduced', 'safe'] as const
 
-/** Number of pins by health, the best first. What is not known never counts as safe. */
+/** Number of stored pins by health, the best first. What is not known never counts as safe. */
 export function pinsByHealth({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Record<Health, number> {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const others = {
@@ -19,7 +35,8 @@ export function pinsByHealth({ pins, erasure }: Pick<Overview, 'pins' | 'erasure
     atRisk: pins.underReplicated + coded.critical,
     unavailable: pins.unavailable + coded.lost
   }
-  const safe = Object.values(others).reduce((left, count) => left - count, pins.total + coded.total)
+  const stored = pins.total - pins.neverStored + coded.total
+  const safe = Object.values(others).reduce((left, count) => left - count, stored)
   return { safe: Math.max(0, safe), ...others }
 }
 
@@ -28,4 +45,10 @@ export function verdictOf(overview: Pick<Overview, 'pins' | 'erasure'>): Verdict
   const counts = pinsByHealth(overview)
   const kind = WORST_FIRST.find((each) => counts[each] > 0)
   return kind === undefined ? { kind: 'empty' } : { kind, pins: counts[kind] }
+}
+
+/** The worst severity of the pins and of the health checks. A state of another release counts as unknown. */
+export function severityOf({ kind }: Verdict, checks: readonly Pick<HealthCheck, 'state'>[] = []): Severity {
+  const found = checks.map(({ state }) => SEVERITIES.find((each) => each === state) ?? 'unknown')
+  return SEVERITIES.find((each) => each === SEVERITY_OF[kind] || found.includes(each)) ?? 'ok'
 }

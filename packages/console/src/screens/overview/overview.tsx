@@ -10,8 +10,8 @@ import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Trends } from '../../components/trends.tsx'
 import { counted, formatBytes, formatCount, formatDuration, formatShare } from '../../logic/format.ts'
-import { pinsByHealth, verdictOf } from '../../logic/verdict.ts'
-import type { Health, Verdict } from '../../logic/verdict.ts'
+import { pinsByHealth, severityOf, verdictOf } from '../../logic/verdict.ts'
+import type { Health, Severity, Verdict } from '../../logic/verdict.ts'
 import { ageOf } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { clockOffset } from '../../state/clock.ts'
@@ -32,14 +32,7 @@ const HEALTH_LABELS = {
   unavailable: 'unavailable'
 }
 
-const TONES: Readonly<Record<Verdict['kind'], Tone>> = {
-  empty: 'unknown',
-  safe: 'good',
-  reduced: 'warn',
-  uncertain: 'unknown',
-  atRisk: 'bad',
-  unavailable: 'bad'
-}
+const TONES: Readonly<Record<Severity, Tone>> = { ok: 'good', unknown: 'unknown', warning: 'warn', critical: 'bad' }
 
 /** Health checks that are critical while the cluster refuses new pins. */
 const WRITE_CHECKS: ReadonlySet<string> = new Set(['writes', 'quorum'])
@@ -86,7 +79,8 @@ interface AnswerProps {
 
 function Answer({ overview, checks, at }: AnswerProps): JSX.Element {
   const verdict = verdictOf(overview)
-  const tone = silentSince.value === undefined ? TONES[verdict.kind] : 'unknown'
+  const toneOf = (severity: Severity): Tone => (silentSince.value === undefined ? TONES[severity] : 'unknown')
+  const { neverStored } = overview.pins
   const { up, members, followers } = countPeers(overview.peers)
   const { bytes = 0, unknown = 0 } = overview.size ?? {}
   const failing = failingChecks(checks)
@@ -97,17 +91,20 @@ function Answer({ overview, checks, at }: AnswerProps): JSX.Element {
     followers > 0 && counted(followers, 'follower'),
     bytes > 0 && `${formatBytes(bytes)} pinned before deduplication`,
     unknown > 0 && `${counted(unknown, 'pin')} of unknown size`,
+    neverStored > 0 && `${counted(neverStored, 'pin')} not fetched yet`,
     checks && (failing.length === 0 ? 'all health checks passed' : counted(failing.length, 'problem'))
   ]
   return (
-    <header class={`answer card ${isReadOnly ? 'bad' : tone === 'good' && failing.length > 0 ? 'warn' : tone}`}>
+    <header class={`answer card ${toneOf(severityOf(verdict, checks))}`}>
       <div>
         <h1>
-          <State tone={tone}>{sentenceOf(verdict)}</State>
+          <State tone={verdict.kind === 'empty' ? 'unknown' : toneOf(severityOf(verdict))}>{sentenceOf(verdict)}</State>
         </h1>
         {(isReadOnly || refusals.some(({ name }) => name === 'writes')) && (
           <h2>
-            <State tone="bad">{isReadOnly ? 'New' : 'With some policies, new'} pins and uploads are failing.</State>
+            <State tone={isReadOnly ? 'bad' : 'warn'}>
+              {isReadOnly ? 'New' : 'With some policies, new'} pins and uploads are failing.
+            </State>
           </h2>
         )}
         <p>
