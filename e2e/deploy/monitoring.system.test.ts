@@ -10,7 +10,7 @@ import { queries, rules } from '../../scripts/test/monitoring.shared.ts'
 
 needs('prometheus').describe('the alert rules and the dashboard', () => {
   it('are valid', () => {
-    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('24 rules')
+    expect(execFileSync('promtool', ['check', 'rules', join(root, ALERTS)], { encoding: 'utf8' })).toContain('32 rules')
     // Grafana replaces its variables before it sends a query.
     const groups = [{ name: 'dashboard', rules: queries.map(([, expr], i) => ({ record: `query:${i}`, expr })) }]
     expect(promtool(['check', 'rules'], { groups })).toContain(`${queries.length} rules`)
@@ -24,6 +24,7 @@ interface Fault {
 }
 
 const FAULTS: Readonly<Record<string, Fault>> = {
+  IpfsClusterDown: { series: { up: '1x10 0x900' }, since: 11 },
   IpfsClusterPeerDown: { series: { up: '1x10 0x900' }, since: 11 },
   IpfsClusterPeerRestarts: { series: { process_start_time_seconds: '1x10 2x5 3x5 4x900' }, since: 23 },
   IpfsClusterPinErrors: { series: { ipfscluster_pins_pin_error: '0x10 1x900' }, since: 11 },
@@ -51,7 +52,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   IpfsClusterPolicyViolated: { series: { 'ipfscluster_policy_violations{policy="eu"}': '0x10 7x900' }, since: 11 },
   IpfsClusterPinsRetained: { series: { ipfscluster_pins_retained: '0x10 7x900' }, since: 11 },
   IpfsClusterStorageFull: { series: { ipfscluster_ipfs_full: '0x10 1x900' }, since: 11 },
-  IpfsClusterDatastoreDiskLow: { series: { ipfscluster_datastore_free_bytes: '1000000000x10 1000000x900' }, since: 11 },
+  IpfsClusterDatastoreDiskLow: { series: { ipfscluster_datastore_free_bytes: '2000000000x10 1000000x900' }, since: 11 },
   IpfsClusterRepairStuck: { series: { 'ipfscluster_repair_pins{state="failed"}': '0x10 7x900' }, since: 11 },
   // Waiting since the first minute.
   IpfsClusterPinStuck: { series: { ipfscluster_pins_oldest_queued_timestamp_seconds: '60x900' }, since: 362 },
@@ -70,7 +71,33 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     },
     since: 11
   },
-  IpfsClusterEventLoopBlocked: { series: { nodejs_eventloop_lag_p99_seconds: '0x10 1x900' }, since: 11 }
+  IpfsClusterEventLoopBlocked: { series: { nodejs_eventloop_lag_p99_seconds: '0x10 1x900' }, since: 11 },
+  IpfsClusterPinsetLoss: { series: failingCheck('loss', 'critical'), since: 11 },
+  IpfsClusterCertificateExpiresSoon: { series: deadline('certificate'), since: 11 },
+  IpfsClusterCertificateExpired: { series: deadline('certificate'), since: 60 },
+  IpfsClusterTokenExpiresSoon: { series: deadline('token'), since: 11 },
+  IpfsClusterAliasStale: { series: deadline('alias'), since: 11 },
+  IpfsClusterCheckCritical: { series: failingCheck('quorum', 'critical'), since: 11 },
+  IpfsClusterCheckWarning: { series: failingCheck('ipfs', 'warning'), since: 11 }
+}
+
+/** Series of what is not a fault, by the alert that must ignore it. */
+const NOT_FAULTS: Readonly<Record<string, Fault['series']>> = {
+  IpfsClusterPeerDown: { up: '0x900', 'ipfscluster_peers{state="maintenance"}': '1x900' },
+  IpfsClusterPinErrors: { ipfscluster_pins_pin_error: '2x900', ipfscluster_pins_never_stored_errors: '2x900' },
+  IpfsClusterPinsFailing: {
+    ipfscluster_pins_pin_add_errors: '0+1x900',
+    ipfscluster_pins_pin_add: '0+1x900',
+    ipfscluster_pins_pin_error: '1x900',
+    ipfscluster_pins_never_stored_errors: '1x900'
+  },
+  IpfsClusterPinStuck: {
+    ipfscluster_pins_oldest_queued_timestamp_seconds: '60x900',
+    ipfscluster_pins_pin_queued: '5x900',
+    ipfscluster_pins_never_stored: '5x900'
+  },
+  // An outage of the IPFS node.
+  IpfsClusterStorageFullSoon: { ipfscluster_informer_disk: '1000x300 0x60 1000x540' }
 }
 
 needs('prometheus').describe('the alerts', () => {
@@ -81,18 +108,46 @@ needs('prometheus').describe('the alerts', () => {
       const firing = `count(ALERTS{alertname="${alert}",alertstate="firing"})`
       return {
         interval: '1m',
-        input_series: Object.entries(series).map(([name, values]) => ({ series: withSource(name), values })),
+        input_series: inputSeries(series),
         promql_expr_test: [
           { expr: firing, eval_time: `${firesAt - 1}m`, exp_samples: [] },
           { expr: firing, eval_time: `${firesAt}m`, exp_samples: [{ labels: '{}', value: 1 }] }
         ]
       }
     })
-    expect(tests).toHaveLength(24)
+    expect(tests).toHaveLength(32)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })
+
+  it.each(Object.entries(NOT_FAULTS))('do not fire %s without a fault', (alert, series) => {
+    const expr = `count_over_time(ALERTS{alertname="${alert}"}[900m])`
+    const test = {
+      interval: '1m',
+      input_series: inputSeries(series),
+      promql_expr_test: [{ expr, eval_time: '900m', exp_samples: [] }]
+    }
+    const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '30m', tests: [test] }
+    expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
+  })
 })
+
+/** A health check that fails from minute 11 on. */
+function failingCheck(check: string, state: string): Fault['series'] {
+  return { [`ipfscluster_health_check{check="${check}",state="${state}"}`]: '_x11 1x900' }
+}
+
+/** A deadline at minute 60, with a warning from minute 11 on. */
+function deadline(kind: string): Fault['series'] {
+  return {
+    [`ipfscluster_deadline_timestamp_seconds{kind="${kind}",name="a"}`]: '3600x900',
+    [`ipfscluster_deadline_warning_timestamp_seconds{kind="${kind}",name="a"}`]: '660x900'
+  }
+}
+
+function inputSeries(series: Fault['series']): unknown[] {
+  return Object.entries(series).map(([name, values]) => ({ series: withSource(name), values }))
+}
 
 function minutes(duration: string): number {
   return Number.parseInt(duration, 10) * (duration.endsWith('h') ? 60 : 1)

@@ -1,10 +1,22 @@
 # Prometheus alert rules. Add this file to `rule_files`, or set `metrics.operator=true` in the Helm chart.
 # The name of the scrape job must contain `ipfs-cluster`. The first group also works with peers that run the Go release.
+# docs/how-to/monitoring.md#severity defines the severities.
 groups:
   - name: ipfs-cluster
     rules:
+      - alert: IpfsClusterDown
+        expr: count by (job) (up{job=~".*ipfs-cluster.*"}) unless count by (job) (up == 1 unless ipfscluster_ready == 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No peer of {{ $labels.job }} is up and ready'
+          action: 'Start the peers and their IPFS nodes.'
+          runbook: docs/how-to/runbook.md#ipfsclusterdown
+      # Peers that are drained or under maintenance may be stopped.
       - alert: IpfsClusterPeerDown
-        expr: up{job=~".*ipfs-cluster.*"} == 0
+        expr: >-
+          up{job=~".*ipfs-cluster.*"} == 0 unless on (job)
+          count by (job) (up == 0) <= max by (job) (sum without (state) (ipfscluster_peers{state=~"maintenance|drain"}))
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -18,8 +30,9 @@ groups:
           summary: 'There were {{ $value }} restarts of {{ $labels.instance }} in 30 minutes'
           action: 'Check the log for errors before each restart.'
           runbook: docs/how-to/runbook.md#ipfsclusterpeerrestarts
+      # Go peers do not report never-stored pins, and "unless" with a missing series excludes nothing.
       - alert: IpfsClusterPinErrors
-        expr: ipfscluster_pins_pin_error > 0
+        expr: ipfscluster_pins_pin_error > 0 unless ipfscluster_pins_pin_error <= ipfscluster_pins_never_stored_errors
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -27,7 +40,9 @@ groups:
           action: 'Run "ipfs-cluster-ctl status --filter error" to see the errors.'
           runbook: docs/how-to/runbook.md#ipfsclusterpinerrors
       - alert: IpfsClusterPinsFailing
-        expr: rate(ipfscluster_pins_pin_add_errors[15m]) / rate(ipfscluster_pins_pin_add[15m]) > 0.5
+        expr: >-
+          rate(ipfscluster_pins_pin_add_errors[15m]) / rate(ipfscluster_pins_pin_add[15m]) > 0.5
+          unless sum_over_time(ipfscluster_pins_pin_error[15m]) <= sum_over_time(ipfscluster_pins_never_stored_errors[15m])
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -37,13 +52,14 @@ groups:
       - alert: IpfsClusterQueueGrows
         expr: ipfscluster_pins_pin_queued > 1000 and deriv(ipfscluster_pins_pin_queued[1h]) > 0
         for: 2h
-        labels: { severity: warning }
+        labels: { severity: info }
         annotations:
           summary: 'The pin queue on {{ $labels.instance }} has {{ $value }} pins and is growing'
           action: 'Add peers, or raise concurrent_pins if the IPFS node has spare capacity.'
           runbook: docs/how-to/runbook.md#ipfsclusterqueuegrows
+      # The free space is 0 while the IPFS node is down, which is not a trend.
       - alert: IpfsClusterStorageFullSoon
-        expr: predict_linear(ipfscluster_informer_disk[6h], 3 * 86400) < 0 and ipfscluster_informer_disk > 0
+        expr: predict_linear(ipfscluster_informer_disk[6h], 3 * 86400) < 0 and min_over_time(ipfscluster_informer_disk[6h]) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -111,7 +127,7 @@ groups:
       - alert: IpfsClusterPinsRetained
         expr: ipfscluster_pins_retained > 0
         for: 6h
-        labels: { severity: warning }
+        labels: { severity: info }
         annotations:
           summary: '{{ $value }} moved pins are still retained on {{ $labels.instance }}'
           action: 'Check why the new peers have not pinned the content.'
@@ -119,15 +135,15 @@ groups:
       - alert: IpfsClusterStorageFull
         expr: ipfscluster_ipfs_full == 1
         for: 5m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
-          summary: 'The IPFS node of {{ $labels.instance }} is full, and writes are failing'
+          summary: 'The IPFS node of {{ $labels.instance }} is full, and accepts no new content'
           action: 'Free disk space, raise limits.storage, or add a peer.'
           runbook: docs/how-to/runbook.md#ipfsclusterstoragefull
       - alert: IpfsClusterDatastoreDiskLow
-        expr: ipfscluster_datastore_free_bytes < 512 * 1024 * 1024
+        expr: ipfscluster_datastore_free_bytes < 1024 * 1024 * 1024
         for: 10m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: 'The datastore disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B free'
           action: 'Free disk space. The peer cannot store pinset changes on a full disk.'
@@ -141,7 +157,9 @@ groups:
           action: 'Add a peer, or free disk space on the existing peers.'
           runbook: docs/how-to/runbook.md#ipfsclusterrepairstuck
       - alert: IpfsClusterPinStuck
-        expr: ipfscluster_pins_oldest_queued_timestamp_seconds > 0 and time() - ipfscluster_pins_oldest_queued_timestamp_seconds > 6 * 3600
+        expr: >-
+          ipfscluster_pins_oldest_queued_timestamp_seconds > 0 and time() - ipfscluster_pins_oldest_queued_timestamp_seconds > 6 * 3600
+          unless ipfscluster_pins_pin_queued <= ipfscluster_pins_never_stored
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -159,7 +177,7 @@ groups:
       - alert: IpfsClusterNotReady
         expr: ipfscluster_ready == 0
         for: 10m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: 'The readiness check is failing on {{ $labels.instance }}'
           action: 'Run "ipfs-cluster-ctl health ready" on the peer to see the reason.'
@@ -172,6 +190,13 @@ groups:
           summary: '{{ $labels.instance }} rejects all tokens, because its records are incomplete'
           action: 'Check the disk of the peer, and start the peers that are down.'
           runbook: docs/how-to/runbook.md#ipfsclusterrecordsincomplete
+      - alert: IpfsClusterPinsetLoss
+        expr: ipfscluster_health_check{check="loss"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has lost pinset data'
+          action: 'Start the peers that are down, or restore the pinset from a backup.'
+          runbook: docs/how-to/runbook.md#ipfsclusterpinsetloss
       - alert: IpfsClusterHistoryUnavailable
         expr: ipfscluster_history_fault{fault=~"stranded|join|salvaged"} == 1
         for: 5m
@@ -183,7 +208,7 @@ groups:
       - alert: IpfsClusterSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ipfscluster_datastore_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: info }
         annotations:
           summary: 'The p99 datastore write latency on {{ $labels.instance }} is {{ $value }} seconds'
           action: 'Reduce the load on the disk, or move the peer directory to a faster disk.'
@@ -191,8 +216,56 @@ groups:
       - alert: IpfsClusterEventLoopBlocked
         expr: nodejs_eventloop_lag_p99_seconds{job=~".*ipfs-cluster.*"} > 0.5
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: info }
         annotations:
           summary: 'The p99 event loop lag on {{ $labels.instance }} is {{ $value }} seconds'
           action: 'Give the peer more CPU, or reduce its API load.'
           runbook: docs/how-to/runbook.md#ipfsclustereventloopblocked
+      - alert: IpfsClusterCertificateExpiresSoon
+        expr: ipfscluster_deadline_timestamp_seconds{kind="certificate"} > time() and ipfscluster_deadline_warning_timestamp_seconds <= time()
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The TLS certificate {{ $labels.name }} on {{ $labels.instance }} expires soon, or its files are invalid'
+          action: 'Replace the certificate and key files. The peer reloads them without a restart.'
+          runbook: docs/how-to/runbook.md#ipfsclustercertificateexpiressoon
+      - alert: IpfsClusterCertificateExpired
+        expr: ipfscluster_deadline_timestamp_seconds{kind="certificate"} <= time()
+        labels: { severity: critical }
+        annotations:
+          summary: 'The TLS certificate {{ $labels.name }} on {{ $labels.instance }} has expired'
+          action: 'Replace the certificate and key files. The peer reloads them without a restart.'
+          runbook: docs/how-to/runbook.md#ipfsclustercertificateexpired
+      - alert: IpfsClusterTokenExpiresSoon
+        expr: min by (job, name) (ipfscluster_deadline_warning_timestamp_seconds{kind="token"}) <= time()
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The token {{ $labels.name }} is in use, and expires soon or has expired'
+          action: 'Give its client a new token, and revoke the old one.'
+          runbook: docs/how-to/runbook.md#ipfsclustertokenexpiressoon
+      - alert: IpfsClusterAliasStale
+        expr: max by (job, name) (ipfscluster_deadline_warning_timestamp_seconds{kind="alias"}) <= time()
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last successful run of the alias {{ $labels.name }} is older than its maximum age'
+          action: 'Check the job that updates the alias.'
+          runbook: docs/how-to/runbook.md#ipfsclusteraliasstale
+      # The last two rules cover the health checks that have no rule of their own.
+      - alert: IpfsClusterCheckCritical
+        expr: max by (job, check) (ipfscluster_health_check{state="critical", check!~"replicas|shards|records|tokens|loss|history|deadlines"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The health check {{ $labels.check }} is critical'
+          action: 'Run "ipfs-cluster-ctl health checks", and follow its advice.'
+          runbook: docs/how-to/runbook.md#ipfsclustercheckcritical
+      - alert: IpfsClusterCheckWarning
+        expr: max by (job, check) (ipfscluster_health_check{state="warning", check!~"replicas|shards|repair|policies|pins|queue|capacity|disk|deadlines"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The health check {{ $labels.check }} reports a warning'
+          action: 'Run "ipfs-cluster-ctl health checks", and follow its advice.'
+          runbook: docs/how-to/runbook.md#ipfsclustercheckwarning
