@@ -60,6 +60,8 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   let full: Peer
   let emptied: Peer
   let killed: Peer
+  /** Unprovided pins that count as stored, because a Go peer or a killed peer may have fetched them. */
+  const doubted = new Set<string>()
 
   beforeAll(async () => {
     namespace = await Namespace.open()
@@ -100,7 +102,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   })
 
   it(
-    'reports CIDs without a provider as unavailable',
+    'reports CIDs without a provider as never stored, unless a Go peer may have fetched them',
     async () => {
       await Array.fromAsync(
         client.add([{ type: 'file', name: 'coded', content: randomBytes(2 << 20) }], { redundancy: 'standard' })
@@ -115,9 +117,8 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       await Promise.all(Array.from({ length: 8 }, addNext))
       for (const [i, cid] of UNPROVIDED.entries()) await pin(asked, cid, { 'user-allocations': pairOf(i).join() })
       await untilReportsAgree({ unavailable: UNPROVIDED.toSorted(), underReplicated: [], lostShards: 0 })
-      expect(await asked.ctl('safety')).toMatchObject({ code: 2 })
-      const gate = await asked.ctl('safety', '--without', killed.id)
-      expect(gate).toMatchObject({ code: 0, stdout: expect.stringContaining('Already unavailable: 25 pins.') })
+      expect(await asked.ctl('safety')).toMatchObject({ code: doubted.size > 0 ? 2 : 0 })
+      expect(await asked.ctl('safety', '--without', killed.id)).toMatchObject({ code: 0 })
     },
     STEP_TIMEOUT
   )
@@ -133,7 +134,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       }
       await untilReportsAgree({ unavailable: UNPROVIDED.toSorted(), underReplicated: [], lostShards: 0 })
       expect((await client.healthChecks()).find(({ name }) => name === 'capacity')).toMatchObject({
-        state: 'critical',
+        state: 'warning',
         peers: [full.id]
       })
       const next = await client.pin(await provider.block.put(randomBytes(100)), { userAllocations: [full.id] })
@@ -169,6 +170,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       await untilReportsAgree({ unavailable: UNPROVIDED.toSorted(), underReplicated, lostShards: 1 })
       const gate = await asked.ctl('safety', '--without', emptied.id)
       expect(gate).toMatchObject({ code: 2, stdout: expect.stringContaining('would become unavailable') })
+      expect(gate.stdout).toContain(`Already unavailable: ${doubted.size} pins.`)
     },
     STEP_TIMEOUT
   )
@@ -229,6 +231,10 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
     const nodes = await Promise.all(running.map(async ({ ipfsRpc }) => new Set(await ipfsPins(ipfsRpc))))
     const replicasOf = (cid: string): number => nodes.filter((held) => held.has(cid)).length
     const cids = (await dataPins()).sort()
+    const silent = cluster.peers.filter((peer) => !peer.running || peer.bins !== OUR_BINS)
+    for (const { cid, allocations } of await pinsOf()) {
+      if (UNPROVIDED.includes(cid) && silent.some(({ id }) => allocations.includes(id))) doubted.add(cid)
+    }
     const shards = (await pinsOf()).filter(({ type }) => type === 'shard-pin')
     return {
       unavailable: cids.filter((cid) => replicasOf(cid) === 0),
@@ -238,7 +244,8 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
   }
 
   /** What each surface has to report for a census. */
-  function reportsFor({ unavailable, underReplicated, lostShards }: Census, intact: string): Record<string, unknown> {
+  function reportsFor({ underReplicated, lostShards, ...nodes }: Census, intact: string): Record<string, unknown> {
+    const unavailable = nodes.unavailable.filter((cid) => doubted.has(cid))
     const counts = { unavailable: unavailable.length, underReplicated: underReplicated.length, uncertain: 0 }
     const codedState = lostShards === 0 ? intact : 'endangered'
     const isAtRisk = codedState !== 'healthy'
@@ -247,11 +254,11 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       safety: counts,
       metrics: counts,
       listed: { unavailable, underReplicated },
-      checks: { replicas: 'critical', shards: isAtRisk ? 'warning' : 'ok' },
+      checks: { replicas: unavailable.length > 0 ? 'critical' : 'ok', shards: isAtRisk ? 'warning' : 'ok' },
       coded: [codedState],
       alerts: [
         ...(isAtRisk ? ['IpfsClusterErasureItemsAtRisk'] : []),
-        'IpfsClusterPinsUnavailable',
+        ...(unavailable.length > 0 ? ['IpfsClusterPinsUnavailable'] : []),
         ...(underReplicated.length > 0 ? ['IpfsClusterPinsUnderReplicated'] : [])
       ]
     }
@@ -299,17 +306,17 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
 
   /** @param intact - state of the erasure-coded item while none of its shards is lost */
   async function untilReportsAgree(expected: Census, intact = 'healthy'): Promise<void> {
-    const wanted = { nodes: expected, ...reportsFor(expected, intact) }
+    const wanted = (): unknown => ({ nodes: expected, ...reportsFor(expected, intact) })
     let found: Record<string, unknown> & { nodes?: Census } = {}
     const agree = async (): Promise<boolean> => {
       found = { nodes: await census() }
       if (JSON.stringify(found.nodes) === JSON.stringify(expected)) found = { ...found, ...(await reports()) }
-      return JSON.stringify(found) === JSON.stringify(wanted)
+      return JSON.stringify(found) === JSON.stringify(wanted())
     }
     await poll(agree, { timeout: DEADLINE, describe: () => '' }).catch(() => {})
     const unrepaired = found.nodes?.underReplicated.find((cid) => !expected.underReplicated.includes(cid))
     if (unrepaired !== undefined) found = { ...found, why: await explain(unrepaired) }
-    expect(found).toEqual(wanted)
+    expect(found).toEqual(wanted())
   }
 
   /** What the peers report and have logged about a pin. */
