@@ -2,7 +2,8 @@ import type { TestCluster } from './cluster.ts'
 import type { Peer } from './peer.ts'
 import { OUR_BINS } from './peer.ts'
 
-const ENV = {
+/** Environment variables of a peer with Raft consensus. */
+export const RAFT_ENV: Readonly<Record<string, string>> = {
   // Longer than the defaults, so that a busy machine does not cause elections.
   CLUSTER_RAFT_HEARTBEATTIMEOUT: '2s',
   CLUSTER_RAFT_ELECTIONTIMEOUT: '2s',
@@ -41,9 +42,19 @@ export async function makeRaftPeers(
   for (const [n, each] of bins.entries()) {
     const ipfsPort = ipfsPorts[n]
     peers.push(
-      await cluster.make(each, { init: ['--consensus', 'raft'], env: ENV, ...(ipfsPort !== undefined && { ipfsPort }) })
+      await cluster.make(each, {
+        init: ['--consensus', 'raft'],
+        env: RAFT_ENV,
+        ...(ipfsPort !== undefined && { ipfsPort })
+      })
     )
   }
+  await startAsRaftPeerset(peers, leader)
+  return peers
+}
+
+/** Starts new Raft peers as one cluster. @param leader - see {@link RaftPeersOptions.leader} */
+export async function startAsRaftPeerset(peers: readonly Peer[], leader?: number): Promise<void> {
   for (const peer of peers) {
     const others = peers.filter((other) => other !== peer)
     if (leader !== undefined) Object.assign(peer.env, peer === peers[leader] ? STEADY_LEADER : STEADY_FOLLOWER)
@@ -51,7 +62,6 @@ export async function makeRaftPeers(
     peer.env.CLUSTER_PEERADDRESSES = others.map(({ swarmAddress }) => swarmAddress).join()
   }
   await Promise.all(peers.map(async (peer) => peer.start()))
-  return peers
 }
 
 /** The leader according to the logs of our peers; undefined if they know none. */

@@ -36,18 +36,19 @@ export interface AlertScenario {
   setUp(testbed: AlertTestbed): Promise<Fault>
 }
 
-/** `alerts.long.test.ts` runs these scenarios, and `alert-scenarios.test.ts` checks that they cover every alert. */
+/** `alerts.long.test.ts` runs these scenarios, and `alert-scenarios.test.ts` checks that every alert has a test. */
 export const ALERT_SCENARIOS: readonly AlertScenario[] = [
   {
     fault: 'a killed peer',
     alerts: ['PeerDown', 'PinsUnavailable', 'PinsUnderReplicated', 'RepairStuck'],
     setUp: killedPeer
   },
+  { fault: 'an outage of all peers', alerts: ['Down'], setUp: totalOutage },
   { fault: 'a crash loop', alerts: ['PeerRestarts'], setUp: crashLoop },
   {
-    fault: 'content without a provider',
+    fault: 'stored content that a peer cannot fetch',
     alerts: ['QueueGrows', 'PinErrors', 'PinsFailing', 'PinStuck'],
-    setUp: missingProvider
+    setUp: unreachableProvider
   },
   { fault: 'an unresponsive IPFS node', alerts: ['PinsUncertain'], setUp: unresponsiveNode },
   { fault: 'a move that cannot finish', alerts: ['PinsRetained'], setUp: stuckMove },
@@ -72,6 +73,11 @@ async function killedPeer(testbed: AlertTestbed): Promise<Fault> {
   await pin(survivor, rawCid('one replica'), replicasOn(peer))
   await until(async () => node.pinned === 2)
   return { inject: () => peer.kill(), clear: () => testbed.cluster.join(peer) }
+}
+
+async function totalOutage(testbed: AlertTestbed): Promise<Fault> {
+  const { peer } = await testbed.addPeer()
+  return { inject: () => peer.kill(), clear: () => peer.start() }
 }
 
 async function deletedRecords(testbed: AlertTestbed): Promise<Fault> {
@@ -135,7 +141,9 @@ async function crashLoop(testbed: AlertTestbed): Promise<Fault> {
   }
 }
 
-async function missingProvider(testbed: AlertTestbed): Promise<Fault> {
+async function unreachableProvider(testbed: AlertTestbed): Promise<Fault> {
+  // Pins that no peer has ever stored cause no alert.
+  await testbed.addPeer()
   const { peer, node } = await testbed.addPeer({
     CLUSTER_IPFSHTTP_PINTIMEOUT: '1s',
     CLUSTER_STATELESS_CONCURRENTPINS: '1'
@@ -213,7 +221,7 @@ async function growingRepository(testbed: AlertTestbed): Promise<Fault> {
 
 async function fullDisk(testbed: AlertTestbed): Promise<Fault> {
   // The empty disk must be above the threshold of DatastoreDiskLow.
-  const disk = testbed.mountDisk(560)
+  const disk = testbed.mountDisk(1070)
   const peer = await testbed.makePeer({ ipfsPort: undefined, directory: disk.path })
   await testbed.cluster.joinAll([peer])
   return {

@@ -58,3 +58,10 @@ export class AlertTestbed implements AsyncDisposable {
     this.#directory[Symbol.dispose]()
   }
 }
+
+/** Divides the times in the expression of an alert by `speedup`. */
+export function shortened(expression: string, speedup: number): string {
+  return expression
+    .replace(/\[(\d+)([mh])\]/g, (_, count, unit) => `[${(Number(count) * (unit === 'h' ? 3600 : 60)) / speedup}s]`)
+    .replace(/(\d+) \* (86400|3600)/g, (_, count, seconds) => String((Number(count) * Number(seconds)) / speedup))
+}

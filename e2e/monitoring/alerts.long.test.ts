@@ -5,7 +5,7 @@ import { readAlertRules } from '../../scripts/lib/metrics-page.ts'
 import type { Sample } from '../harness/prometheus.ts'
 import { Prometheus } from '../harness/prometheus.ts'
 import { ALERT_SCENARIOS } from './alert-scenarios.shared.ts'
-import { AlertTestbed } from './alert-testbed.shared.ts'
+import { AlertTestbed, shortened } from './alert-testbed.shared.ts'
 
 // Times are in milliseconds.
 const SCRAPE_INTERVAL = 2000
@@ -58,8 +58,5 @@ needs('root', 'prometheus', 'strace', 'prlimit').describe('the alerts', () => {
 function expressionOf(name: string): string {
   const rule = readAlertRules().find(({ alert }) => alert === `IpfsCluster${name}`)
   if (rule === undefined) throw new Error(`there is no alert ${name}`)
-  const speedup = SPEEDUPS[name] ?? DEFAULT_SPEEDUP
-  return rule.expr
-    .replace(/\[(\d+)([mh])\]/g, (_, count, unit) => `[${(Number(count) * (unit === 'h' ? 3600 : 60)) / speedup}s]`)
-    .replace(/(\d+) \* (86400|3600)/g, (_, count, seconds) => String((Number(count) * Number(seconds)) / speedup))
+  return shortened(rule.expr, SPEEDUPS[name] ?? DEFAULT_SPEEDUP)
 }

@@ -1,0 +1,64 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals'
+import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
+import { needs } from '../../scripts/jest/needs.ts'
+import type { SeverityEvent } from './severity-events.shared.ts'
+import { SEVERITY_GROUPS } from './severity-events.shared.ts'
+import type { Report } from './severity-testbed.shared.ts'
+import { SeverityTestbed } from './severity-testbed.shared.ts'
+
+/**
+ * Rounds of health checks in which the surfaces have to agree. A harmless event gets few, so that a false alarm cannot
+ * simply pass, but more than one, because metrics expire on a busy machine.
+ */
+const ROUNDS = { ok: 3, warning: 15, critical: 15 }
+
+const RECOVERY_TIMEOUT = 120_000
+
+needs('prometheus').describe('the severity in the health checks, the console and the alert rules', () => {
+  describe.each(SEVERITY_GROUPS)('of $cluster', ({ start, events }) => {
+    let testbed: SeverityTestbed
+
+    beforeAll(async () => {
+      testbed = new SeverityTestbed()
+      await start(testbed)
+      await testbed.startPrometheus()
+      await testbed.nextRound()
+      await untilHealthy(testbed)
+    })
+    afterEach(() => untilHealthy(testbed))
+    afterAll(() => testbed[Symbol.asyncDispose]())
+
+    it.each(events.map((event) => [event.severity, event.event, event] as const))(
+      'is %s after this event: %s',
+      async (severity, _name, event) => {
+        await using undo = new AsyncDisposableStack()
+        await event.produce(testbed, undo)
+        let report: Report
+        let rounds = 0
+        do {
+          await testbed.nextRound()
+          report = await testbed.report()
+        } while (!matches(report, event) && ++rounds < ROUNDS[severity])
+        expect(matches(report, event) ? severity : report).toEqual(severity)
+      }
+    )
+  })
+})
+
+/** The cause must be among the reasons, so that no other problem can stand in for the event. */
+function matches(
+  { severities, problems, alerts }: Report,
+  { severity, cause }: Pick<SeverityEvent, 'severity' | 'cause'>
+): boolean {
+  if (Object.values(severities).some((each) => each !== severity)) return false
+  if (cause === undefined) return true
+  return alerts.includes(cause.alert) && problems.some(({ name, state }) => name === cause.check && state === severity)
+}
+
+async function untilHealthy(testbed: SeverityTestbed): Promise<void> {
+  let report: Report | undefined
+  await poll(async () => matches((report = await testbed.report()), { severity: 'ok' }), {
+    timeout: RECOVERY_TIMEOUT,
+    describe: () => `the cluster is healthy: ${JSON.stringify(report, null, 2)}`
+  })
+}
