@@ -153,7 +153,7 @@ function explain({ deadline: { kind, name, at, error }, peer }: ReportedDeadline
     const [user = '', id = ''] = plainLine(name).split('/')
     return {
       text: `the token ${id} of the user ${quote(user)} is in use, and ${expiry}`,
-      advice: `give its client a new token from "ipfs-cluster-ctl token add --user ${user}", then run "ipfs-cluster-ctl token revoke ${id}"`
+      advice: `give its client a new token from "ipfs-cluster-ctl token add --user ${user}", then run "ipfs-cluster-ctl token rm ${id}"`
     }
   }
   const subject = `the TLS certificate of ${plainLine(name)} on ${nameOf(peer)}`

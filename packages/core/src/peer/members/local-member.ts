@@ -34,7 +34,7 @@ import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { Capacity, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
-import { MEMBER_TIMEOUT, NODE_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
+import { MEMBER_TIMEOUT, NODE_TIMEOUT, OVERVIEW_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
 import type { Disk, DiskUsage } from '../../members/disk-usage.ts'
 import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
@@ -279,14 +279,15 @@ export class LocalMember implements Member, LocalPeer {
 
   async report(options: AbortOptions = {}): Promise<PeerReport> {
     const { ipfs, tracker, consensus, records, health } = this.#components
+    const bounded = this.#forNode(options)
     const [ipfsAgent, repoStat, ipfsNetwork, disk, histories, deadlines, isScrubbed] = await Promise.all([
-      ipfs.agentVersion?.(options).catch(() => undefined),
-      ipfs.repoStat(options).catch(() => undefined),
-      ipfs.networkProblems?.(options).catch(() => undefined),
+      ipfs.agentVersion?.(bounded).catch(() => undefined),
+      ipfs.repoStat(bounded).catch(() => undefined),
+      ipfs.networkProblems?.(bounded).catch(() => undefined),
       this.diskUsage().catch(() => undefined),
       readHistories({ consensus, records }),
       this.#components.deadlines.due(),
-      this.#components.scrub.isEnabled(options).catch(() => undefined)
+      this.#components.scrub.isEnabled(bounded).catch(() => undefined)
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
@@ -333,6 +334,11 @@ export class LocalMember implements Member, LocalPeer {
 
   setCertificate(api: string, certificate: ServedCertificate): void {
     this.#components.deadlines.setCertificate(api, certificate)
+  }
+
+  /** A frozen IPFS node must neither stall the health checks, nor make this peer seem unreachable. */
+  #forNode({ signal }: AbortOptions): AbortOptions {
+    return { signal: withTimeout(this.#wasNodeUp ? 2 * NODE_TIMEOUT : OVERVIEW_TIMEOUT / 2, signal) }
   }
 
   workers(): WorkerStatus[] {
@@ -398,7 +404,7 @@ export class LocalMember implements Member, LocalPeer {
 
   async #ipfsId(options: AbortOptions): Promise<IpfsId> {
     try {
-      return await this.#components.ipfs.id(options)
+      return await this.#components.ipfs.id(this.#wasNodeUp ? options : this.#forNode(options))
     } catch (err) {
       options.signal?.throwIfAborted()
       return { id: '', addresses: null, error: messageOf(err) }
