@@ -32,7 +32,7 @@ groups:
           runbook: docs/how-to/runbook.md#ipfsclusterpeerrestarts
       # Go peers do not report never-stored pins, and "unless" with a missing series excludes nothing.
       - alert: IpfsClusterPinErrors
-        expr: ipfscluster_pins_pin_error > 0 unless ipfscluster_pins_pin_error <= ipfscluster_pins_never_stored_errors
+        expr: (ipfscluster_pins_pin_error > 0 unless ipfscluster_pins_pin_error <= ipfscluster_pins_never_stored_errors) or ipfscluster_pins_by_status{status="unpin_error"} > 0
         for: 1h
         labels: { severity: warning }
         annotations:
