@@ -46,8 +46,11 @@ function evaluate(state: ClusterState): Result[] {
     const { name, ok } = check
     const problem = check.find(state)
     const detail = check.detail?.(state)
-    if (problem === undefined)
-      return { name, ...NO_PROBLEM, text: ok, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
+    if (problem === undefined) {
+      const skipped = check.skipped?.(state) ?? []
+      const text = skipped.length === 0 ? ok : `${ok}; not checked on ${namesOf(skipped)}`
+      return { name, ...NO_PROBLEM, text, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
+    }
     // A peer that does not know yet which others are online takes them for lost.
     const isCertain = problem !== 'unknown' && problem.isCertain === true
     const isPremature = !state.isSettled && !isCertain && clusterChecks.some((each) => each === check)

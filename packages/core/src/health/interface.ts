@@ -96,6 +96,8 @@ export interface Check {
   readonly ok: string
   /** Figures to show whether or not there is a problem. */
   readonly detail?: ((state: ClusterState) => string | undefined) | undefined
+  /** The peers that a passing result does not cover. @default none */
+  readonly skipped?: ((state: ClusterState) => readonly PeerOverview[]) | undefined
   /** True if the cluster does not use the feature that the check covers. @default false */
   readonly isDisabled?: ((state: ClusterState) => boolean) | undefined
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */

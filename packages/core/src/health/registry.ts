@@ -1,4 +1,4 @@
-import { quote, Time } from '@ipfs-cluster/api'
+import { isRetired, quote, Time } from '@ipfs-cluster/api'
 import type { Check, PeerCheck, PeerFacts } from './interface.ts'
 import { namesOf } from './names.ts'
 
@@ -49,12 +49,15 @@ function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled
     ok,
     detail,
     isDisabled,
+    skipped: ({ peers }) => peers.filter((peer) => peer.state !== 'up' && !isRetired(peer)),
     find(state) {
       const { peers, unreported } = state
       const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
       const names = namesOf(failing)
       const lacksNode = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
-      const isUnknown = lacksNode || peers.some(({ id }) => unreported.includes(id))
+      const isUnknown =
+        lacksNode ||
+        peers.some(({ id, state: liveness }) => unreported.includes(id) || (id === state.peer && liveness !== 'up'))
       if (failing.length === 0) return isUnknown ? 'unknown' : undefined
       return {
         state: typeof severity === 'string' ? severity : severity(failing, state),

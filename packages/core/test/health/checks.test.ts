@@ -330,6 +330,12 @@ describe('healthChecks', () => {
     expect(unknown.map(({ name }) => name)).toEqual(current.peerChecks.map(({ name }) => name))
   })
 
+  it('names the peers that a passing check does not cover, and passes none if this peer is one', () => {
+    const lossIn = (...peers: PeerOverview[]): unknown => healthChecks(state(peers)).find(({ name }) => name === 'loss')
+    expect(lossIn(node1, down)).toMatchObject({ state: 'ok', text: expect.stringContaining('not checked on node2') })
+    expect(lossIn({ ...node1, state: 'unreachable' }, node2)).toMatchObject({ state: 'unknown' })
+  })
+
   it('names the peers without a scrub, and is off if no peer has one', () => {
     const scrubWithout = (...unscrubbed: string[]): unknown =>
       healthChecks({ ...state([node1, node2]), unscrubbed }).find(({ name }) => name === 'scrub')

@@ -54,11 +54,15 @@ export const aliasLogPrinter: Printer<Alias> = {
     const summary = [
       `Keeps ${retentionText(alias)}.`,
       alias.encrypt ? 'Accepts only encrypted versions.' : '',
-      alias.maxAge === 0 ? '' : `Expects a successful run every ${formatGoDuration(1000 * alias.maxAge)}.`,
+      alias.maxAge === 0 ? '' : maxAgeText(alias),
       alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`
     ]
     return [{ columns: VERSION_COLUMNS, rows }, '', ...summary.filter(Boolean)]
   }
+}
+
+export function maxAgeText({ maxAge }: Alias): string {
+  return maxAge === 0 ? 'Has no maximum age.' : `Expects a successful run every ${formatGoDuration(1000 * maxAge)}.`
 }
 
 /** If the column is too narrow, it has the rules that keep the version longest. */

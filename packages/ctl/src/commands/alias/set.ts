@@ -12,7 +12,7 @@ import {
   switchFlags
 } from '../../alias/arguments.ts'
 import { LocalAlias } from '../../alias/local-alias.ts'
-import { aliasLogPrinter, aliasPrinter } from '../../alias/printers.ts'
+import { aliasLogPrinter, aliasPrinter, maxAgeText } from '../../alias/printers.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationFlags } from '../../arguments/flags.ts'
 import { readMetadata } from '../../arguments/parse.ts'
@@ -116,6 +116,7 @@ A version inherits the replication factors or the policy of the previous one.
       if (given.has('encrypt') && !dryRun)
         await new LocalAlias(this.context, hosts, name).update(() => ({ isEncrypted: values.encrypt }))
       this.#report(output, alias, dryRun)
+      if (given.has('max-age') && !dryRun) this.context.stderr.write(`${maxAgeText(alias)}\n`)
     })
   }
 
