@@ -9,11 +9,13 @@ export interface RecordedState {
   readonly size: number
   /** Newest change that was synced to disk: only damage can remove it. */
   readonly id?: BlockId
+  /** Newest change, including those of other replicas, which are merged without a sync. */
+  readonly head?: BlockId
 }
 
 /** Damage that no other replica has made up for yet. */
 interface Loss {
-  /** The newest change before the damage, if the store lacks it. Older ones are known by the links to them. */
+  /** The newest change before the damage. Older ones are known by the links to them. */
   readonly cutOff?: BlockId | undefined
 }
 
@@ -50,10 +52,10 @@ export class LossDetector {
   read(): RecordedState | undefined {
     const text = this.#init.mark?.read()
     if (text === undefined) return undefined
-    const [size, id, flag, cutOff] = text.split(' ')
+    const [size, id, head, flag, cutOff] = text.split(' ')
     this.#id = id || undefined
     this.#loss = flag === LOST ? { cutOff: cutOff || undefined } : undefined
-    return { size: Number(size), ...(id && { id }) }
+    return { size: Number(size), ...(id && { id }), ...(head && { head }) }
   }
 
   /**
@@ -64,14 +66,15 @@ export class LossDetector {
   record(isSynced = true): void {
     const { replica, mark } = this.#init
     // The heads of a base are heads before they are merged.
-    if (isSynced) this.#id = replica.heads.ids().find((id) => !replica.missing.has(id) && !replica.skipped.has(id))
+    const head = replica.heads.ids().find((id) => !replica.missing.has(id) && !replica.skipped.has(id))
+    if (isSynced) this.#id = head
     const loss = this.#loss === undefined ? [] : [LOST, this.#loss.cutOff]
-    mark?.write([replica.size, this.#id, ...loss].join(' ').trimEnd())
+    mark?.write([replica.size, this.#id, head, ...loss].join(' ').trimEnd())
     if (this.#hasReportedLoss && replica.size >= this.#sizeBefore) this.#reportRecovery()
   }
 
   /** Compares the open replica with its earlier state, and requests a full repair if changes are lost. */
-  async detect({ id, size }: RecordedState): Promise<void> {
+  async detect({ id, head, size }: RecordedState): Promise<void> {
     const { replica, texts, log } = this.#init
     const isCutOff = id !== undefined && (await replica.filterMerged([id])).size === 0
     if (isCutOff) await replica.setDirty(true)
@@ -79,7 +82,7 @@ export class LossDetector {
     this.#sizeBefore = size
     const left = replica.size
     if (left >= size && !isCutOff) return
-    this.#loss = { cutOff: this.#loss?.cutOff ?? (isCutOff ? id : undefined) }
+    this.#loss = { cutOff: this.#loss?.cutOff ?? (isCutOff ? id : head) }
     this.record(false)
     log.error(
       `the datastore has lost changes: ${left} of ${size} ${texts.entries} are left. Fetching the rest from other peers`
