@@ -77,18 +77,21 @@ export class Blocks implements DagBlocks {
   }
 
   /**
-   * Reads a block, whose bytes are verified. A fetched block is cached if there is space. With a lease, it is always stored.
+   * Reads a block, and checks its checksum, or with `readLeaves` its hash. A fetched block is cached if there is space. With a lease, it is always stored.
    *
    * @throws BlockNotFoundError if it is not stored, and the node or the call is offline
    * @throws BucketError if neither the bucket nor another node returns a stored block
    */
-  async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease'> = {}): Promise<Uint8Array> {
+  async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease' | 'readLeaves'> = {}): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
     const read = async (): Promise<Uint8Array | undefined> => {
       options.signal?.throwIfAborted()
-      return this.store.get(cid.multihash.bytes).catch((err: unknown) => this.#fallBack(cid, err, options))
+      const acceptsChecksum = options.readLeaves !== true
+      return this.store
+        .get(cid.multihash.bytes, { acceptsChecksum })
+        .catch((err: unknown) => this.#fallBack(cid, err, options))
     }
     // A bucket needs more concurrency, because of its latency.
     const stored = await (this.store.segments.remote === undefined ? this.#diskReads(read) : read())

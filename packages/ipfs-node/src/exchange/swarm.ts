@@ -347,7 +347,7 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
 
 /** To other nodes, a denied or unreadable block appears to be missing. `onRead` gets each block that is returned. */
 function servable(
-  store: ServedStore,
+  store: Pick<BlockStore, 'size' | 'get'>,
   denylist: Pick<Denylist, 'deniesMultihash'>,
   onRead?: (block: Uint8Array) => void
 ): ServedStore {
@@ -357,7 +357,7 @@ function servable(
     async get(multihash) {
       const block = denylist.deniesMultihash(multihash)
         ? undefined
-        : await store.get(multihash).catch(ignoreBucketError)
+        : await store.get(multihash, { acceptsChecksum: true }).catch(ignoreBucketError)
       if (block !== undefined) onRead?.(block)
       return block
     }

@@ -12,6 +12,7 @@ import type { Location } from './rows.ts'
 import {
   BLOCK_PREFIX,
   blockKey,
+  checksumOf,
   decodeLocation,
   encodeLocation,
   isSameLocation,
@@ -67,7 +68,7 @@ interface Pending {
  * no incomplete block. A block can be read as soon as {@link put} resolves, and is durable after {@link flush}, which
  * shares one sync of the disk among all its callers.
  *
- * Every block is verified when it is read. A damaged one is removed from the index, so that it counts as missing, and
+ * Every block is verified when it is read, by its hash or its checksum. A damaged one is removed from the index, so that it counts as missing, and
  * listed by {@link lost} until it is {@link clearLost cleared}. Blocks in a bucket stay in the index instead, because
  * the fault may be temporary: reads fail with a `BucketError`, and {@link put} replaces the block.
  */
@@ -338,7 +339,7 @@ export class BlockStore {
       // Copy the bytes, as their owner may reuse the memory once the block is written.
       if (found === undefined || found instanceof Uint8Array) return found?.slice()
       const bytes = await this.#readAt(found, options)
-      if (bytes !== undefined && (await isBlockAsync(multihash, bytes))) return bytes
+      if (bytes !== undefined && (await this.#isIntact(multihash, bytes, found, options))) return bytes
       const object = this.#objectAt(found)
       object?.invalidate(found.offset, found.length)
       // Look it up again: compaction may have moved the block before it was read.
@@ -348,6 +349,17 @@ export class BlockStore {
       }
       failed = found
     }
+  }
+
+  /** If the checksum does not match, the damage can be in the index, so the hash decides. */
+  #isIntact(
+    multihash: Uint8Array,
+    bytes: Uint8Array,
+    location: Location,
+    options: StoreReadOptions = {}
+  ): true | Promise<boolean> {
+    const usesChecksum = options.acceptsChecksum === true && this.#objectAt(location) === undefined
+    return (usesChecksum && location.checksum === checksumOf(multihash, bytes)) || isBlockAsync(multihash, bytes)
   }
 
   /** @returns undefined if the data is lost */
@@ -426,10 +438,13 @@ export class BlockStore {
     segment.size = position + total
     batch.forEach((pending, i) => {
       const { data = new Uint8Array(0) } = pending
-      const { length } = data
-      pending.location = { segment: segment.id, offset: position + (starts[i] ?? 0), length, isLeaf: isPbLeaf(data) }
+      pending.location = {
+        segment: segment.id,
+        offset: position + (starts[i] ?? 0),
+        ...describe(pending.multihash, data)
+      }
       pending.data = undefined
-      this.#unflushedBytes += length
+      this.#unflushedBytes += data.length
     })
   }
 
@@ -551,7 +566,11 @@ async function* blocksOf(segment: Segment, from: number | undefined): AsyncGener
     return
   }
   for await (const { bytes, ...block } of scanSegment(segment, from))
-    yield { ...block, length: bytes.length, isLeaf: isPbLeaf(bytes) }
+    yield { ...block, ...describe(block.multihash, bytes) }
+}
+
+function describe(multihash: Uint8Array, bytes: Uint8Array): Omit<Location, 'segment' | 'offset'> {
+  return { length: bytes.length, isLeaf: isPbLeaf(bytes), checksum: checksumOf(multihash, bytes) }
 }
 
 /** Key of a multihash for maps and sets. */

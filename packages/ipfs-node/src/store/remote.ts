@@ -8,6 +8,8 @@ export interface ListedBlock extends Omit<Location, 'segment'> {
 export interface StoreReadOptions {
   /** Reads from the file or the bucket, to prove that they still have the bytes. @default false */
   uncached?: boolean
+  /** Checks the CRC of a block on the local disk, instead of its hash. That detects damage, but proves no content. @default false */
+  acceptsChecksum?: boolean
 }
 
 /** The object in a bucket that has replaced the file of a segment. */

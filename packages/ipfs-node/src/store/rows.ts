@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import type { CID } from 'multiformats/cid'
 
 /** Location of a block on disk. */
@@ -10,6 +11,13 @@ export interface Location {
   length: number
   /** True if the block has no links as dag-pb, so that a walk need not read it. */
   isLeaf: boolean
+  /** See {@link checksumOf}. Absent for a block that was indexed from the manifest of a bucket. */
+  checksum?: number | undefined
+}
+
+/** CRC-32 of a multihash and its verified block. With the multihash, the row of another block does not match. */
+export function checksumOf(multihash: Uint8Array, bytes: Uint8Array): number {
+  return crc32(bytes, crc32(multihash))
 }
 
 /** Progress of the scrubber. */
@@ -126,11 +134,12 @@ export function segmentOfKey(key: Buffer): number {
 }
 
 export function encodeLocation(location: Location): Buffer {
-  const row = Buffer.allocUnsafe(13)
+  const row = Buffer.allocUnsafe(location.checksum === undefined ? 13 : 17)
   row.writeUInt32BE(location.segment, 0)
   row.writeUInt32BE(location.offset, 4)
   row.writeUInt32BE(location.length, 8)
   row.writeUInt8(location.isLeaf ? 1 : 0, 12)
+  if (location.checksum !== undefined) row.writeUInt32BE(location.checksum, 13)
   return row
 }
 
@@ -139,7 +148,8 @@ export function decodeLocation(row: Buffer): Location {
     segment: row.readUInt32BE(0),
     offset: row.readUInt32BE(4),
     length: row.readUInt32BE(8),
-    isLeaf: row[12] === 1
+    isLeaf: row[12] === 1,
+    checksum: row.length > 13 ? row.readUInt32BE(13) : undefined
   }
 }
 
