@@ -1,8 +1,8 @@
+import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -21,23 +21,23 @@ const ENV = {
 
 async function admin(peer: Peer, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await peer.ctl('--force-http', '--basic-auth', 'root:secret', ...args)
-  expect(code === 0 || stdout + stderr).toBe(true)
+  assert.equal(code, 0, stdout + stderr)
   return stdout.trim()
 }
 
-/** Uploads a file, and reads it back in every way. @returns the milliseconds of each step */
-async function work(peer: Peer, token: string): Promise<Record<string, number>> {
-  const [content, headers, times] = [
-    randomBytes(300_000),
-    { authorization: `Bearer ${token}` },
-    {} as Record<string, number>
-  ]
+/** The milliseconds of each step. `cpu` is the time for which the main thread of the peer has run meanwhile. */
+type Round = Record<string, { time: number; cpu: number }>
+
+/** Uploads a file, and reads it back in every way. */
+async function work(peer: Peer, token: string): Promise<Round> {
+  const [content, headers] = [randomBytes(300_000), { authorization: `Bearer ${token}` }]
+  const times: Round = {}
   const timed = async (name: string, url: string, init: RequestInit = {}): Promise<Buffer> => {
-    const start = performance.now()
+    const [start, cpu] = [performance.now(), threadTime(peer.daemon.pid)]
     const response = await fetch(url, { ...init, headers })
     const body = Buffer.from(await response.arrayBuffer())
-    times[name] = performance.now() - start
-    expect(response.ok || `${name}: ${response.status} ${body.toString()}`).toBe(true)
+    times[name] = { time: performance.now() - start, cpu: threadTime(peer.daemon.pid) - cpu }
+    assert.ok(response.ok, `${name}: ${response.status} ${body.toString()}`)
     return body
   }
   const body = new FormData()
@@ -45,30 +45,29 @@ async function work(peer: Peer, token: string): Promise<Record<string, number>> 
   const [{ cid }] = JSON.parse(
     String(await timed('upload', `${peer.rest}/add?stream-channels=false`, { method: 'POST', body }))
   ) as [{ cid: string }]
-  expect(content.equals(await timed('REST read', `${peer.rest}/content/${cid}`))).toBe(true)
-  expect(content.equals(await timed('proxy read', `${peer.ipfsProxy}/cat?arg=${cid}`, { method: 'POST' }))).toBe(true)
-  expect(content.equals(await timed('gateway read', `${peer.gateway}/ipfs/${cid}`))).toBe(true)
+  assert.ok(content.equals(await timed('REST read', `${peer.rest}/content/${cid}`)))
+  assert.ok(content.equals(await timed('proxy read', `${peer.ipfsProxy}/cat?arg=${cid}`, { method: 'POST' })))
+  assert.ok(content.equals(await timed('gateway read', `${peer.gateway}/ipfs/${cid}`)))
   return times
 }
 
-/** @returns the median and the 95th percentile of each step, in milliseconds */
-async function workFor(duration: number, peer: Peer, token: string): Promise<Record<string, string | number>> {
-  const rounds: Record<string, number>[] = []
+async function workFor(duration: number, peer: Peer, token: string): Promise<Round[]> {
+  const rounds: Round[] = []
   for (const end = performance.now() + duration; performance.now() < end; await sleep(500))
     rounds.push(await work(peer, token))
-  const summary = (name: string): string => {
-    const times = rounds.map((round) => round[name]!).sort((a, b) => a - b)
-    return [0.5, 0.95].map((rank) => times[Math.floor(rank * times.length)]!.toFixed(0)).join(' / ')
-  }
-  return { rounds: rounds.length, ...Object.fromEntries(Object.keys(rounds[0]!).map((name) => [name, summary(name)])) }
+  return rounds
 }
 
-function peakMebibytes(pid: number): number {
-  return Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024)
+/** Milliseconds for which the main thread of a process has run. */
+function threadTime(pid: number): number {
+  return Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6
 }
 
-/** An honest tenant works on two peers with small heaps, first alone and then under attack. @returns a report */
-export async function withstandTenants(milliseconds: { idle: number; attack: number }): Promise<string> {
+/** An honest tenant works on two peers with small heaps, first alone and then under attack. */
+export async function withstandTenants(milliseconds: {
+  idle: number
+  attack: number
+}): Promise<Record<'idle' | 'attacked', Round[]>> {
   await using cluster = new TestCluster({ env: ENV })
   for (let i = 0; i < 2; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined })
   const peer = cluster.at(0)
@@ -94,11 +93,11 @@ export async function withstandTenants(milliseconds: { idle: number; attack: num
   try {
     await attacker.waitFor(/attacking/)
     attacked = await workFor(milliseconds.attack, peer, honest)
-    expect(attacker.running).toBe(true)
+    assert.ok(attacker.running)
   } finally {
     await attacker.stop()
   }
-  expect(pids()).toEqual(before)
+  assert.deepEqual(pids(), before)
 
   const backup = join(peer.directory, 'backup.ndjson.gz')
   await admin(peer, 'backup', 'export', backup)
@@ -106,10 +105,6 @@ export async function withstandTenants(milliseconds: { idle: number; attack: num
   const restored = await other.add(OUR_BINS, { ipfsPort: undefined })
   await admin(restored, 'backup', 'restore', backup)
   const requests = await fetch(`${restored.rest}/requests`, { headers: { authorization: `Bearer ${honest}` } })
-  expect((await requests.text()).trim().split('\n')).toHaveLength(Number(idle['rounds']) + Number(attacked['rounds']))
-  return JSON.stringify(
-    { 'median / p95 in ms': { idle, attacked }, 'peak MiB of peers and nodes': before.map(peakMebibytes) },
-    undefined,
-    2
-  )
+  assert.equal((await requests.text()).trim().split('\n').length, idle.length + attacked.length)
+  return { idle, attacked }
 }

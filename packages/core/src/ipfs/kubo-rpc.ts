@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 import { authorizationOf, ClusterError } from '@ipfs-cluster/api'
-import { messageOf, traced } from '@ipfs-cluster/runtime'
+import { CALLER_HEADER, currentCaller, messageOf, traced } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Tracer } from '@ipfs-cluster/runtime'
 import { openPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
 import type { OriginPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
@@ -266,7 +266,12 @@ export class KuboRpc {
 
   #headers(): Record<string, string> {
     const span = this.#tracer?.active
-    return span === undefined ? this.#credentials : { ...this.#credentials, traceparent: span.traceparent }
+    const caller = currentCaller()
+    return {
+      ...this.#credentials,
+      ...(span && { traceparent: span.traceparent }),
+      ...(caller && { [CALLER_HEADER]: caller })
+    }
   }
 
   #toClusterError(path: string, error: unknown, timeout: CallTimeout): unknown {

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { CALLER_HEADER, currentCaller } from '@ipfs-cluster/runtime'
 
 /** Header names and values in turn. */
 export type RawHeaders = string[]
@@ -39,9 +40,11 @@ export function forwardedHeaders(
     if (lower === 'authorization' && credentials !== undefined) continue
     if (lower === 'x-forwarded-for') addresses.push(value)
     // node:http has responded to `Expect: 100-continue` already. Trailers of requests are not forwarded.
-    else if (lower !== 'expect' && lower !== 'trailer' && !dropped.has(lower)) headers.push(name, value)
+    else if (!['expect', 'trailer', CALLER_HEADER].includes(lower) && !dropped.has(lower)) headers.push(name, value)
   }
   if (socket.remoteAddress !== undefined) addresses.push(socket.remoteAddress)
+  const caller = currentCaller()
+  if (caller !== undefined) headers.push(CALLER_HEADER, caller)
   if (addresses.length > 0) headers.push('X-Forwarded-For', addresses.join(', '))
   return headers
 }

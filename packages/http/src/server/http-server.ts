@@ -2,7 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { ClusterError, isLocalAddress } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import { AddressListener, messageOf, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
+import { AddressListener, messageOf, networkOf, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
 import type { Logger, RepeatingTask, Tracer } from '@ipfs-cluster/runtime'
 import { AccessLog, redactTarget } from './access-log.ts'
 import { ABORT_GRACE, DEFAULT_READ_HEADER_TIMEOUT, DEFAULT_STOP_GRACE } from './defaults.ts'
@@ -131,7 +131,8 @@ export class HttpServer<C> implements HttpApi {
     return createNodeServer(
       this.#init,
       tls,
-      (request, response) => void withTimeShare(() => this.#serve(request, response))
+      (request, response) =>
+        void withTimeShare(networkOf(request.socket.remoteAddress) ?? 'local', () => this.#serve(request, response))
     )
   }
 

@@ -3,7 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import type { TcpAddress } from '@ipfs-cluster/p2p/multiaddr'
-import { limitConnections, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
+import { limitConnections, networkOf, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
 import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
@@ -27,7 +27,7 @@ export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 
   const server = createServer(options, (request, response) => {
     pipeline
       .waitForTurn(request, response)
-      .then(() => withTimeShare(() => handle(request, response)))
+      .then(() => withTimeShare(networkOf(request.socket.remoteAddress) ?? 'local', () => handle(request, response)))
       .catch(() => response.destroy())
   })
   limitConnections(server)

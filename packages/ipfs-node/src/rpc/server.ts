@@ -1,6 +1,6 @@
 import { hash, randomUUID, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
+import { CALLER_HEADER, memoryBudget, responseAccount, setCaller, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
 import { authorizationOf } from '@ipfs-cluster/api'
 import type { NodeComponents } from '../components.ts'
@@ -28,7 +28,11 @@ export function rpcServer(node: NodeComponents, authSecret = ''): Server {
   const budget = memoryBudget(shareOfHeap(1 / 2))
   const server = httpServer(async (request, response) => {
     if (request.url?.startsWith(PREFIX) !== true) return refuse(response, 404, '404 page not found')
-    if (isAuthorized(request)) return handle(node, request, response, { origins, budget })
+    if (isAuthorized(request)) {
+      // Apart from the clients of the gateway, who can have the same address.
+      setCaller(`rpc ${String(request.headers[CALLER_HEADER] ?? '')}`)
+      return handle(node, request, response, { origins, budget })
+    }
     refuse(response, 403, 'RPC Access Denied: send the credentials in ipfs_connector.ipfshttp.auth_secret')
     await drainBody(request)
   })

@@ -8,8 +8,14 @@ export async function timeSliced<T>(step: () => T): Promise<T> {
 
 export async function yieldIfDue(): Promise<void> {}
 
-export function withTimeShare<T>(handle: () => T): T {
+export const CALLER_HEADER = 'x-cluster-caller'
+
+export function withTimeShare<T>(_caller: string, handle: () => T): T {
   return handle()
 }
+
+export function setCaller(): void {}
+
+export function currentCaller(): undefined {}
 
 export function yieldToConnections(): void {}

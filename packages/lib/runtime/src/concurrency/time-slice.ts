@@ -1,21 +1,17 @@
 /**
- * Shares the event loop between long computations, by fair queuing. Each request has a virtual clock that advances with
- * the CPU time that it uses, and the waiting computation with the earliest clock resumes first. A new request starts with
- * some credit, so a short one passes any number of long ones. Work outside of requests has one clock in common.
+ * Shares the event loop between the long computations of callers, such as users. Each caller has one queue, and the queues are
+ * served round robin, one in each turn of the event loop. So a caller gains nothing from more requests.
+ *
+ * Callers without a queue share a further slice of each turn, as sparse flows do in FQ-CoDel (RFC 8290). A short request
+ * therefore does not wait at all. Work outside of requests counts as one caller.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '../startable.ts'
 import { abortable } from './signals.ts'
 
-/** Milliseconds of one turn of the event loop that all traversals and streaming responses of the process share. */
+/** Milliseconds of one turn of the event loop for the caller that is served, and again for those without a queue. */
 const SLICE = 10
-
-/** Milliseconds by which a clock can be behind the others. */
-const CREDIT = 50
-
-/** Most milliseconds between two steps that count for their request. Longer gaps are probably the work of others. */
-const MAX_GAP = 1
 
 /** Milliseconds after the start of a request in which the process counts as shared. */
 const SHARED_FOR = 1000
@@ -23,30 +19,27 @@ const SHARED_FOR = 1000
 /** Share of the time that long steps get in a shared process. */
 const LONG_SHARE = 1 / 5
 
-interface Clock {
-  time: number
-}
+const BACKGROUND = 'background'
+
+/** The HTTP header with which a peer names its {@link currentCaller} to the IPFS node. */
+export const CALLER_HEADER = 'x-cluster-caller'
 
 interface Waiter {
-  /** The time of its clock after its step. */
-  readonly due: number
   readonly isLong: boolean
   readonly resume: () => void
 }
 
-const clocks = new AsyncLocalStorage<Clock>()
-const background: Clock = { time: 0 }
-/** Sorted by `due`. */
-const waiting: Waiter[] = []
-/** Advances with each waiter's share of the elapsed time, and to the `due` of a computation that resumes. */
-let virtualTime = 0
-/** When the time of this turn ends. Undefined until a step runs in it. */
-let sliceEndsAt: number | undefined
+const requests = new AsyncLocalStorage<{ caller: string }>()
+/** By caller, in the order of their turns. An empty queue stays until its turn, so that a busy caller is never sparse. */
+const queues = new Map<string, Waiter[]>()
+/** The caller that is served in this turn. */
+let served: { readonly caller: string; readonly endsAt: number } | undefined
+/** When the time of the callers without a queue ends. Undefined until one of them runs in this turn. */
+let sparseEndsAt: number | undefined
 let isResuming = false
 /** Start of the last period for accepting connections, in which steps wait. A turn without a connection ends it early. */
 let acceptsStartAt = -Infinity
 let [hasAccepted, acceptsResumeAt] = [false, -Infinity]
-let [lastClock, lastStepAt] = [background, 0]
 let [lastRequestAt, longStepsResumeAt] = [-Infinity, -Infinity]
 
 export interface StepOptions extends AbortOptions {
@@ -59,10 +52,25 @@ export interface StepOptions extends AbortOptions {
   estimate?: number
 }
 
-/** Runs the handler of a request, whose computations get their own share of the CPU time. */
-export function withTimeShare<T>(handle: () => T): T {
+/**
+ * Runs the handler of a request.
+ *
+ * @param caller - whose share of the CPU time its computations use, such as the network of the client
+ */
+export function withTimeShare<T>(caller: string, handle: () => T): T {
   lastRequestAt = performance.now()
-  return clocks.run({ time: -Infinity }, handle)
+  return requests.run({ caller }, handle)
+}
+
+/** Charges the rest of the current request to another caller, such as the user who was authenticated. */
+export function setCaller(caller: string): void {
+  const request = requests.getStore()
+  if (request !== undefined) request.caller = caller
+}
+
+/** @returns undefined outside of requests */
+export function currentCaller(): string | undefined {
+  return requests.getStore()?.caller
 }
 
 /**
@@ -82,27 +90,21 @@ function isAcceptPeriod(now: number): boolean {
 
 /**
  * Runs a synchronous step of a long computation, in a later turn of the event loop if the time of this turn is used up.
- * So a turn takes little more than 10 ms and one step, however many computations run concurrently.
+ * So a turn takes little more than two slices of 10 ms, however many computations run concurrently.
  *
  * @example
  * for (const bytes of blocks) nodes.push(await timeSliced(() => decode(bytes)))
  */
 export async function timeSliced<T>(step: () => T, { estimate = 0, signal }: StepOptions = {}): Promise<T> {
-  const clock = clocks.getStore() ?? background
-  let start = performance.now()
-  clock.time = Math.max(clock.time, virtualTime - CREDIT)
-  if (clock === lastClock) clock.time += Math.max(0, Math.min(start - lastStepAt, MAX_GAP))
+  const caller = currentCaller() ?? BACKGROUND
   const isLong = estimate > SLICE
-  if (start >= (sliceEndsAt ?? startSlice(start + SLICE)) || isLong || isAcceptPeriod(start)) {
-    await waitForTurn(clock.time + estimate, isLong, isLong ? signal : undefined)
-    start = performance.now()
-  }
+  if (isLong || !hasTime(caller, performance.now())) await waitForTurn(caller, isLong, isLong ? signal : undefined)
+  if (!isLong) return step()
+  const start = performance.now()
   try {
     return step()
   } finally {
-    ;[lastClock, lastStepAt] = [clock, performance.now()]
-    clock.time += lastStepAt - start
-    if (isLong && start - lastRequestAt < SHARED_FOR) longStepsResumeAt = start + (lastStepAt - start) / LONG_SHARE
+    if (start - lastRequestAt < SHARED_FOR) longStepsResumeAt = start + (performance.now() - start) / LONG_SHARE
   }
 }
 
@@ -111,19 +113,23 @@ export function yieldIfDue(): Promise<void> {
   return timeSliced(() => {})
 }
 
-function startSlice(endsAt: number): number {
-  if (sliceEndsAt === undefined) void setImmediate().then(() => (sliceEndsAt = undefined))
-  return (sliceEndsAt = endsAt)
+function hasTime(caller: string, now: number): boolean {
+  if (isAcceptPeriod(now)) return false
+  if (served?.caller === caller) return now < served.endsAt
+  if (queues.has(caller)) return false
+  if (sparseEndsAt === undefined) void setImmediate().then(() => (sparseEndsAt = undefined))
+  return now < (sparseEndsAt ??= now + SLICE)
 }
 
-function waitForTurn(due: number, isLong: boolean, signal: AbortSignal | undefined): Promise<void> {
+function waitForTurn(caller: string, isLong: boolean, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve: resume } = Promise.withResolvers<void>()
-  const waiter = { due, isLong, resume }
-  waiting.splice(waiting.findLastIndex((each) => each.due <= due) + 1, 0, waiter)
+  const [waiter, queue] = [{ isLong, resume }, queues.get(caller) ?? []]
+  queue.push(waiter)
+  queues.set(caller, queue)
   if (!isResuming) void resumeAll()
   if (signal === undefined) return promise
   return abortable(promise, { signal }).catch((err: unknown) => {
-    if (waiting.includes(waiter)) waiting.splice(waiting.indexOf(waiter), 1)
+    if (queue.includes(waiter)) queue.splice(queue.indexOf(waiter), 1)
     throw err
   })
 }
@@ -131,25 +137,31 @@ function waitForTurn(due: number, isLong: boolean, signal: AbortSignal | undefin
 /** Resumes one computation in each turn, so that I/O is handled in between. */
 async function resumeAll(): Promise<void> {
   isResuming = true
-  for (let before = performance.now(); waiting.length > 0;) {
+  while (queues.size > 0) {
     await setImmediate()
+    served = undefined
     const now = performance.now()
-    // Otherwise new requests would always start before a waiting one, and a stream of them would starve it.
-    virtualTime += Math.max(0, now - before) / Math.max(1, waiting.length)
-    before = now
     const isAccepting = hasAccepted && isAcceptPeriod(now)
     hasAccepted = false
     if (isAccepting) continue
     acceptsStartAt = -Infinity
-    const index = waiting.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
-    if (index < 0) {
-      await sleep(1)
-      continue
-    }
-    const [next] = waiting.splice(index, 1) as [Waiter]
-    startSlice(now + Math.min(SLICE, Math.max(SLICE / (waiting.length + 1), virtualTime - next.due)))
-    virtualTime = Math.max(virtualTime, next.due)
-    next.resume()
+    if (!resumeNext(now) && queues.size > 0) await sleep(1)
   }
   isResuming = false
+}
+
+/** @returns false if only long steps wait, and they have used their share */
+function resumeNext(now: number): boolean {
+  for (const [caller, queue] of queues) {
+    if (queue.length === 0) queues.delete(caller)
+    const index = queue.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
+    if (index < 0) continue
+    // The requests of a caller divide its slice, so that a short one does not wait a whole slice for each of the others.
+    served = { caller, endsAt: now + SLICE / queue.length }
+    queues.delete(caller)
+    queues.set(caller, queue)
+    queue.splice(index, 1)[0]?.resume()
+    return true
+  }
+  return false
 }

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
+import { setCaller, timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -40,9 +40,9 @@ it('a short request passes the long steps of others, which leave most of the tim
     events.push(['long', performance.now()])
     for (const start = performance.now(); performance.now() - start < 20;);
   }
-  const others = Array.from({ length: 4 }, () => withTimeShare(() => timeSliced(long, { estimate: 100 })))
+  const others = Array.from({ length: 4 }, () => withTimeShare('long', () => timeSliced(long, { estimate: 100 })))
   await others[0]
-  await withTimeShare(async () => {
+  await withTimeShare('short', async () => {
     for (let step = 0; step < 5; step++) await yieldIfDue()
     events.push(['short', 0])
   })
@@ -59,16 +59,54 @@ it('a request that has used some time is not starved by a stream of new ones', a
   const others = Array.from({ length: 10 }, async () => {
     for (; !state.isDone && state.served < 1000; state.served++) {
       now += 11
-      await withTimeShare(yieldIfDue)
+      await withTimeShare(`client ${state.served}`, yieldIfDue)
     }
   })
-  await withTimeShare(async () => {
+  await withTimeShare('old', async () => {
     await timeSliced(() => (now += 11))
     await yieldIfDue()
   })
   state.isDone = true
   await Promise.all(others)
   expect(state.served).toBeLessThan(100)
+})
+
+it.each([1, 16, 200])('a caller waits for one turn of each other caller, who has %d requests', async (requests) => {
+  await nextTurn()
+  let now = 0
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false, steps: 0 }
+  const attack = async (user: number): Promise<void> => {
+    setCaller(`user ${user}`)
+    for (; !state.isDone; state.steps++) await timeSliced(() => (now += 11))
+  }
+  const others = Array.from({ length: 5 * requests }, (_, i) => withTimeShare('proxy', () => attack(i % 5)))
+  await nextTurn()
+  const before = state.steps
+  await withTimeShare('honest', async () => {
+    for (let step = 0; step < 10; step++) await timeSliced(() => (now += 11))
+  })
+  state.isDone = true
+  expect(state.steps - before).toBeLessThanOrEqual(10 * 5 + 1)
+  await Promise.all(others)
+})
+
+it('the short steps of a caller wait for no turn', async () => {
+  await nextTurn()
+  let now = 0
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false, steps: 0 }
+  const other = withTimeShare('hostile', async () => {
+    for (; !state.isDone; state.steps++) await timeSliced(() => (now += 11))
+  })
+  for (let turn = 0; turn < 3; turn++) await nextTurn()
+  const before = state.steps
+  await withTimeShare('honest', async () => {
+    for (let step = 0; step < 20; step++) await timeSliced(() => (now += 0.1))
+  })
+  state.isDone = true
+  expect(state.steps - before).toBeLessThanOrEqual(1)
+  await other
 })
 
 it('skips a long step whose request has ended', async () => {
