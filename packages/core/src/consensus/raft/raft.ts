@@ -28,6 +28,9 @@ const MAX_WAITING = 16_384
 /** Milliseconds that a commit waits under load for further changes, since it costs two syncs on each member. */
 const MAX_COALESCE_TIME = 10
 
+/** Milliseconds in which a busy client sends its next change. A follower that has forwarded one waits as much longer. */
+const COMMIT_DELAY = 3
+
 /** Milliseconds for the state to catch up before conditions are checked. */
 const CATCH_UP_TIMEOUT = 5000
 
@@ -146,6 +149,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
         heartbeat: this.#heartbeatTimeout,
         election: this.#electionTimeout,
         lease: this.#init.leaderLeaseTimeout ?? 500,
+        commitDelay: COMMIT_DELAY,
         maxEntries: this.#init.maxAppendEntries ?? 64,
         trailing: this.#init.trailingLogs ?? 10_240
       },
@@ -462,6 +466,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
    * @throws ClusterError `ERR_NO_LEADER`
    */
   async #waitForLeader(signal: AbortSignal | undefined): Promise<PeerId> {
+    if (this.leader !== undefined) return this.leader
     const timeout = AbortSignal.timeout(this.#leaderTimeout)
     const isSettled = (): boolean => this.leader !== undefined || !this.#running.mayElect
     try {

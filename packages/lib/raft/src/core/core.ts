@@ -30,6 +30,8 @@ export interface RaftTimeouts {
   readonly election: number
   /** Time without contact to a majority after which a leader steps down. */
   readonly lease: number
+  /** Time for which a new commit index waits for entries to travel with, before it gets a request of its own. @default 0 */
+  readonly commitDelay?: number
   /** Entries in one request. */
   readonly maxEntries: number
   /** Entries that are kept before the end of a snapshot, for followers that are a little behind. */
@@ -197,8 +199,9 @@ export class RaftCore {
   get deadline(): number {
     if (this.#role !== 'leader') return this.#awaitsLeader() ? this.#electionAt : Infinity
     const times = [this.#leaseEnd(), this.#transfer?.endsAt ?? Infinity]
-    for (const { heartbeatAt, retryAt } of this.#followers.values()) {
+    for (const { heartbeatAt, retryAt, commitAt = 0 } of this.#followers.values()) {
       times.push(heartbeatAt)
+      if (commitAt > this.#now) times.push(commitAt)
       if (retryAt > this.#now) times.push(retryAt)
     }
     return Math.min(...times)
@@ -476,7 +479,7 @@ export class RaftCore {
         return
       }
       const entries = this.#log.slice(follower.next, previous.index + this.#timeouts.maxEntries)
-      if (entries.length === 0 && follower.sentCommit >= this.#commit) return
+      if (entries.length === 0 && !this.#isCommitDue(follower)) return
       const request: AppendEntries = {
         type: 'append',
         term: this.term,
@@ -487,6 +490,14 @@ export class RaftCore {
       follower.onSent(request)
       this.#effect({ type: 'replicate', to, request })
     }
+  }
+
+  #isCommitDue(follower: Follower): boolean {
+    if (follower.sentCommit >= this.#commit) return false
+    // A heartbeat, or a probe after a failure.
+    if (follower.sentCommit <= 0) return true
+    follower.commitAt ??= this.#now + (this.#timeouts.commitDelay ?? 0)
+    return this.#now >= follower.commitAt
   }
 
   /**

@@ -11,6 +11,8 @@ export class Follower {
   next: number
   /** Highest commit index sent; -1 to send it again in any case. */
   sentCommit = 0
+  /** Time at which a higher commit index is sent, even without entries. */
+  commitAt: number | undefined
   /** Time of the last response. */
   contactAt: number
   /** Time at which it last confirmed a log position. */
@@ -48,6 +50,7 @@ export class Follower {
     this.#inFlight++
     this.next = previous.index + entries.length + 1
     this.sentCommit = Math.max(this.sentCommit, commit)
+    this.commitAt = undefined
   }
 
   onAccepted({ previous, entries }: AppendEntries): void {
