@@ -20,6 +20,15 @@ needs('bun').describe('the executable of ipfs-cluster-ctl', () => {
     expect(readFileSync(EXECUTABLE).includes(join(root, directory))).toBe(false)
   })
 
+  needs('qemu').it(
+    'names the missing feature on the default CPU of QEMU, and runs on the oldest supported one',
+    async () => {
+      const runOn = (cpu: string): Promise<unknown> => runProgram('qemu-x86_64', ['-cpu', cpu, EXECUTABLE, '--version'])
+      expect(await runOn('qemu64')).toMatchObject({ code: 1, stderr: expect.stringContaining('lacks SSE4.2') })
+      expect(await runOn('Nehalem')).toMatchObject({ code: 0, stdout: expect.stringContaining('version') })
+    }
+  )
+
   it('prints the same as the Node bundle', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })

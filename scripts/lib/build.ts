@@ -15,6 +15,7 @@ import {
 import { basename, dirname, join, relative } from 'node:path'
 import type { CtlExecutable } from './compile-ctl.ts'
 import { buildConsole, CONSOLE_OPTIONS } from './console.ts'
+import { addCpuCheck } from './cpu-check.ts'
 import { lazyCommonJs } from './lazy-commonjs.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
@@ -102,6 +103,7 @@ async function buildStale(log: (text: string) => void): Promise<void> {
       'build.ts',
       'compile-ctl.ts',
       'console.ts',
+      'cpu-check.ts',
       'licenses.ts',
       'lazy-builtins.ts',
       'lazy-commonjs.ts',
@@ -186,6 +188,9 @@ export function compileCtl(executable: CtlExecutable): void {
   const script = join(import.meta.dirname, 'compile-ctl.ts')
   const { status, stderr } = spawnSync(bun, [script, JSON.stringify(executable)], { encoding: 'utf8' })
   if (status !== 0) throw new Error(`Bun could not compile ipfs-cluster-ctl: ${stderr}`)
+  const file = readFileSync(executable.outfile)
+  addCpuCheck(file)
+  writeFileSync(executable.outfile, file)
   chmodSync(executable.outfile, 0o755)
 }
 
