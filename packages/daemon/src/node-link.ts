@@ -1,5 +1,6 @@
 import { isReleased, parseCid, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import type { NodeChannel } from '@ipfs-cluster/core/ipfs'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
@@ -95,6 +96,22 @@ export class NodeLink implements Startable {
     this.#isCached = false
     // A node that restarts begins with an empty cache.
     this.#components.node.call('invalidate', undefined).catch(() => {})
+  }
+}
+
+/** The calls of the IPFS connector. Only plain objects survive the serialization. */
+export function nodeChannel(node: Pick<IpfsNodeProcess, 'call'>): NodeChannel {
+  return {
+    arePinned: (pins) =>
+      node.call(
+        'arePinned',
+        pins.map(({ cid, mode }) => ({ cid, mode }))
+      ),
+    putBlocks: (blocks) =>
+      node.call(
+        'putBlocks',
+        blocks.map(({ cid, data, pin = false }) => ({ cid: cid.bytes, data, pin }))
+      )
   }
 }
 

@@ -27,7 +27,7 @@ import { AuditWriter } from './log/audit-writer.ts'
 import { AUDIT } from './log/levels.ts'
 import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
-import { NodeLink, registerGatewayMetrics } from './node-link.ts'
+import { nodeChannel, NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
 import type { StopSignals } from './stop-signals.ts'
 import { registerWorkerMetrics, workerReader } from './workers.ts'
@@ -134,6 +134,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
         losses
       }),
       logger,
+      nodeChannel: node && nodeChannel(node),
       peerLog: logger,
       workers,
       metrics: metrics?.registry,

@@ -23,8 +23,16 @@ export interface PeerCalls {
   settledPins(before: number): string[]
 }
 
+/** The most frequent calls of the IPFS connector. CIDs are strings or bytes. */
+export interface StoreCalls {
+  /** True for each pin that exists, and has lost no blocks. */
+  arePinned(pins: { cid: string; mode: 'recursive' | 'direct' }[]): boolean[]
+  /** Verifies and stores blocks, and pins those with `pin` recursively. Returns when all of that is on disk. */
+  putBlocks(blocks: { cid: Uint8Array; data: Uint8Array; pin: boolean }[]): void
+}
+
 /** Calls that the node answers. */
-export interface NodeCalls {
+export interface NodeCalls extends StoreCalls {
   /** Discards the cached results of `pinScopes` and `resolveAlias`. */
   invalidate(nothing: undefined): void
   gatewayStats(nothing: undefined): GatewayStats

@@ -1,4 +1,5 @@
 import type { S3Init, SettledPins } from './bucket/interface.ts'
+import type { Handlers, StoreCalls } from './channel.ts'
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
 import type { StaticNames } from './names/static-names.ts'
@@ -175,6 +176,8 @@ export interface IpfsNode {
   readonly gatewayMultiaddr: string
   /** Traffic of the gateway since the start. */
   readonly gatewayStats: GatewayStats
+  /** For the peer that runs this node as a child process. */
+  readonly storeCalls: Handlers<StoreCalls>
   /** Multiaddrs for other nodes, with the peer ID of this node. Empty with the profile `offline`. */
   readonly swarmMultiaddrs: string[]
   /** Aborts all requests, and resolves once all data is on disk and another node can use the repo. */

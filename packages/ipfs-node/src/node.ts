@@ -31,6 +31,7 @@ import { quote, REFUSAL } from './repo/refusal.ts'
 import { Repo } from './repo/repo.ts'
 import { objectSizes } from './repo/reset-index.ts'
 import { rpcServer } from './rpc/server.ts'
+import { storeCalls } from './store-calls.ts'
 import { BlockStore } from './store/block-store.ts'
 import { Scrubber } from './store/scrubber.ts'
 import { Segments } from './store/segments.ts'
@@ -43,6 +44,7 @@ type Cleanups = (() => Promise<void>)[]
 
 export class Node implements IpfsNode {
   readonly gatewayStats: GatewayStats = { requests: {}, sentBytes: 0 }
+  readonly storeCalls: IpfsNode['storeCalls']
   readonly #init: IpfsNodeInit
   readonly #components: NodeComponents
   readonly #cleanups: Cleanups
@@ -53,6 +55,7 @@ export class Node implements IpfsNode {
     this.#init = init
     this.#components = components
     this.#cleanups = cleanups
+    this.storeCalls = storeCalls(components)
   }
 
   /** Starts a node. If that fails, stops what was started before. */

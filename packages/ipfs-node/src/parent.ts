@@ -27,8 +27,9 @@ export class Parent implements Catalog {
   }
 
   /** Starts to answer the calls of the peer. */
-  serve(node: Pick<IpfsNode, 'gatewayStats'>, workers: WorkerRegistry): void {
+  serve(node: Pick<IpfsNode, 'gatewayStats' | 'storeCalls'>, workers: WorkerRegistry): void {
     this.#channel.handlers = {
+      ...node.storeCalls,
       invalidate: () => this.#invalidate(),
       gatewayStats: () => node.gatewayStats,
       workers: () => workers.list().map((status) => WorkerStatus.toText(status))

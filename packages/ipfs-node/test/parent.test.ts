@@ -17,7 +17,10 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
   const [nodeEnd, peerEnd] = [new EventEmitter(), new EventEmitter()]
   const parent = new Parent(port(nodeEnd, peerEnd))
   const peer = new Channel<PeerCalls, NodeCalls>(port(peerEnd, nodeEnd))
-  parent.serve({ gatewayStats: { requests: {}, sentBytes: 0 } }, new WorkerRegistry())
+  parent.serve(
+    { gatewayStats: { requests: {}, sentBytes: 0 }, storeCalls: { arePinned: () => [], putBlocks: () => {} } },
+    new WorkerRegistry()
+  )
   peer.handlers = {
     resolveAlias,
     evictTrash: () => false,

@@ -296,7 +296,22 @@ export interface IpfsHttpInit {
   unpinDisable?: boolean
 }
 
+export interface PinQuery {
+  readonly cid: string
+  readonly mode: 'recursive' | 'direct'
+}
+
+/** Calls to an embedded node that cost less than its RPC API. After an error, the connector repeats them there. */
+export interface NodeChannel {
+  /** @returns true for each pin that is complete */
+  arePinned(pins: readonly PinQuery[]): Promise<boolean[]>
+  /** Resolves when the blocks, and the pins of those with `pin`, are on disk. */
+  putBlocks(blocks: readonly Block[]): Promise<void>
+}
+
 export interface IpfsHttpComponents {
+  /** Absent: all calls use HTTP. */
+  nodeChannel?: NodeChannel | undefined
   logger?: ComponentLogger
   metrics?: Metrics | undefined
   /** Absent: calls are not traced. */

@@ -33,6 +33,7 @@ import {
   UNPIN_DISABLED
 } from './kubo-error.ts'
 import { KuboRpc, parseObjects } from './kubo-rpc.ts'
+import { ChannelCalls } from './node-channel.ts'
 import { parsePinList } from './pin-list-parser.ts'
 import { firstPinStatus, isPinnedAs } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
@@ -102,6 +103,7 @@ export class IpfsHttp implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #writer: BlockWriter
   readonly #pinner: Pinner
+  readonly #channel: ChannelCalls | undefined
   readonly #metrics: IpfsMetrics | undefined
   readonly #stopped = new AbortController()
   /** A replacement reads its blocks back, which would undo the cache eviction of a concurrent one. */
@@ -126,6 +128,7 @@ export class IpfsHttp implements IpfsConnector {
     const checkAlive = async (): Promise<void> => void (await this.#fetchIdentity({}))
     this.#writer = new BlockWriter(this.#rpc, checkAlive)
     this.#pinner = new Pinner(this.#rpc, { pinTimeout, checkAlive })
+    this.#channel = components.nodeChannel && new ChannelCalls(components.nodeChannel, this.#rpc)
     this.#metrics = components.metrics && new IpfsMetrics(components.metrics)
   }
 
@@ -218,7 +221,10 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async #pinStatus(cid: string, maxDepth: number, options: AbortOptions): Promise<IpfsPinStatus> {
-    const path = `pin/ls?stream=true&arg=${cid}&type=${maxDepth === 0 ? 'direct' : 'recursive'}`
+    const mode = maxDepth === 0 ? 'direct' : 'recursive'
+    const isPinned = this.#channel && (await this.#channel.isPinned({ cid, mode }, options))
+    if (isPinned !== undefined) return isPinned ? mode : 'unpinned'
+    const path = `pin/ls?stream=true&arg=${cid}&type=${mode}`
     const { status, body } = await this.#rpc.response(path, options)
     if (status === 200) return firstPinStatus(path, body)
     // The usual response for a new pin, so no error is created for it.
@@ -252,7 +258,9 @@ export class IpfsHttp implements IpfsConnector {
 
   async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
     try {
-      await this.#writer.put(this.#metrics?.countBlocks(blocks) ?? blocks, options)
+      const counted = this.#metrics?.countBlocks(blocks) ?? blocks
+      const left = this.#channel === undefined ? counted : await this.#channel.put(counted, options)
+      if (left !== undefined) await this.#writer.put(left, options)
     } catch (err) {
       this.#metrics?.putErrors.increment()
       throw err

@@ -151,12 +151,18 @@ export function createTracking(
   { datastore, consensus, records, facts, freshness, traces }: Stores,
   later: LaterParts
 ): Tracking {
-  const { peerId, logger = nullLogger, metrics, tracer, overrides = {} } = init
+  const { peerId, logger = nullLogger, metrics, tracer, overrides = {}, nodeChannel } = init
   const { peername, followerMode = false, pinRecoverInterval: recoverInterval } = init.cluster
   const { state } = consensus
   const log = logger.forComponent('pintracker')
   const triggerInformers = (): void => later.monitoring().metrics.measureNow()
-  const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({ logger, metrics, tracer, triggerInformers })
+  const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({
+    logger,
+    metrics,
+    tracer,
+    triggerInformers,
+    nodeChannel
+  })
   const onChange = (isFull: boolean): void => {
     triggerInformers()
     if (!isFull) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))

@@ -9,7 +9,7 @@ import type { MonitorInit } from '../allocation/monitor/index.ts'
 import type { CrdtInit } from '../consensus/crdt/index.ts'
 import type { RaftInit } from '../consensus/raft/index.ts'
 import type { Adder, AdderComponents } from '../content/import/index.ts'
-import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from '../ipfs/index.ts'
+import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit, NodeChannel } from '../ipfs/index.ts'
 import type { ConnectionsInit } from '../members/rpc/connections.ts'
 import type { Network, NetworkComponents } from '../network/index.ts'
 import type { PinTracker, PinTrackerComponents, PinTrackerInit } from '../tracker/index.ts'
@@ -42,6 +42,8 @@ export interface PeerInit {
   facts?: Pick<FactsInit, 'path' | 'configured'>
   /** Network of the embedded IPFS node. Absent: it is unknown, as for Kubo. */
   ipfsNetwork?: NodeNetwork | undefined
+  /** The channel to the embedded IPFS node. Absent: all calls use HTTP. */
+  nodeChannel?: NodeChannel | undefined
   /** Absent: changes and refusals are not audited. */
   audit?: AuditLog | undefined
   crdt?: CrdtInit

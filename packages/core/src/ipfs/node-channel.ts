@@ -1,0 +1,112 @@
+/**
+ * Makes the calls that each small add and each new pin need over the channel to an embedded node. That costs less CPU
+ * time than HTTP requests (docs/dev/decisions/0001-runtime.md#the-embedded-node).
+ *
+ * The channel has no back-pressure, so the bytes in it are limited. A call that exceeds the limit, or fails, is left to HTTP,
+ * which has back-pressure and the errors of Kubo. Both calls can be repeated safely.
+ */
+import { partsOf, sizeOf } from '@ipfs-cluster/dag'
+import { abortable, GroupCommit } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { Block, NodeChannel, PinQuery } from './interface.ts'
+import type { KuboRpc } from './kubo-rpc.ts'
+
+/** Limits of one call. Larger uploads are streamed. */
+const MAX_PUT = { bytes: 256 << 10, blocks: 64 }
+
+/** Bytes of the calls that the node has not answered, including those that have timed out. */
+const MAX_PENDING_BYTES = 8 << 20
+
+/** Pins in one query. */
+const MAX_QUERY = 1024
+
+type Blocks = AsyncIterable<Block> | Iterable<Block>
+
+interface Lookup extends PinQuery {
+  isPinned?: boolean | undefined
+}
+
+export class ChannelCalls {
+  readonly #channel: NodeChannel
+  readonly #rpc: Pick<KuboRpc, 'startTimeout'>
+  /** One query at a time, so the pins of a burst share a message. */
+  readonly #lookups = new GroupCommit<Lookup>({
+    commit: async (lookups) => {
+      const results = await this.#channel.arePinned(lookups)
+      lookups.forEach((lookup, i) => (lookup.isPinned = results[i]))
+    },
+    sizeOf: () => 1,
+    maxSize: MAX_QUERY,
+    maxWaiting: MAX_QUERY
+  })
+  #pendingBytes = 0
+
+  constructor(channel: NodeChannel, rpc: Pick<KuboRpc, 'startTimeout'>) {
+    this.#channel = channel
+    this.#rpc = rpc
+  }
+
+  /**
+   * @returns undefined if the channel has failed
+   * @throws ClusterError `ERR_IPFS_TIMEOUT`
+   */
+  async isPinned(query: PinQuery, options: AbortOptions): Promise<boolean | undefined> {
+    const lookup: Lookup = { ...query }
+    await this.#attempt('pin/ls', options, (signal) => this.#lookups.add(lookup, { signal }))
+    return lookup.isPinned
+  }
+
+  /**
+   * @returns undefined if the blocks are stored. Otherwise all of them, for another way
+   * @throws ClusterError `ERR_IPFS_TIMEOUT`, and the errors of `blocks`
+   */
+  async put(blocks: Blocks, options: AbortOptions): Promise<Blocks | undefined> {
+    const source = Symbol.asyncIterator in blocks ? blocks[Symbol.asyncIterator]() : blocks[Symbol.iterator]()
+    const head: Block[] = []
+    let bytes = 0
+    for (let next = await source.next(); next.done !== true; next = await source.next()) {
+      const block = next.value
+      bytes += sizeOf(block)
+      if (bytes > MAX_PUT.bytes || head.length === MAX_PUT.blocks) return resumed([...head, block], source)
+      // A copy, because the source can reuse its buffers for the next block.
+      head.push({ cid: block.cid, data: Buffer.concat(partsOf(block)), pin: block.pin === true })
+    }
+    if (this.#pendingBytes + bytes > MAX_PENDING_BYTES) return head
+    const send = (signal: AbortSignal): Promise<void> => {
+      this.#pendingBytes += bytes
+      const stored = this.#channel.putBlocks(head).finally(() => (this.#pendingBytes -= bytes))
+      return abortable(stored, { signal })
+    }
+    return (await this.#attempt('dag/import', options, send)) ? undefined : head
+  }
+
+  /** @returns false if the call has failed */
+  async #attempt(
+    command: string,
+    options: AbortOptions,
+    call: (signal: AbortSignal) => Promise<void>
+  ): Promise<boolean> {
+    const timeout = this.#rpc.startTimeout(command, options)
+    try {
+      await call(timeout.signal)
+      return true
+    } catch {
+      timeout.signal.throwIfAborted()
+      return false
+    } finally {
+      timeout.dispose()
+    }
+  }
+}
+
+/** Yields the blocks that were read from a source, and then its others. Ends the source if the consumer ends early. */
+function resumed(head: Block[], source: AsyncIterator<Block> | Iterator<Block>): AsyncIterable<Block> {
+  const iterator: AsyncIterator<Block> = {
+    async next() {
+      const value = head.shift()
+      return value === undefined ? source.next() : { done: false, value }
+    },
+    return: async () => (await source.return?.()) ?? { done: true, value: undefined }
+  }
+  return { [Symbol.asyncIterator]: () => iterator }
+}

@@ -1,0 +1,54 @@
+import { expect, it, jest } from '@jest/globals'
+import { rawBlock } from '@ipfs-cluster/dag'
+import { CallTimeout } from '../../src/ipfs/call-timeout.ts'
+import type { Block, NodeChannel } from '../../src/ipfs/index.ts'
+import { ChannelCalls } from '../../src/ipfs/node-channel.ts'
+
+const never = (): Promise<never> => new Promise(() => {})
+const blockOf = (size: number): Block => rawBlock(new Uint8Array(size).fill(size))
+
+function callsOver(channel: Partial<NodeChannel>, timeout = 0): ChannelCalls {
+  return new ChannelCalls(
+    { arePinned: never, putBlocks: never, ...channel },
+    { startTimeout: (_, { signal }) => new CallTimeout('total', timeout, signal, () => new Error('timed out')) }
+  )
+}
+
+it('sends the lookups of a burst in one message', async () => {
+  const arePinned = jest.fn<NodeChannel['arePinned']>(async (pins) => pins.map(({ cid }) => cid === 'b'))
+  const calls = callsOver({ arePinned })
+  const results = await Promise.all(['a', 'b', 'c'].map((cid) => calls.isPinned({ cid, mode: 'recursive' }, {})))
+  expect([results, arePinned.mock.calls.length]).toEqual([[false, true, false], 1])
+})
+
+it('leaves a large upload to HTTP with all its blocks, and ends the source if that ends early', async () => {
+  const blocks = [blockOf(10), blockOf(300_000), blockOf(20), blockOf(30)]
+  const state = { isEnded: false }
+  function* source(): Generator<Block> {
+    try {
+      yield* blocks
+    } finally {
+      state.isEnded = true
+    }
+  }
+  const seen: string[] = []
+  for await (const { cid } of (await callsOver({}).put(source(), {})) ?? []) if (seen.push(String(cid)) === 3) break
+  expect([seen, state.isEnded]).toEqual([blocks.slice(0, 3).map(({ cid }) => String(cid)), true])
+})
+
+it('acknowledges nothing if the node dies during a call', async () => {
+  const exit = (): Promise<never> => Promise.reject(new Error('the process has exited'))
+  const calls = callsOver({ putBlocks: exit, arePinned: exit })
+  expect(await calls.put([blockOf(10)], {})).toHaveLength(1)
+  expect(await calls.isPinned({ cid: 'a', mode: 'recursive' }, {})).toBeUndefined()
+})
+
+it('fails the calls to a stalled node, and sends it at most 8 MiB', async () => {
+  const putBlocks = jest.fn(never)
+  const calls = callsOver({ putBlocks }, 1)
+  const blocks = [blockOf(256 << 10)]
+  for (let i = 0; i < 32; i++) await expect(calls.put(blocks, {})).rejects.toThrow('timed out')
+  expect(await calls.put(blocks, {})).toHaveLength(1)
+  expect(putBlocks).toHaveBeenCalledTimes(32)
+  await expect(calls.isPinned({ cid: 'a', mode: 'recursive' }, {})).rejects.toThrow('timed out')
+})
