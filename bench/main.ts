@@ -27,6 +27,8 @@ import { idle } from './scenarios/idle.ts'
 import { joining } from './scenarios/join.ts'
 import { neighbours } from './scenarios/neighbours.ts'
 import { nightly, oneFile } from './scenarios/nightly.ts'
+import { pinRates } from './scenarios/pin-rates.ts'
+import { tenants } from './scenarios/tenants.ts'
 import { pins } from './scenarios/pins.ts'
 import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
@@ -43,6 +45,7 @@ const SCENARIOS: readonly Scenario[] = [
   idle,
   neighbours,
   pins,
+  pinRates,
   cluster,
   joining,
   history,
@@ -64,6 +67,7 @@ const SCENARIOS: readonly Scenario[] = [
   drain,
   codedAdds,
   repairs,
+  tenants,
   webConsole
 ]
 

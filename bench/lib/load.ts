@@ -125,3 +125,16 @@ export async function readLines(port: number, path: string): Promise<Listing> {
   listing.last = performance.now() - start
   return listing
 }
+
+/** Reads into one buffer, as the HTTP client of Node would take more CPU time than the gateways. */
+export async function download(port: number, path: string, size: number): Promise<void> {
+  let received = 0
+  const callback = (count: number): boolean => {
+    received += count
+    return true
+  }
+  const socket = connect({ port, host: '127.0.0.1', onread: { buffer: Buffer.alloc(1 << 20), callback } })
+  socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`)
+  await once(socket, 'close')
+  if (received <= size) throw new Error(`${path}: received only ${received} of ${size} bytes`)
+}

@@ -9,11 +9,12 @@ export function peakMemory(pid: number | undefined): number {
 }
 
 /**
- * What a process and those that it started hold, in MiB: `VmRSS` with, `RssAnon` without the files that are mapped, whose
- * memory the system takes back when it needs it.
+ * Memory of a process and its children, in MiB. `Pss` divides shared pages, such as those of the Node.js executable, among
+ * their processes. `RssAnon` omits all mapped files.
  */
-export function memory(pid: number | undefined, field: 'VmRSS' | 'RssAnon' = 'VmRSS'): number {
-  const own = Number(new RegExp(`${field}:\\s+(\\d+)`).exec(proc(pid, 'status'))?.[1] ?? 0) / 1024
+export function memory(pid: number | undefined, field: 'Pss' | 'RssAnon' = 'Pss'): number {
+  const text = proc(pid, field === 'Pss' ? 'smaps_rollup' : 'status')
+  const own = Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0) / 1024
   return childrenOf(pid).reduce((sum, child) => sum + memory(child, field), own)
 }
 

@@ -1,6 +1,6 @@
 /** Clusters whose peers each have a real IPFS node: the embedded one for our programs, and Kubo for others. */
 import { once } from 'node:events'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { join } from 'node:path'
@@ -10,11 +10,14 @@ import { startKubo } from '../../e2e/harness/ipfs.ts'
 import type { Kubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
-import { childrenOf, cpuSeconds, peakMemory } from './process-cost.ts'
+import { childrenOf, cpuSeconds, memory } from './process-cost.ts'
 import type { Figure, ScenarioContext } from './scenario.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
 
 const KUBO_BIN = process.env.IPFS_KUBO_BIN
+
+/** Milliseconds between two readings of the memory, each of which takes some CPU time from the peers. */
+const MEMORY_INTERVAL = 500
 
 /** Peers and their IPFS nodes on this machine. */
 export class Stack implements AsyncDisposable {
@@ -61,22 +64,30 @@ export class Stack implements AsyncDisposable {
     return peer
   }
 
+  /** The port of the gateway of the IPFS node of a peer. */
+  gatewayPort(peer: Peer): number {
+    return (this.#kubos.get(peer) ?? peer).gatewayPort
+  }
+
   /** Wall time of an action, the CPU time of all peers and nodes, and the peak memory of the busiest pair. */
   async measure(name: string, action: () => Promise<unknown>): Promise<Figure[]> {
     const cpu = (): number => sum(this.#hosts().flat().map(cpuSeconds))
-    // Resets the peak memory.
-    for (const pid of this.#hosts().flat()) writeFileSync(`/proc/${pid}/clear_refs`, '5')
+    let peak = 0
+    // Linux records no peak of the PSS.
+    const sampling = setInterval(() => (peak = Math.max(peak, this.memory())), MEMORY_INTERVAL)
     const [start, before] = [performance.now(), cpu()]
-    await action()
+    await action().finally(() => clearInterval(sampling))
     return [
       { name, value: (performance.now() - start) / 1000, unit: 's' },
       { name: `${name}: CPU`, value: cpu() - before, unit: 's' },
-      {
-        name: `${name}: peak memory`,
-        value: Math.max(...this.#hosts().map((pids) => sum(pids.map(peakMemory)))),
-        unit: 'MiB'
-      }
+      { name: `${name}: peak memory`, value: Math.max(peak, this.memory()), unit: 'MiB' }
     ]
+  }
+
+  /** The PSS of the largest pair of a peer and its node, in MiB. */
+  memory(): number {
+    const peers = this.cluster.peers.filter(({ running }) => running)
+    return Math.max(...peers.map((peer) => memory(peer.daemon.pid) + memory(this.#kubos.get(peer)?.pid)))
   }
 
   /** Bytes that have passed the open connections of peers and nodes, except those between a peer and its own node. */

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '../../e2e/harness/peer.ts'
+import { download } from '../lib/load.ts'
 import { noise } from '../lib/noise.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
 import { ipfs, post, Stack } from '../lib/stack.ts'
@@ -7,6 +8,7 @@ import { ipfs, post, Stack } from '../lib/stack.ts'
 const MIB = 1 << 20
 const THREE = 'replication-min=3&replication-max=3'
 const CLIENTS = 16
+const READS = 4
 /** Between the IPFS nodes of a wide-area network, in milliseconds. */
 const ROUND_TRIP = 80
 const SIZES = {
@@ -28,9 +30,11 @@ export const content: Scenario = {
       await using stack = new Stack(context)
       const steps = await Steps.start(stack, 0)
       figures.push(
+        { name: 'idle: memory', value: stack.memory(), unit: 'MiB' },
         ...(await steps.add(`add a file of ${large} MiB`, largeFile(large, 1000))),
         ...(await steps.add(`add a tree of ${files} files`, tree(files, 10_000))),
         ...(await steps.pin(`pin a file of ${large} MiB`, largeFile(large, 2000))),
+        ...(await steps.read(`read a file of ${large} MiB ${READS} times through the gateway`, large, 3000)),
         ...(await steps.pin(`pin a tree of ${files} files`, tree(files, 20_000))),
         ...(await steps.addEach(`add ${adds} files of 8 KiB one by one`, adds))
       )
@@ -68,6 +72,15 @@ class Steps {
     return this.#stack.measure(name, async () => {
       await post(`${this.#first.rest}/pins/${cid}?${THREE}`)
       await this.#untilPinned(cid)
+    })
+  }
+
+  async read(name: string, mebibytes: number, seed: number): Promise<Figure[]> {
+    const cid = await this.#upload(largeFile(mebibytes, seed))
+    await this.#untilPinned(cid)
+    return this.#stack.measure(name, async () => {
+      for (let i = 0; i < READS; i++)
+        await download(this.#stack.gatewayPort(this.#first), `/ipfs/${cid}`, mebibytes * MIB)
     })
   }
 

@@ -1,12 +1,10 @@
-import { once } from 'node:events'
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
-import { connect } from 'node:net'
 import { join } from 'node:path'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { startKubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS, Peer } from '../../e2e/harness/peer.ts'
 import { runProgram } from '../../e2e/harness/process.ts'
-import { sendAll } from '../lib/load.ts'
+import { download, sendAll } from '../lib/load.ts'
 import { noise } from '../lib/noise.ts'
 import { childrenOf, cpuOf, memory } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
@@ -115,17 +113,4 @@ async function compare(ours: Gateway, kubos: Gateway, { name, amount, unit, run 
     { name: `${name}, CPU time`, value: median(runs.map(({ own }) => own.cpu)), unit: `ms/${unit}` },
     { name: `${name}, CPU time of Kubo`, value: median(runs.map(({ kubo }) => kubo.cpu)), unit: `ms/${unit}` }
   ]
-}
-
-/** Reads into one buffer, as the HTTP client of Node would take more CPU time than the gateways. */
-async function download(port: number, path: string, size: number): Promise<void> {
-  let received = 0
-  const callback = (count: number): boolean => {
-    received += count
-    return true
-  }
-  const socket = connect({ port, host: '127.0.0.1', onread: { buffer: Buffer.alloc(MIB), callback } })
-  socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`)
-  await once(socket, 'close')
-  if (received <= size) throw new Error(`${path}: received only ${received} of ${size} bytes`)
 }
