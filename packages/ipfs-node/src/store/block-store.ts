@@ -365,7 +365,8 @@ export class BlockStore {
   /** @returns undefined if the data is lost */
   async #readAt(location: Location, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
     const segment = this.segments.get(location.segment)
-    if (segment === undefined) return undefined
+    // A damaged row can have any length, and Node.js aborts on a read of 2 GiB.
+    if (segment === undefined || location.length > segment.size) return undefined
     try {
       return await segment.read(location.offset, location.length, options)
     } catch (err) {
