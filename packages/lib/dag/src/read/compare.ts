@@ -18,7 +18,7 @@ export interface DagDifference {
 export async function compareDags(
   blocks: DagBlocks,
   { root, base }: { root: CID; base: CID },
-  options: Omit<WalkOptions, 'base' | 'seen' | 'onMissing'> = {}
+  options: Omit<WalkOptions, 'base' | 'seen' | 'onLink' | 'onMissing'> = {}
 ): Promise<DagDifference> {
   const difference = { addedBytes: 0, removedBytes: 0 }
   const added = new FingerprintSet()
@@ -28,13 +28,23 @@ export async function compareDags(
     options.onBlock?.(cid, size)
   }
   const onRemoved = (cid: CID, size: number): void => {
-    // Both walks visit a subtree that has moved.
+    // The first walk can take a subtree that has moved for a new one.
     if (added.has(cid.bytes)) difference.addedBytes -= size
     else difference.removedBytes += size
     options.onBlock?.(cid, size)
   }
-  await walk(blocks, root, { ...options, base, onBlock: onAdded })
+  const linked = new FingerprintSet()
+  linked.add(root.bytes)
+  await walk(blocks, root, { ...options, base, onBlock: onAdded, onLink: (cid) => linked.add(cid.bytes) })
+
+  // Which moved subtrees a walk skips depends on timing, so the second must skip the same ones as the first.
+  const isSkipped = (cid: Uint8Array): boolean => linked.has(cid) && !added.has(cid)
+  const visited = new FingerprintSet()
+  const seen = {
+    has: (cid: Uint8Array) => isSkipped(cid) || visited.has(cid),
+    add: (cid: Uint8Array) => !isSkipped(cid) && visited.add(cid)
+  }
   const onMissing = (): void => options.signal?.throwIfAborted()
-  await walk(blocks, base, { ...options, base: root, onBlock: onRemoved, onMissing })
+  await walk(blocks, base, { ...options, seen, onBlock: onRemoved, onMissing })
   return difference
 }

@@ -35,6 +35,8 @@ export interface WalkOptions extends ReadOptions {
   lease?: BlockLease
   /** Called once for each block, with its size in bytes. {@link walk} skips leaves that are contained in their CIDs. */
   onBlock?(cid: CID, size: number): void
+  /** Called by {@link walk} for each link of a visited block. */
+  onLink?(cid: CID): void
   /** Called for each link to a leaf that {@link walk} skips. */
   onInlineLeaf?(cid: CID): void
   /** Called for each block that cannot be read. If absent, the walk fails. */
@@ -45,6 +47,7 @@ export interface WalkOptions extends ReadOptions {
 export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = {}): Promise<void> {
   const seen = options.seen ?? new FingerprintSet()
   const isWanted = (link: CID): boolean => {
+    options.onLink?.(link)
     if (seen.has(link.bytes)) return false
     if (!isInlineLeaf(link)) return true
     options.onInlineLeaf?.(link)

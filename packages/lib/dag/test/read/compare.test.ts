@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from '@jest/globals'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import { blockKey, importProfile, NodeBuilder } from '../../src/index.ts'
@@ -10,7 +11,8 @@ interface Tree {
 
 const nodes = new NodeBuilder(importProfile(defaultAddParams()))
 
-function setUp(before: Tree, after: Tree) {
+/** @param slowRead - number of the read that the others overtake */
+function setUp(before: Tree, after: Tree, slowRead = 0) {
   const stored = new Map<string, Uint8Array>()
   const reads: string[] = []
   function build(tree: Tree | string, into: Map<string, number>): ReturnType<NodeBuilder['leaf']> {
@@ -27,7 +29,7 @@ function setUp(before: Tree, after: Tree) {
   const only = (own: typeof old, other: typeof old): number =>
     own.entries().reduce((sum, [key, size]) => sum + (other.has(key) ? 0 : size), 0)
   const get: DagBlocks['get'] = async (cid) => {
-    reads.push(blockKey(cid))
+    if (reads.push(blockKey(cid)) === slowRead) await nextTurn()
     return stored.get(blockKey(cid)) ?? Promise.reject(new Error('not found'))
   }
   const blocks: DagBlocks = { get, ensure: async (cid) => (await get(cid)).length, leafSize: async () => undefined }
@@ -41,10 +43,13 @@ function setUp(before: Tree, after: Tree) {
   }
 }
 
-it('counts added and removed blocks, but not moved ones, and skips what is shared', async () => {
+const READS = Array.from({ length: 16 }, (_, index) => index)
+
+it.each(READS)('counts added and removed blocks, but no moved or shared ones, if read %d is slow', async (slowRead) => {
   const { compare, exact, reads, keyOf } = setUp(
     { a: { changed: 'old', moved: { file: 'moved' } }, b: { gone: 'gone' }, shared: { file: 'shared' } },
-    { a: { changed: 'newer' }, b: { moved: { file: 'moved' } }, shared: { file: 'shared' } }
+    { a: { changed: 'newer' }, b: { moved: { file: 'moved' } }, shared: { file: 'shared' } },
+    slowRead
   )
   expect(await compare()).toEqual(exact)
   expect(reads).not.toContain(keyOf('shared'))
