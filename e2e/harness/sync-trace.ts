@@ -29,7 +29,7 @@ export class SyncTrace {
    * @param delay - milliseconds added to each sync, so that a response that does not wait for one overtakes it
    */
   wrapper(delay: number): string[] {
-    const calls = 'trace=write,writev,pwrite64,pwritev,fsync,fdatasync'
+    const calls = 'trace=openat,write,writev,pwrite64,pwritev,fsync,fdatasync'
     const flags = `-D -f --seccomp-bpf -yy -x -s 65536 -e ${calls} -e inject=fsync,fdatasync:delay_enter=${delay}ms`
     return ['strace', ...flags.split(' '), '-o', this.#file]
   }
@@ -56,14 +56,25 @@ export function durableAt(calls: readonly Call[], line: number): Map<string, str
 
 function parse(trace: string): Call[] {
   const calls: Call[] = []
-  const running = new Map<string, Call>()
+  const running = new Map<string, Call | undefined>()
+  /** Files whose latest open had `O_DSYNC`. */
+  const synced = new Set<string>()
   for (const [index, line] of trace.split('\n').entries()) {
     const [, thread = '', name, target = '', rest = ''] = /^(\d+) +(?:(\w+)\(\d+<(.*?)>(?=[,) ]))?(.*)/.exec(line) ?? []
+    const [, opened, flags = ''] = / openat\(.*?, "(.*)", (O_[\w|]+)/.exec(line) ?? []
+    if (opened !== undefined) synced[flags.includes('O_DSYNC') ? 'add' : 'delete'](decode(opened))
     if (name !== undefined) {
       const data = Array.from(rest.matchAll(/"((?:[^"\\]|\\.)*)"/g), ([, text = '']) => decode(text)).join('')
       const call = { isSync: name.endsWith('sync'), target: decode(target), data, start: index, end: Infinity }
-      calls.push(call)
-      running.set(thread, call)
+      // Such a write is its own sync.
+      const parts = synced.has(call.target)
+        ? [
+            { ...call, end: index - 1 },
+            { ...call, isSync: true, data: '' }
+          ]
+        : [call]
+      calls.push(...parts)
+      running.set(thread, parts.at(-1))
     }
     if (rest.endsWith('<unfinished ...>')) continue
     const call = running.get(thread)

@@ -1,3 +1,4 @@
+import { constants } from 'node:fs'
 import { basename, dirname } from 'node:path/posix'
 import { systemError } from '../platform/system-error.ts'
 import type { Disk } from './disk.ts'
@@ -22,7 +23,9 @@ export class FileSystem {
     return parent instanceof Directory ? parent.entries.get(basename(path)) : undefined
   }
 
-  async open(path: string, flags: 'r' | 'r+' | 'w' | 'wx' = 'r'): Promise<FileHandle> {
+  async open(path: string, flags: 'r' | 'r+' | 'w' | 'wx' | number = 'r'): Promise<FileHandle> {
+    if (typeof flags === 'number')
+      return new FileHandle(this.#get(path), path, this.#disk, (flags & constants.O_DSYNC) !== 0)
     if (flags.startsWith('w')) {
       await this.#disk.wait('write')
       if (flags === 'wx' || this.find(path) === undefined) this.#create(path, new File())
@@ -110,9 +113,11 @@ export class FileHandle {
   readonly #inode: Inode
   readonly #path: string
   readonly #disk: Disk
+  readonly #syncsWrites: boolean
   #position = 0
 
-  constructor(inode: Inode, path: string, disk: Disk) {
+  constructor(inode: Inode, path: string, disk: Disk, syncsWrites = false) {
+    this.#syncsWrites = syncsWrites
     this.#inode = inode
     this.#path = path
     this.#disk = disk
@@ -133,6 +138,7 @@ export class FileHandle {
     const file = asFile(this.#inode, this.#path)
     if (this.#disk.isFull && position + length > file.bytes.length) throw systemError('ENOSPC', this.#path)
     file.write(data.subarray(offset, offset + length), position)
+    if (this.#syncsWrites) await this.datasync()
     return { bytesWritten: length }
   }
 

@@ -1,8 +1,12 @@
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { constants, mkdir, open, rename, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import { BUCKET, checksum, ELEMENT, IS_BUCKET, MAGIC, META, PAGE_HEADER, PageType, VERSION } from './format.ts'
+
+/** `O_DSYNC` saves a trip to the thread pool for each write. On macOS, it would not flush the cache of the disk. */
+const SYNCS_WRITES = process.platform === 'linux'
+const APPEND_FLAGS = constants.O_RDWR | (SYNCS_WRITES ? constants.O_DSYNC : 0)
 
 const PAGE_SIZE = 4096
 /** The first pages are two meta pages and the freelist. */
@@ -62,11 +66,11 @@ export class BoltFile {
   async #append(buckets: Buckets, pages: PageWriter): Promise<PageWriter> {
     const end = pages.count * PAGE_SIZE
     // Opened each time, so that no write to a deleted file is acknowledged.
-    await using file = await open(this.#path, 'r+')
+    await using file = await open(this.#path, APPEND_FLAGS)
     if ((await file.stat()).size !== end) throw new Error(`${this.#path} was changed by another process`)
-    await writeSynced(file, pages.update(buckets), end)
+    await writeSynced(file, pages.update(buckets), end, SYNCS_WRITES)
     const meta = pages.nextMeta()
-    await writeSynced(file, meta, Number(meta.readBigUInt64LE()) * PAGE_SIZE)
+    await writeSynced(file, meta, Number(meta.readBigUInt64LE()) * PAGE_SIZE, SYNCS_WRITES)
     return pages
   }
 
@@ -91,12 +95,12 @@ export class BoltFile {
   }
 }
 
-async function writeSynced(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
+async function writeSynced(file: FileHandle, bytes: Buffer, position: number, syncsWrites = false): Promise<void> {
   // A disk that is almost full takes only a part, and fails the next call.
   for (let done = 0; done < bytes.length;) {
     done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
   }
-  await file.datasync()
+  if (!syncsWrites) await file.datasync()
 }
 
 /** Lays out copy-on-write B+ trees. */
@@ -175,7 +179,9 @@ class PageWriter {
 }
 
 function occursAt(all: BucketEntries, start: number, some: BucketEntries): boolean {
-  return some.every((element, i) => all[start + i] === element)
+  // Each write compares the whole log, which takes several times as long with a callback.
+  for (let i = 0; i < some.length; i++) if (all[start + i] !== some[i]) return false
+  return true
 }
 
 /** A page with as much overflow as its body needs. */
