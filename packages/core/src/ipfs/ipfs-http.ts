@@ -34,8 +34,7 @@ import {
 } from './kubo-error.ts'
 import { KuboRpc, parseObjects } from './kubo-rpc.ts'
 import { ChannelCalls } from './node-channel.ts'
-import { parsePinList } from './pin-list-parser.ts'
-import { firstPinStatus, isPinnedAs } from './pin-status.ts'
+import { firstPinStatus, isPinnedAs, parsePinList } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import type {
   Block,

@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
-import { parseObjects } from './kubo-rpc.ts'
+import { endObjects, parseObjects } from './kubo-rpc.ts'
 import type { IpfsPin, IpfsPinStatus } from './interface.ts'
 
 /** CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding them would at least double the time of a listing. */
@@ -51,4 +51,22 @@ function toStatus(type: unknown): IpfsPinStatus {
   if (type.startsWith('indirect')) return 'indirect'
   if (type.startsWith('recursive')) return 'recursive'
   return type === 'direct' ? 'direct' : 'bug'
+}
+
+/**
+ * Parses the response of `pin/ls` as it arrives, and yields the pins of each chunk.
+ *
+ * @param path - path of the call, for error messages
+ * @throws ClusterError `ERR_IPFS` if the response is incomplete, or not a list of pins
+ */
+export async function* parsePinList(
+  path: string,
+  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
+): AsyncGenerator<IpfsPin[], void, undefined> {
+  const objects = new JsonObjects()
+  for await (const chunk of body) {
+    const pins = Array.from(parseObjects<PinLsObject>(path, objects, chunk), (object) => parsePin(path, object))
+    yield pins.filter((pin) => pin !== undefined)
+  }
+  endObjects(path, objects)
 }

@@ -274,7 +274,7 @@ export class TestPeer {
       logger,
       writer: new PinWriter(consensus),
       swarm: { hasUnconnectedMembers: false },
-      capacity: { fullReason: undefined, isLimited: false, reclaimsTrash: false, withoutTrash: (size) => size },
+      capacity: { fullReason: undefined, isLimited: false, reclaimsTrash: false, withoutTrash: (size: bigint) => size },
       localTrash,
       configuredPeers: async () => [],
       clocks: () => new Map(),

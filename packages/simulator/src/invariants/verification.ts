@@ -2,7 +2,6 @@ import { cidToText } from '@ipfs-cluster/api'
 import { isPinnedEverywhere } from '@ipfs-cluster/core/state'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
-import { pinsetOf } from './pinsets.ts'
 
 interface Release {
   readonly cid: string
@@ -50,13 +49,13 @@ export async function checkDrain(world: World, machine: Machine): Promise<void> 
       repair.schedulingStates().find(({ peer, kind }) => peer === machine.id && kind === 'drain')?.at
     const startedAt = start()
     if (startedAt === undefined) return undefined
-    const pinset = await pinsetOf(cluster)
+    const pinset = await Array.fromAsync(cluster.state.list())
     const { left } = await repair.drainProgress(machine.id)
     return left === 0 && start() === startedAt ? pinset : undefined
   })
   if (drained === undefined) return
   const { repository } = machine.node
-  for (const pin of drained.values().filter(isPinnedEverywhere)) {
+  for (const pin of drained.filter(isPinnedEverywhere)) {
     const cid = cidToText(pin.cid)
     const blocks = [...(repository.pins.get(cid)?.blocks ?? [])].filter((key) => repository.intact(key) !== undefined)
     checkVerified(world, machine, { cid, blocks, copies: 1, isDrained: true })

@@ -7,7 +7,7 @@ import type { LossDetectorInit } from '../../src/set/loss-detector.ts'
 it('logs once that a reported loss has ended', async () => {
   const lines: string[] = []
   const keep = (line: string): void => void lines.push(line)
-  const replica = { size: 1, mustRepair: true }
+  const replica = { size: 1, mustRepair: true, heads: { ids: (): string[] => [] }, missing: new Set<string>() }
   const detector = new LossDetector({
     replica: replica as LossDetectorInit['replica'],
     texts: DEFAULT_TEXTS,

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { base58btc } from 'multiformats/bases/base58'
 import { create } from 'multiformats/hashes/digest'
-import { parsePinList } from '../../src/ipfs/pin-list-parser.ts'
+import { parsePinList } from '../../src/ipfs/pin-status.ts'
 
 const cids = fc
   .tuple(fc.constantFrom(0, 0x55, 0x70, 0x0129), fc.uint8Array({ minLength: 32, maxLength: 32 }))
