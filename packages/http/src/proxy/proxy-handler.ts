@@ -6,7 +6,7 @@ import { refusalOf } from '@ipfs-cluster/core/peer'
 import type { Caller } from '@ipfs-cluster/core/peer'
 import { parsePath } from '@ipfs-cluster/dag/read'
 import { answerContent } from '@ipfs-cluster/ipfs-node/content'
-import { checkBrowserHost, limitedLogger, messageOf, setCaller } from '@ipfs-cluster/runtime'
+import { checkBrowserHost, continueAs, limitedLogger, messageOf } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { redactingLogger } from '../auth/redacting-logger.ts'
 import { Auth } from '../auth/auth.ts'
@@ -153,7 +153,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const nodeLogin = auth.user === undefined ? this.#access : undefined
     const refusal = redirect ?? (await nodeLogin?.throttle(request))
     if (refusal !== undefined) return this.#write(exchange, refusal)
-    if (auth.user !== undefined) setCaller(`user ${encodeURIComponent(auth.user)}`)
+    if (auth.user !== undefined) await continueAs(`user ${encodeURIComponent(auth.user)}`, request)
     this.#auth.watch(exchange, auth)
     try {
       await exchange.admit(auth, operation)

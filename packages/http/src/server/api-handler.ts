@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
-import { messageOf, setCaller } from '@ipfs-cluster/runtime'
+import { continueAs, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { redactingLogger } from '../auth/redacting-logger.ts'
 import { Auth } from '../auth/auth.ts'
@@ -136,7 +136,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     if (preflight !== undefined) return preflight
     const crossOrigin = this.#guard.check(raw, route)
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
-    if (auth.user !== undefined) setCaller(`user ${encodeURIComponent(auth.user)}`)
+    if (auth.user !== undefined) await continueAs(`user ${encodeURIComponent(auth.user)}`, exchange.request)
     this.#auth.watch(exchange, auth)
     return redirect ?? this.#callRoute(exchange, auth)
   }

@@ -1,6 +1,6 @@
 import { hash, randomUUID, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { CALLER_HEADER, memoryBudget, responseAccount, setCaller, shareOfHeap } from '@ipfs-cluster/runtime'
+import { CALLER_HEADER, continueAs, memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
 import { authorizationOf } from '@ipfs-cluster/api'
 import type { NodeComponents } from '../components.ts'
@@ -30,13 +30,21 @@ export function rpcServer(node: NodeComponents, authSecret = ''): Server {
     if (request.url?.startsWith(PREFIX) !== true) return refuse(response, 404, '404 page not found')
     if (isAuthorized(request)) {
       // Apart from the clients of the gateway, who can have the same address.
-      setCaller(`rpc ${String(request.headers[CALLER_HEADER] ?? '')}`)
+      await continueAs(`rpc ${String(request.headers[CALLER_HEADER] ?? '')}`, { signal: closeSignal(response) })
+      if (response.closed) return
       return handle(node, request, response, { origins, budget })
     }
     refuse(response, 403, 'RPC Access Denied: send the credentials in ipfs_connector.ipfshttp.auth_secret')
     await drainBody(request)
   })
   return server.once('listening', () => (origins = localOrigins(portOf(server))))
+}
+
+function closeSignal(response: ServerResponse): AbortSignal {
+  const closed = new AbortController()
+  // The default reason would capture a stack trace for every request.
+  response.once('close', () => closed.abort('closed'))
+  return closed.signal
 }
 
 async function handle(

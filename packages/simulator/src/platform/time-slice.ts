@@ -14,7 +14,7 @@ export function withTimeShare<T>(_caller: string, handle: () => T): T {
   return handle()
 }
 
-export function setCaller(): void {}
+export async function continueAs(): Promise<void> {}
 
 export function currentCaller(): undefined {}
 

@@ -2,16 +2,28 @@
  * Shares the event loop between the long computations of callers, such as users. Each caller has one queue, and the queues are
  * served round robin, one in each turn of the event loop. So a caller gains nothing from more requests.
  *
- * Callers without a queue share a further slice of each turn, as sparse flows do in FQ-CoDel (RFC 8290). A short request
- * therefore does not wait at all. Work outside of requests counts as one caller.
+ * A caller without a queue gets a slice at once, as a sparse flow does in FQ-CoDel (RFC 8290). A short request therefore does
+ * not wait at all. Work outside of requests counts as one caller.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '../startable.ts'
 import { abortable } from './signals.ts'
 
-/** Milliseconds of one turn of the event loop for the caller that is served, and again for those without a queue. */
-const SLICE = 10
+/** Milliseconds for one caller in one turn of the event loop. A request takes ten or more turns, so they must be short. */
+const SLICE = 4
+
+/** Milliseconds for a caller without a queue. They are enough to hash a block, even if the process is preempted. */
+const SPARSE_SLICE = 20
+
+/** Callers without a queue that get a slice in one turn. */
+const MAX_SPARSE = 4
+
+/** Milliseconds above which a step is long. */
+const LONG_STEP = 10
+
+/** Milliseconds for accepting connections, and then for steps, while connections arrive. */
+const ACCEPT_PERIOD = 10
 
 /** Milliseconds after the start of a request in which the process counts as shared. */
 const SHARED_FOR = 1000
@@ -34,8 +46,8 @@ const requests = new AsyncLocalStorage<{ caller: string }>()
 const queues = new Map<string, Waiter[]>()
 /** The caller that is served in this turn. */
 let served: { readonly caller: string; readonly endsAt: number } | undefined
-/** When the time of the callers without a queue ends. Undefined until one of them runs in this turn. */
-let sparseEndsAt: number | undefined
+/** When the slices end that callers without a queue got in this turn. */
+const sparse = new Map<string, number>()
 let isResuming = false
 /** Start of the last period for accepting connections, in which steps wait. A turn without a connection ends it early. */
 let acceptsStartAt = -Infinity
@@ -62,10 +74,14 @@ export function withTimeShare<T>(caller: string, handle: () => T): T {
   return requests.run({ caller }, handle)
 }
 
-/** Charges the rest of the current request to another caller, such as the user who was authenticated. */
-export function setCaller(caller: string): void {
+/**
+ * Charges the rest of the current request to another caller, such as the user who was authenticated. Resolves in the turn of
+ * that caller, because most work of a request follows I/O and is no step. An abort ends the wait without an error.
+ */
+export async function continueAs(caller: string, options: AbortOptions = {}): Promise<void> {
   const request = requests.getStore()
   if (request !== undefined) request.caller = caller
+  if (!hasTime(caller, performance.now())) await waitForTurn(caller, false, options.signal).catch(() => {})
 }
 
 /** @returns undefined outside of requests */
@@ -81,23 +97,23 @@ export function currentCaller(): string | undefined {
 export function yieldToConnections(): void {
   const now = performance.now()
   hasAccepted = true
-  if (now >= acceptsResumeAt) [acceptsStartAt, acceptsResumeAt] = [now, now + 2 * SLICE]
+  if (now >= acceptsResumeAt) [acceptsStartAt, acceptsResumeAt] = [now, now + 2 * ACCEPT_PERIOD]
 }
 
 function isAcceptPeriod(now: number): boolean {
-  return now >= acceptsStartAt && now < acceptsStartAt + SLICE
+  return now >= acceptsStartAt && now < acceptsStartAt + ACCEPT_PERIOD
 }
 
 /**
  * Runs a synchronous step of a long computation, in a later turn of the event loop if the time of this turn is used up.
- * So a turn takes little more than two slices of 10 ms, however many computations run concurrently.
+ * So a turn takes a few slices, however many computations run concurrently.
  *
  * @example
  * for (const bytes of blocks) nodes.push(await timeSliced(() => decode(bytes)))
  */
 export async function timeSliced<T>(step: () => T, { estimate = 0, signal }: StepOptions = {}): Promise<T> {
   const caller = currentCaller() ?? BACKGROUND
-  const isLong = estimate > SLICE
+  const isLong = estimate > LONG_STEP
   if (isLong || !hasTime(caller, performance.now())) await waitForTurn(caller, isLong, isLong ? signal : undefined)
   if (!isLong) return step()
   const start = performance.now()
@@ -114,11 +130,11 @@ export function yieldIfDue(): Promise<void> {
 }
 
 function hasTime(caller: string, now: number): boolean {
-  if (isAcceptPeriod(now)) return false
-  if (served?.caller === caller) return now < served.endsAt
+  if (served?.caller === caller) return now < served.endsAt && !isAcceptPeriod(now)
   if (queues.has(caller)) return false
-  if (sparseEndsAt === undefined) void setImmediate().then(() => (sparseEndsAt = undefined))
-  return now < (sparseEndsAt ??= now + SLICE)
+  if (sparse.size === 0) void setImmediate().then(() => sparse.clear())
+  if (!sparse.has(caller) && sparse.size < MAX_SPARSE) sparse.set(caller, now + SPARSE_SLICE)
+  return now < (sparse.get(caller) ?? now)
 }
 
 function waitForTurn(caller: string, isLong: boolean, signal: AbortSignal | undefined): Promise<void> {

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { setCaller, timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
+import { continueAs, timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -9,7 +9,7 @@ it('timeSliced runs one long step in each turn of the event loop, however many w
     timer = setImmediate(count)
   })
   const step = (): number => {
-    for (const start = performance.now(); performance.now() - start < 11;);
+    for (const start = performance.now(); performance.now() - start < 21;);
     return turn
   }
   const turns = await Promise.all(Array.from({ length: 5 }, () => timeSliced(step)))
@@ -63,7 +63,7 @@ it('a request that has used some time is not starved by a stream of new ones', a
     }
   })
   await withTimeShare('old', async () => {
-    await timeSliced(() => (now += 11))
+    await timeSliced(() => (now += 21))
     await yieldIfDue()
   })
   state.isDone = true
@@ -77,7 +77,7 @@ it.each([1, 16, 200])('a caller waits for one turn of each other caller, who has
   using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
   const state = { isDone: false, steps: 0 }
   const attack = async (user: number): Promise<void> => {
-    setCaller(`user ${user}`)
+    await continueAs(`user ${user}`)
     for (; !state.isDone; state.steps++) await timeSliced(() => (now += 11))
   }
   const others = Array.from({ length: 5 * requests }, (_, i) => withTimeShare('proxy', () => attack(i % 5)))
@@ -107,6 +107,22 @@ it('the short steps of a caller wait for no turn', async () => {
   state.isDone = true
   expect(state.steps - before).toBeLessThanOrEqual(1)
   await other
+})
+
+it('the new requests of a busy caller wait for its turn, unless they end', async () => {
+  await nextTurn()
+  let now = 0
+  using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  await withTimeShare('busy', () => timeSliced(() => (now += 21)))
+  const [started, abort] = [[] as string[], new AbortController()]
+  const start = async (name: string, caller: string, signal?: AbortSignal): Promise<void> => {
+    await withTimeShare('proxy', () => continueAs(caller, { signal }))
+    started.push(name)
+  }
+  const requests = [start('waiting', 'busy'), start('ended', 'busy', abort.signal), start('honest', 'honest')]
+  abort.abort()
+  await Promise.all(requests)
+  expect(started).toEqual(['honest', 'ended', 'waiting'])
 })
 
 it('skips a long step whose request has ended', async () => {
