@@ -10,8 +10,9 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '../startable.ts'
 import { abortable } from './signals.ts'
 
-/** Milliseconds for one caller in one turn of the event loop. A request takes ten or more turns, so they must be short. */
-const SLICE = 4
+/** Milliseconds that the callers with a queue divide. A request takes ten or more turns, so turns must be short while many wait. */
+const ROUND = 12
+const MIN_SLICE = 4
 
 /** Milliseconds for a caller without a queue. They are enough to hash a block, even if the process is preempted. */
 const SPARSE_SLICE = 20
@@ -173,7 +174,7 @@ function resumeNext(now: number): boolean {
     const index = queue.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
     if (index < 0) continue
     // The requests of a caller divide its slice, so that a short one does not wait a whole slice for each of the others.
-    served = { caller, endsAt: now + SLICE / queue.length }
+    served = { caller, endsAt: now + Math.max(MIN_SLICE, ROUND / queues.size) / queue.length }
     queues.delete(caller)
     queues.set(caller, queue)
     queue.splice(index, 1)[0]?.resume()
