@@ -5,6 +5,8 @@ import { root } from './project.ts'
 
 const RESULTS = 'bench/results/go.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
+const RATE_RESULTS = 'bench/results/pin-rates.json'
+const TENANT_RESULTS = 'bench/results/tenants.json'
 const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
 const NIGHTLY_RESULTS = ['bench/results/nightly.json', 'bench/results/nightly-large.json']
 
@@ -32,9 +34,6 @@ const FIGURES: readonly (readonly [label: string, scenario: string, figure: stri
   ['Status of 20,000 pins on three peers', 'status', '20000 pins on 3 peers: GET /pins', 'rate', 4],
   ['Import 200,000 pins', 'state', '200000 pins: import', 'rate', 4],
   ['Export 200,000 pins', 'state', '200000 pins: export', 'rate', 4],
-  ['Pin with 32 clients: one peer', 'pins', 'pins/s, 32 clients', 'rate', 1.2],
-  ['Pin with 32 clients: three peers', 'cluster', 'pins/s into one of 3 peers, 32 clients', 'rate', 1],
-  ['Pin with 32 clients: Raft', 'raft', 'Raft pins/s, 32 clients', 'rate', 1],
   ['Replicate 1,000 new pins to three peers', 'cluster', '1000 pins on all of 3 peers', 'delay', 20],
   ['Add 512 MiB', 'adds', 'a large file', 'rate', 1.2],
   ['Add 2,000 small files', 'adds', '2000 files of 2 KiB', 'rate', 1],
@@ -44,18 +43,34 @@ const FIGURES: readonly (readonly [label: string, scenario: string, figure: stri
   ['CPU time of ctl pin add', 'ctl-start', 'CPU of ctl pin add --no-status', 'cost']
 ]
 
-const { date, machine, rows } = JSON.parse(readFileSync(join(root, RESULTS), 'utf8')) as {
-  date: string
-  machine: { cpu: string; cores: number }
-  rows: Row[]
+/** Upper limits for our time, relative to Go's. */
+const TIME_TARGETS: Readonly<Record<string, number>> = {
+  'pin a file of 128 MiB': 1.5,
+  'read a file of 128 MiB 4 times through the gateway': 1.5,
+  'add 1000 files of 8 KiB one by one': 1.3,
+  'one peer, 32 clients, warm': 1,
+  'three CRDT peers, 32 clients, warm': 1,
+  'three Raft peers, 32 clients, warm': 1,
+  'three Raft peers, one client': 2.5
 }
+
+/** Upper limit for the latency under attack, relative to that of an idle cluster. */
+const TENANT_TARGET = 5
+
+function read(path: string): { date: string; machine: { cpu: string; cores: number }; rows: Row[] } {
+  return JSON.parse(readFileSync(join(root, path), 'utf8')) as ReturnType<typeof read>
+}
+
+const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN
+
+const { date, machine, rows } = read(RESULTS)
 
 const results = FIGURES.map(([label, scenario, figure, kind, target]) => {
   const row = rows.find((each) => each.scenario === scenario && each.ours.name === figure)
   if (row?.theirs === undefined)
     throw new Error(`${RESULTS} lacks "${figure}": run the scenario ${scenario} with --against`)
   const ratios = row.ratios.map((ratio) => (kind === 'delay' ? 1 / ratio : ratio))
-  const ratio = ratios.toSorted((a, b) => a - b)[Math.floor(ratios.length / 2)] ?? NaN
+  const ratio = median(ratios)
   const isCost = kind === 'cost'
   return {
     ...row,
@@ -87,31 +102,71 @@ function table(ofCosts: boolean): string {
   ].join('\n')
 }
 
-/** Has three rows for each step: its time, its CPU time and its peak memory. */
-const content = JSON.parse(readFileSync(join(root, CONTENT_RESULTS), 'utf8')) as { date: string; rows: Row[] }
+const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+const times = (ratio: number): string => `${ratio.toFixed(2)}x`
 
-function contentTable(): string {
-  const ratioOf = (name: string): string => {
-    const row = content.rows.find(({ ours }) => ours.name === name)
-    return `${((row?.ours.value ?? NaN) / (row?.theirs?.value ?? NaN)).toFixed(2)}x`
-  }
-  const lines = content.rows
-    .filter(({ ours }) => !ours.name.includes(':'))
-    .map(({ ours: { name, value }, theirs }) => {
-      const ratios = ['', ': CPU', ': peak memory'].map((suffix) => ratioOf(name + suffix))
-      const label = name.charAt(0).toUpperCase() + name.slice(1)
-      return `| ${[label, `${format(value)} s`, `${format(theirs?.value ?? NaN)} s`, ...ratios].join(' | ')} |`
-    })
-  return [
-    '| Operation | This project | Go and Kubo | Time | CPU time | Peak memory |',
-    '|---|--:|--:|--:|--:|--:|',
-    ...lines
-  ].join('\n')
+function limitOf(ratio: number, limit: number | undefined): string {
+  return limit === undefined ? 'None' : `${limit}x${ratio <= limit ? '' : ', **missed**'}`
 }
 
-const snapshotRows = [SNAPSHOT_RESULTS, ...NIGHTLY_RESULTS].flatMap(
-  (path) => (JSON.parse(readFileSync(join(root, path), 'utf8')) as { rows: Row[] }).rows
-)
+/** @param header - the first column is text, and the others are numbers */
+function figureTable(header: readonly string[], lines: readonly string[][]): string {
+  const rule = header.map((_, i) => (i === 0 ? '---' : '--:'))
+  return [header, rule, ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+}
+
+function finder(all: readonly Row[]): (name: string) => Row {
+  return (name) => {
+    const row = all.find(({ ours }) => ours.name === name)
+    if (row === undefined) throw new Error(`bench/results lacks "${name}": run its scenario with --json`)
+    return row
+  }
+}
+
+/** Has three rows for each step: its time, its CPU time and its peak memory. */
+const content = read(CONTENT_RESULTS)
+const contentRow = finder(content.rows)
+const idleMemory = contentRow('idle: memory')
+
+function contentTable(): string {
+  const lines = content.rows
+    .filter(({ ours }) => !ours.name.includes(':'))
+    .map(({ ours: { name, value }, theirs, ratios }) => [
+      capitalized(name),
+      `${format(value)} s`,
+      `${format(theirs?.value ?? NaN)} s`,
+      ...['', ': CPU', ': peak memory'].map((suffix) => times(median(contentRow(name + suffix).ratios))),
+      limitOf(median(ratios), TIME_TARGETS[name])
+    ])
+  return figureTable(['Operation', 'This project', 'Go and Kubo', 'Time', 'CPU time', 'Peak memory', 'Target'], lines)
+}
+
+function rateTable(): string {
+  const { rows: all } = read(RATE_RESULTS)
+  const lines = all.flatMap(({ ours }) => {
+    const name = /^(.*): pinned$/.exec(ours.name)?.[1]
+    if (name === undefined) return []
+    const [acknowledged, pinned] = [finder(all)(`${name}: acknowledged`), finder(all)(ours.name)]
+    const rates = [acknowledged, pinned].map((row) => `${format(row.ours.value)} / ${format(row.theirs?.value ?? NaN)}`)
+    const time = 1 / median(pinned.ratios)
+    return [[capitalized(name), ...rates, times(time), limitOf(time, TIME_TARGETS[name])]]
+  })
+  return figureTable(['Setup', 'Acknowledged', 'Pinned', 'Time until pinned', 'Target'], lines)
+}
+
+function tenantTable(): string {
+  const { rows: all } = read(TENANT_RESULTS)
+  const lines = all.flatMap(({ ours: { name, value: idle } }) => {
+    const step = /^(.*), idle$/.exec(name)?.[1]
+    if (step === undefined) return []
+    const attacked = finder(all)(`${step}, under attack`).ours.value
+    const latencies = [idle, attacked].map((value) => `${format(value)} ms`)
+    return [[capitalized(step), ...latencies, times(attacked / idle), limitOf(attacked / idle, TENANT_TARGET)]]
+  })
+  return figureTable(['Request', 'Idle', 'Under attack', 'Ratio', 'Target'], lines)
+}
+
+const snapshotRows = [SNAPSHOT_RESULTS, ...NIGHTLY_RESULTS].flatMap((path) => read(path).rows)
 
 function snapshotFigure(name: string, side: 'ours' | 'theirs' = 'ours'): string {
   const row = snapshotRows.find(({ ours }) => ours.name === name)
@@ -168,21 +223,32 @@ A lower ratio is better, and the target is an upper limit.
 
 ${table(true)}
 
+## Pin rates
+
+The rates are pins per second, ours and then Go's, until the API has acknowledged them and until all IPFS nodes have them. A new
+process is measured for its first 1,000 pins, and a warm one after 5,000. Here and below, Go's CRDT batching was on, so it
+acknowledged pins before it had stored them. A lower ratio is better.
+
+${rateTable()}
+
 ## Real content
 
 This table compares the default setups on three peers with three replicas: this project with its embedded IPFS node, and the Go
-release with Kubo. A lower ratio is better. Each operation ends when all three nodes have the pin. CPU time covers all peers and
-nodes, and peak memory covers the busiest peer with its node.
+release with Kubo. Each operation ends when all three nodes have the pin. CPU time covers all peers and nodes. Memory is the
+proportional set size (PSS) of the busiest peer with its node: ${format(idleMemory.ours.value)} MiB when idle, and ${format(idleMemory.theirs?.value ?? NaN)} MiB with Go and Kubo.
 
 ${contentTable()}
 
-The figures are from ${content.rows[0]?.ratios.length === 1 ? 'a single run' : 'several runs'} on ${content.date.slice(0, 10)}, on two shared cores with SHA instructions, and can vary by 20%.
-The embedded node syncs blocks to disk and verifies them on every read, which Kubo does not by default. Go's CRDT batching was
-on, and no node announced content. A TCP relay between the nodes added the 80 ms.
+The figures are medians of three runs on ${content.date.slice(0, 10)}, on two shared cores without SHA instructions, and can vary by 20%.
+The embedded node syncs blocks to disk and checks a checksum on every read, which Kubo does not by default. No node announced
+content. A TCP relay between the nodes added the 80 ms.
 
-Small adds are slower because each takes three HTTP calls on every holder, which cost more in Node.js than in Go. The source of a
-large pin hashes each block for every replica. In an earlier run without SHA instructions, both took twice as long as with Go.
-Two Node.js processes take about 250 MiB even when idle.
+## Tenants
+
+An honest user uploads and reads 300 kB, beside five hostile users and 500 gateway clients that do not read. The attacker shares
+the two cores with two peers and their nodes.
+
+${tenantTable()}
 
 ## Snapshots
 
@@ -202,7 +268,7 @@ Reading one file of an encrypted directory of a million fetches ${snapshotFigure
 
 ## Targets
 
-The first two tables have the only performance targets. [Decision 29](dev/decisions/0029-dependency-policy.md) explains when speed justifies our own
+These tables have the only performance targets. [Decision 29](dev/decisions/0029-dependency-policy.md) explains when speed justifies our own
 code instead of a library.
 
 ## Run the benchmarks
@@ -215,9 +281,12 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 \`\`\`sh
 npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
   ${[...new Set(results.map(({ scenario }) => scenario))].join(' ')}
-npm run bench -- --against DIR --json ${CONTENT_RESULTS} \\
-  --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
-  --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms content
+for scenario in pin-rates content; do
+  npm run bench -- --against DIR --runs 3 --json bench/results/$scenario.json \\
+    --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
+    --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms $scenario
+done
+npm run bench -- --runs 3 --json ${TENANT_RESULTS} tenants
 npm run bench -- --against DIR --json ${SNAPSHOT_RESULTS} snapshot
 npm run bench -- --json ${NIGHTLY_RESULTS[0]} nightly one-file
 npm run bench -- --large --json ${NIGHTLY_RESULTS[1]} nightly
