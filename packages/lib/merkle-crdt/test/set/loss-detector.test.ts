@@ -9,7 +9,7 @@ it('logs once that a reported loss has ended', async () => {
   const keep = (line: string): void => void lines.push(line)
   const replica = { size: 1, mustRepair: true, heads: { ids: (): string[] => [] }, missing: new Set<string>() }
   const detector = new LossDetector({
-    replica: replica as LossDetectorInit['replica'],
+    replica: replica as unknown as LossDetectorInit['replica'],
     texts: DEFAULT_TEXTS,
     log: { ...nullLogger.forComponent('crdt'), error: keep, info: keep }
   })
