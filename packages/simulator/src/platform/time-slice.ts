@@ -16,6 +16,10 @@ export function withTimeShare<T>(_caller: string, handle: () => T): T {
 
 export async function continueAs(): Promise<void> {}
 
+export function inBackground<T>(run: () => T): T {
+  return run()
+}
+
 export function currentCaller(): undefined {}
 
 export function yieldToConnections(): void {}

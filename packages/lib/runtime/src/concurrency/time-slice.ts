@@ -37,14 +37,14 @@ const BACKGROUND = 'background'
 /** The HTTP header with which a peer names its {@link currentCaller} to the IPFS node. */
 export const CALLER_HEADER = 'x-cluster-caller'
 
-interface Waiter {
-  readonly isLong: boolean
-  readonly resume: () => void
-}
+/** The functions that resume the waiting steps, by caller, in the order of the turns. */
+type Rotation = Map<string, (() => void)[]>
 
 const requests = new AsyncLocalStorage<{ caller: string }>()
-/** By caller, in the order of their turns. An empty queue stays until its turn, so that a busy caller is never sparse. */
-const queues = new Map<string, Waiter[]>()
+/** An empty queue stays until its turn, so that a busy caller is never sparse. */
+const queues: Rotation = new Map()
+/** Apart from the others, or a caller would lose its place for a long step with each short one. */
+const longQueues: Rotation = new Map()
 /** The caller that is served in this turn. */
 let served: { readonly caller: string; readonly endsAt: number } | undefined
 /** When the slices end that callers without a queue got in this turn. */
@@ -83,6 +83,11 @@ export async function continueAs(caller: string, options: AbortOptions = {}): Pr
   const request = requests.getStore()
   if (request !== undefined) request.caller = caller
   if (!hasTime(caller, performance.now())) await waitForTurn(caller, false, options.signal).catch(() => {})
+}
+
+/** Runs work that a request may have triggered, but that serves all callers. */
+export function inBackground<T>(run: () => T): T {
+  return requests.exit(run)
 }
 
 /** @returns undefined outside of requests */
@@ -140,21 +145,22 @@ function hasTime(caller: string, now: number): boolean {
 
 function waitForTurn(caller: string, isLong: boolean, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve: resume } = Promise.withResolvers<void>()
-  const [waiter, queue] = [{ isLong, resume }, queues.get(caller) ?? []]
-  queue.push(waiter)
-  queues.set(caller, queue)
+  const rotation = isLong ? longQueues : queues
+  const queue = rotation.get(caller) ?? []
+  queue.push(resume)
+  rotation.set(caller, queue)
   if (!isResuming) void resumeAll()
   if (signal === undefined) return promise
   return abortable(promise, { signal }).catch((err: unknown) => {
-    if (queue.includes(waiter)) queue.splice(queue.indexOf(waiter), 1)
+    if (queue.includes(resume)) queue.splice(queue.indexOf(resume), 1)
     throw err
   })
 }
 
-/** Resumes one computation in each turn, so that I/O is handled in between. */
+/** Resumes one computation in each turn, so that I/O is handled in between. Long steps take at most every other turn. */
 async function resumeAll(): Promise<void> {
   isResuming = true
-  while (queues.size > 0) {
+  for (let wasLong = false; queues.size + longQueues.size > 0;) {
     await setImmediate()
     served = undefined
     const now = performance.now()
@@ -162,22 +168,21 @@ async function resumeAll(): Promise<void> {
     hasAccepted = false
     if (isAccepting) continue
     acceptsStartAt = -Infinity
-    if (!resumeNext(now) && queues.size > 0) await sleep(1)
+    wasLong = !wasLong && now >= longStepsResumeAt && resumeNext(longQueues, now)
+    if (!wasLong && !resumeNext(queues, now) && longQueues.size > 0 && now < longStepsResumeAt) await sleep(1)
   }
   isResuming = false
 }
 
-/** @returns false if only long steps wait, and they have used their share */
-function resumeNext(now: number): boolean {
-  for (const [caller, queue] of queues) {
-    if (queue.length === 0) queues.delete(caller)
-    const index = queue.findIndex(({ isLong }) => !isLong || now >= longStepsResumeAt)
-    if (index < 0) continue
+/** @returns false if no step waits */
+function resumeNext(rotation: Rotation, now: number): boolean {
+  for (const [caller, queue] of rotation) {
+    rotation.delete(caller)
+    if (queue.length === 0) continue
+    rotation.set(caller, queue)
     // The requests of a caller divide its slice, so that a short one does not wait a whole slice for each of the others.
-    served = { caller, endsAt: now + Math.max(MIN_SLICE, ROUND / queues.size) / queue.length }
-    queues.delete(caller)
-    queues.set(caller, queue)
-    queue.splice(index, 1)[0]?.resume()
+    served = { caller, endsAt: now + Math.max(MIN_SLICE, ROUND / rotation.size) / queue.length }
+    queue.shift()?.()
     return true
   }
   return false

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { compareText, plainReason, Time } from '@ipfs-cluster/api'
 import type { WorkerStatus } from '@ipfs-cluster/api'
 import { messageOf } from '../errors.ts'
+import { inBackground } from './time-slice.ts'
 
 const scope = new AsyncLocalStorage<Set<WorkerStats>>()
 
@@ -75,7 +76,7 @@ export class WorkerStats {
   async record<T>(run: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     this.#active++
     try {
-      const result = await run()
+      const result = await inBackground(run)
       this.#hasFailed = false
       return result
     } catch (err) {

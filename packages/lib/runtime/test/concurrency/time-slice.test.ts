@@ -1,6 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { continueAs, timeSliced, withTimeShare, yieldIfDue, yieldToConnections } from '../../src/index.ts'
+import {
+  continueAs,
+  currentCaller,
+  timeSliced,
+  withTimeShare,
+  WorkerStats,
+  yieldIfDue,
+  yieldToConnections
+} from '../../src/index.ts'
 
 it('timeSliced runs one long step in each turn of the event loop, however many wait', async () => {
   let turn = 0
@@ -123,6 +131,32 @@ it('the new requests of a busy caller wait for its turn, unless they end', async
   abort.abort()
   await Promise.all(requests)
   expect(started).toEqual(['honest', 'ended', 'waiting'])
+})
+
+it('the short steps of a caller do not cost it its place for a long one', async () => {
+  await nextTurn()
+  let now = performance.now()
+  using clock = jest.spyOn(performance, 'now').mockImplementation(() => now)
+  const state = { isDone: false, steps: 0 }
+  const long = (): Promise<number> => timeSliced(() => (now += 20), { estimate: 100 })
+  const attack = async (): Promise<void> => {
+    for (; !state.isDone && state.steps < 20; state.steps++) await long()
+  }
+  const poll = async (): Promise<void> => {
+    for (; !state.isDone; await nextTurn())
+      await withTimeShare('honest', () => timeSliced(() => (now += 21)).then(yieldIfDue))
+  }
+  const others = [withTimeShare('hostile', attack), withTimeShare('hostile', attack), poll()]
+  await withTimeShare('honest', long)
+  state.isDone = true
+  expect(state.steps).toBeLessThanOrEqual(2)
+  clock.mockRestore()
+  await Promise.all(others)
+})
+
+it('charges a worker to no request that has triggered it', async () => {
+  const caller = await withTimeShare('ann', () => new WorkerStats('pins').record(async () => currentCaller()))
+  expect(caller).toBeUndefined()
 })
 
 it('skips a long step whose request has ended', async () => {
