@@ -3,11 +3,14 @@
  * time than HTTP requests (docs/dev/decisions/0001-runtime.md#the-embedded-node).
  *
  * The channel has no back-pressure, so the bytes in it are limited. A call that exceeds the limit, or fails, is left to HTTP,
- * which has back-pressure and the errors of Kubo. Both calls can be repeated safely.
+ * which has back-pressure and the errors of Kubo. Both calls can be repeated safely. Neither can be canceled, so a pin of
+ * blocks outside of the message, which takes any time, is left to HTTP too.
  */
-import { partsOf, sizeOf } from '@ipfs-cluster/dag'
+import { DAG_PB, partsOf, RAW, sizeOf } from '@ipfs-cluster/dag'
+import { linksOf } from '@ipfs-cluster/dag/read'
 import { abortable, GroupCommit } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import type { Block, NodeChannel, PinQuery } from './interface.ts'
 import type { KuboRpc } from './kubo-rpc.ts'
 
@@ -71,7 +74,7 @@ export class ChannelCalls {
       // A copy, because the source can reuse its buffers for the next block.
       head.push({ cid: block.cid, data: Buffer.concat(partsOf(block)), pin: block.pin === true })
     }
-    if (this.#pendingBytes + bytes > MAX_PENDING_BYTES) return head
+    if (this.#pendingBytes + bytes > MAX_PENDING_BYTES || pinsOtherBlocks(head)) return head
     const send = (signal: AbortSignal): Promise<void> => {
       this.#pendingBytes += bytes
       const stored = this.#channel.putBlocks(head).finally(() => (this.#pendingBytes -= bytes))
@@ -96,6 +99,19 @@ export class ChannelCalls {
     } finally {
       timeout.dispose()
     }
+  }
+}
+
+/** True if a pin may need other blocks than these. */
+function pinsOtherBlocks(blocks: readonly Block[]): boolean {
+  const isIncluded = (link: CID): boolean => blocks.some(({ cid }) => cid.equals(link))
+  const isClosed = ({ cid, data }: Block): boolean =>
+    cid.code === RAW || (cid.code === DAG_PB && Iterator.from(linksOf(cid, data)).every((link) => isIncluded(link.cid)))
+  try {
+    return blocks.some(({ pin }) => pin) && !blocks.every(isClosed)
+  } catch {
+    // The node reports the malformed block.
+    return true
   }
 }
 

@@ -1,5 +1,6 @@
 import { expect, it, jest } from '@jest/globals'
-import { rawBlock } from '@ipfs-cluster/dag'
+import { defaultAddParams } from '@ipfs-cluster/api'
+import { importProfile, NodeBuilder, rawBlock } from '@ipfs-cluster/dag'
 import { CallTimeout } from '../../src/ipfs/call-timeout.ts'
 import type { Block, NodeChannel } from '../../src/ipfs/index.ts'
 import { ChannelCalls } from '../../src/ipfs/node-channel.ts'
@@ -34,6 +35,15 @@ it('leaves a large upload to HTTP with all its blocks, and ends the source if th
   const seen: string[] = []
   for await (const { cid } of (await callsOver({}).put(source(), {})) ?? []) if (seen.push(String(cid)) === 3) break
   expect([seen, state.isEnded]).toEqual([blocks.slice(0, 3).map(({ cid }) => String(cid)), true])
+})
+
+it('leaves a pin of blocks outside of the message to HTTP, which can cancel it and has no total timeout', async () => {
+  const nodes = new NodeBuilder(importProfile(defaultAddParams()))
+  const leaf = nodes.leaf([Buffer.of(1)], 'file')
+  const root = { ...nodes.inner([leaf]), pin: true }
+  const calls = callsOver({ putBlocks: async () => {} })
+  expect(await calls.put([leaf, root], {})).toBeUndefined()
+  expect(await calls.put([root], {})).toHaveLength(1)
 })
 
 it('acknowledges nothing if the node dies during a call', async () => {
