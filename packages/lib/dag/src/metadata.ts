@@ -1,4 +1,4 @@
-import { encode as varintOf } from 'uint8-varint'
+import { decode as readVarint, encode as varintOf } from 'uint8-varint'
 
 /** Optional [UnixFS metadata](https://specs.ipfs.tech/unixfs/#metadata) of a file, directory or symlink. */
 export interface FileMetadata {
@@ -34,6 +34,20 @@ export function encodeMetadata({ mode = 0, mtime }: FileMetadata, kind: 'file' |
   const permissions = ((mode & 0xc0_0000) >> 12) | ((mode & 0x10_0000) >> 11) | (mode & 0o777)
   const hasMode = kind === 'directory' ? mode !== 0 : kind === 'file' && permissions !== 0
   return [...(hasMode ? [TAGS.mode, ...varintOf(permissions)] : []), ...(mtime === undefined ? [] : encodeTime(mtime))]
+}
+
+/** The fields of a valid UnixFS message that {@link encodeMetadata} writes, byte for byte. */
+export function metadataFields(unixfs: Uint8Array): number[] {
+  const afterVarint = (start: number): number => start + unixfs.subarray(start).findIndex((byte) => byte < 0x80) + 1
+  const fields = new Map<number, number[]>()
+  for (let start = 0; start < unixfs.length;) {
+    const [tag = 0, value] = [unixfs[start], afterVarint(start)]
+    const hasLength = (tag & 7) === 2
+    const end = Math.max(start + 1, afterVarint(value) + (hasLength ? readVarint(unixfs, value) : 0))
+    if (tag === TAGS.mode || tag === TAGS.mtime) fields.set(tag, Array.from(unixfs.subarray(start, end)))
+    start = end
+  }
+  return [...fields.values()].flat()
 }
 
 function encodeTime({ secs, nsecs }: NonNullable<FileMetadata['mtime']>): number[] {

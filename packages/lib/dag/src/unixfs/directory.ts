@@ -41,7 +41,8 @@ function compareUnits(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-function needsHamt(links: readonly NamedNode[], profile: ImportProfile, metadataBytes: number): boolean {
+/** True if a directory has too many children for one block, or they take too many bytes. */
+export function needsHamt(links: readonly NamedNode[], profile: ImportProfile, metadataBytes: number): boolean {
   const { maxDirectoryLinks, hamtSizeEstimation, hamtThreshold } = profile
   if (hamtThreshold === 0 || links.length === 0) return false
   if (maxDirectoryLinks > 0 && links.length > maxDirectoryLinks) return true

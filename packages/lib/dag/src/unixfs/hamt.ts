@@ -19,16 +19,18 @@ interface HashedNode {
  * placed by the hashes of their names. Its shape does not depend on the order of the children.
  *
  * @param fanout - slots of a node, a power of two
+ * @param depth - level of the root, if it is a part of a larger HAMT
  * @returns the root, which is not yielded
  * @throws ClusterError `ERR_BAD_REQUEST` if two names have the same hash
  */
 export function* hamtBlocks(
   nodes: NodeBuilder,
   children: readonly NamedNode[],
-  fanout: number
+  fanout: number,
+  depth = 0
 ): Generator<BuiltNode, BuiltNode, undefined> {
   const hashed = children.map((node): HashedNode => ({ hash: hashOf(node.name), node }))
-  return yield* shardBlocks(nodes, hashed, fanout, 0)
+  return yield* shardBlocks(nodes, hashed, fanout, depth)
 }
 
 function* shardBlocks(
@@ -37,11 +39,8 @@ function* shardBlocks(
   fanout: number,
   depth: number
 ): Generator<BuiltNode, BuiltNode, undefined> {
-  const shift = BigInt(HASH_BITS - (depth + 1) * Math.log2(fanout))
-  if (shift < 0n) throw new ClusterError('ERR_BAD_REQUEST', 'sharded directory too deep')
   const links: NamedNode[] = []
-  const bits = new Uint8Array(fanout / 8)
-  for (const [slot, bucket] of Map.groupBy(children, ({ hash }) => Number((hash >> shift) % BigInt(fanout)))) {
+  for (const [slot, bucket] of Map.groupBy(children, ({ hash }) => slotOf(hash, fanout, depth))) {
     const prefix = slotName(slot, fanout)
     const [only] = bucket
     if (bucket.length === 1 && only !== undefined) links.push({ ...only.node, name: prefix + only.node.name })
@@ -50,12 +49,28 @@ function* shardBlocks(
       yield child
       links.push({ ...withoutData(child), name: prefix })
     }
+  }
+  return shardNode(nodes, links, fanout)
+}
+
+/** One node of a HAMT. @param links - in any order. Their names start with their {@link slotName} */
+export function shardNode(nodes: NodeBuilder, links: readonly NamedNode[], fanout: number): BuiltNode {
+  const [bits, digits] = [new Uint8Array(fanout / 8), slotName(0, fanout).length]
+  for (const { name } of links) {
+    const slot = Number.parseInt(name.slice(0, digits), 16)
     // The field is a big-endian number: slot 0 is the lowest bit of the last byte.
     const index = bits.length - 1 - (slot >> 3)
     bits[index] = (bits[index] ?? 0) | (1 << (slot & 7))
   }
-  links.sort((a, b) => (a.name < b.name ? -1 : 1))
-  return nodes.shard(links, withoutLeadingZeros(bits), fanout, HASH_CODE)
+  const sorted = links.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  return nodes.shard(sorted, withoutLeadingZeros(bits), fanout, HASH_CODE)
+}
+
+/** The slot of a hash at a level. @throws ClusterError `ERR_BAD_REQUEST` if the hash has no bits left */
+export function slotOf(hash: bigint, fanout: number, depth: number): number {
+  const shift = BigInt(HASH_BITS - (depth + 1) * Math.log2(fanout))
+  if (shift < 0n) throw new ClusterError('ERR_BAD_REQUEST', 'sharded directory too deep')
+  return Number((hash >> shift) % BigInt(fanout))
 }
 
 /** Start of the link names of a slot. */
