@@ -3,6 +3,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { discardUnpinned } from '../harness/garbage.ts'
 import { Survey } from './checker.ts'
+import { Edits } from './edits.ts'
 import { injectFaults } from './faults.ts'
 import type { FaultOptions } from './faults.ts'
 import { Files } from './files.ts'
@@ -39,7 +40,7 @@ export interface HistoryOptions extends FaultOptions {
  */
 export async function runHistory(testbed: Testbed, { seed, ...options }: HistoryOptions): Promise<string> {
   const history = new History(testbed, seed)
-  const workloads = [new Files(history), new Snapshots(history), collections(history)]
+  const workloads = [new Files(history), new Snapshots(history), new Edits(history), collections(history)]
   if (testbed.hosts.length > 1) workloads.push(drains(history))
   try {
     await act(history, workloads, options)

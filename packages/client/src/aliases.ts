@@ -1,5 +1,16 @@
-import { Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
+import {
+  Alias,
+  AliasAccess,
+  AliasEdit,
+  AliasRollback,
+  AliasRun,
+  AliasSettings,
+  cidToText,
+  NewAliasVersion
+} from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
+import type { AddEntry } from './add/multipart.ts'
+import type { UploadProgress } from './add/upload.ts'
 import { listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
 
@@ -7,6 +18,12 @@ import type { Requester } from './requester.ts'
 export interface AliasChangeOptions extends AbortOptions {
   /** Changes nothing, and returns the alias as it would be. @default false */
   dryRun?: boolean | undefined
+}
+
+/** Options of {@link AliasClient.put}. */
+export interface PutPathOptions extends AbortOptions, Pick<AliasEdit, 'ifCid'> {
+  /** Called after each chunk that was sent. */
+  readonly onProgress?: (progress: UploadProgress) => void
 }
 
 /**
@@ -43,6 +60,40 @@ export class AliasClient {
   async set(name: string, version: NewAliasVersion, { dryRun, ...options }: AliasChangeOptions = {}): Promise<Alias> {
     const content = NewAliasVersion.toJSON(version)
     return this.#requester.document('PUT', pathOf(name) + queryOf(dryRun), Alias, { ...options, content })
+  }
+
+  /**
+   * Uploads one file or directory to a path of a plain alias, as a new version. The name of its root is ignored. Creates the
+   * alias and the parents of the path if necessary.
+   *
+   * @throws ApiError with status 400 for a path through a file or link, 403 for an encrypted alias, or 409 if the alias does not
+   *   match `ifCid`
+   */
+  async put(
+    name: string,
+    path: string,
+    entries: AsyncIterable<AddEntry> | Iterable<AddEntry>,
+    { ifCid, onProgress, ...options }: PutPathOptions = {}
+  ): Promise<Alias> {
+    const { createBoundary, encodeEntries, encodeWithBlobs, Upload } = await import('./add/index.ts')
+    const boundary = createBoundary()
+    const body = {
+      type: `multipart/form-data; boundary=${boundary}`,
+      bytes: encodeEntries(new Upload(onProgress).counted(entries), boundary),
+      parts: encodeWithBlobs(entries, boundary)
+    }
+    const query = `?path=${encodeURIComponent(path)}${ifCid === undefined ? '' : `&if-cid=${cidToText(ifCid)}`}`
+    return this.#requester.document('PUT', `${pathOf(name)}/files${query}`, Alias, { ...options, body })
+  }
+
+  /**
+   * Links stored content to a path of a plain alias, or moves or removes a path, as a new version.
+   *
+   * @throws ApiError with status 404 if the path to move or remove does not exist, and like {@link put}
+   */
+  async edit(name: string, edit: AliasEdit, options: AbortOptions = {}): Promise<Alias> {
+    const content = AliasEdit.toJSON(edit)
+    return this.#requester.document('POST', `${pathOf(name)}/edits`, Alias, { ...options, content })
   }
 
   /**

@@ -47,6 +47,7 @@ export const ACTIONS = {
   'share-alias': 'pins:write',
   'unshare-alias': 'pins:write',
   'set-alias': 'aliases:write',
+  'edit-alias': 'aliases:write',
   'roll-back-alias': 'aliases:write',
   'create-session': 'account:read',
   'create-token': 'account:write',

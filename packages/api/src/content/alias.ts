@@ -85,8 +85,8 @@ export function retentionChanges(valueOf: (rule: RetentionRule) => number | unde
   return changes
 }
 
-/** Why a version is kept: as the current one, by one of the retention rules, or for a day after a restore. */
-export const KEEP_REASONS = ['current', 'last', 'daily', 'weekly', 'monthly', 'yearly', 'restored'] as const
+/** Why a version is kept: as the current one, by one of the retention rules, as a fork, or for a day after a restore. */
+export const KEEP_REASONS = ['current', 'last', 'daily', 'weekly', 'monthly', 'yearly', 'fork', 'restored'] as const
 export type KeepReason = (typeof KEEP_REASONS)[number]
 
 /** The word for the versions that each rule keeps. */
@@ -148,6 +148,14 @@ export const AliasTag = struct('AliasTag', {
   author: optional('author', text),
   /** True if the content is encrypted. */
   isEncrypted: optional('encrypted', boolean),
+  /** True if the version changes one path of its parent. */
+  isEdit: optional('edit', boolean),
+  /** IDs of the pin requests of the versions that it has edited or replaced. */
+  parents: optional('parents', list(text)),
+  /** True if a version that is no longer stored had this one as a parent. */
+  isSuperseded: optional('superseded', boolean),
+  /** The options with which the content was imported, as a query of `POST /add`. Omitted if they are unknown. */
+  importOptions: optional('import', text),
   /** Retention rules to lower once the version has its replicas. */
   lowered: optional('lowered', absentable(RetentionChanges)),
   /** Requested minimum number of replicas. Omitted for the default. */
@@ -197,6 +205,10 @@ export const AliasVersion = struct('AliasVersion', {
   created: field('created', time),
   /** User who created the version. */
   author: optional('author', text),
+  /** True if the version changes one path. Retention counts edits apart from other versions. */
+  isEdit: optional('edit', absentable(boolean)),
+  /** True for an edit that the newest version lacks, because of a concurrent change. It stays until its owner removes it. */
+  isFork: optional('fork', absentable(boolean)),
   /** Bytes of the content. Omitted if unknown, and in the list of all aliases. */
   size: optional('size', absentable(unsigned)),
   /** Bytes that the version adds to the one before it. Omitted like `size`. */
@@ -308,10 +320,17 @@ export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'if
   /** See {@link AliasRun}. @default the run starts with the upload */
   run?: string | undefined
   /**
-   * The ID of the version that the client has last read or written, or `none`. If the alias is shared for writing, the
-   * upload fails if another user has added a version since.
+   * The ID of the version that the client has last read or written, or `none`. The upload fails if the alias was edited since,
+   * or if it is shared for writing, and another user has added a version.
    *
    * @default no condition
    */
   ifSeen?: string | undefined
+  /**
+   * True if the client has changed one path of the version `ifCid`. That condition is then exact across the peers. Without
+   * `ifCid`, the alias must have no content.
+   *
+   * @default false
+   */
+  isEdit?: boolean | undefined
 }

@@ -71,7 +71,8 @@ function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   const ifCid = tryParseCid(getText(query, 'if-cid'))
   if (ifCid === undefined && optional('if-cid') !== undefined) throw invalidParameter('if-cid')
   const retention = retentionChanges((rule) => count(RETENTION_OPTIONS[rule]))
-  return { alias: { name, ...retention, ifCid, ifSeen: optional('if-seen'), run: optional('run') } }
+  const edit = getBoolean(query, 'edit', false) ? { isEdit: true } : {}
+  return { alias: { name, ...retention, ...edit, ifCid, ifSeen: optional('if-seen'), run: optional('run') } }
 }
 
 function readHolders(query: QueryParams): Pick<AddParams, 'holders'> {

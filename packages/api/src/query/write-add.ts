@@ -51,6 +51,7 @@ function aliasToParams(alias: AliasTarget): (readonly [name: string, value: stri
     ['if-cid', alias.ifCid && cidToText(alias.ifCid)],
     ['if-seen', alias.ifSeen],
     ['run', alias.run],
+    ['edit', alias.isEdit === true ? 'true' : undefined],
     ...RETENTION_RULES.map((rule) => [RETENTION_OPTIONS[rule], alias[rule]] as const)
   ]
 }

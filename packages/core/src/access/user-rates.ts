@@ -21,6 +21,7 @@ const REQUEST_CHANGES = new Set<Change['kind']>([
   'unpin',
   'restore',
   'recover',
+  'edit-alias',
   'share-alias',
   'unshare-alias'
 ])

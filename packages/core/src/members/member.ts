@@ -17,6 +17,7 @@ import type { ListPinsOptions, MemberEntry } from '../tracker/index.ts'
 import type { HoldingsSource } from '../content/replicas/index.ts'
 import type { ShardHolder } from '../content/shards/index.ts'
 import type { ReplicaHolder } from '../content/verify/index.ts'
+import type { EditReply, ForwardedEdit } from './rpc/edit-messages.ts'
 import type { PeerReport } from './peer-report.ts'
 import type { StoredBlocks, Transfer, TransferState } from '../ipfs/index.ts'
 
@@ -94,6 +95,12 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
    * Yields nothing if the member does not run the embedded node.
    */
   receiveBlocks?(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
+  /**
+   * Makes another trusted member apply an edit of an alias.
+   *
+   * @returns undefined if the member is unreachable, so that the edit was not sent
+   */
+  editAlias?(edit: ForwardedEdit, options: AbortOptions): Promise<EditReply | undefined>
   /** Absent for an untrusted member, whose replies would prove nothing. All calls to a Go peer fail. */
   readonly stored?: StoredBlocks | undefined
 }

@@ -62,11 +62,16 @@ export class Ownership {
    * @param preferred - peers that come first, because the work is cheaper for them
    */
   rank(cid: CID, preferred: readonly PeerId[] | null = null): number {
-    const { peerId, consensus } = this.#components
+    const position = this.ranking(cid.bytes, preferred).indexOf(this.#components.peerId)
+    return position < 0 ? LAST_RANK : Math.min(position, LAST_RANK)
+  }
+
+  /** The candidates for any key, the owner first. See {@link rank}. */
+  ranking(key: Uint8Array, preferred: readonly PeerId[] | null = null): PeerId[] {
+    const { consensus } = this.#components
     const priority = (peer: PeerId): number =>
       2 * Number(preferred?.includes(peer) === true) + Number(peer === consensus.leader)
-    const ranked = byDistance(cid.bytes, this.candidates()).sort((a, b) => priority(b) - priority(a))
-    return ranked.includes(peerId) ? Math.min(ranked.indexOf(peerId), LAST_RANK) : LAST_RANK
+    return byDistance(key, this.candidates()).sort((a, b) => priority(b) - priority(a))
   }
 }
 

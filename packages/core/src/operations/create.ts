@@ -17,7 +17,7 @@ import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
 import { untilPinned } from './add/converting.ts'
-import { Aliases, AliasTable } from './aliases/index.ts'
+import { AliasEdits, Aliases, AliasTable } from './aliases/index.ts'
 import { Backups } from './backup/backups.ts'
 import { Confirmations } from './pin/confirmations.ts'
 import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
@@ -76,6 +76,7 @@ export interface OperationsParts {
   readonly reusableBlocks: ReusableBlocks
   readonly aliasTable: AliasTable
   readonly aliases: Aliases
+  readonly edits: AliasEdits
   readonly owners: Owners
   readonly removals: Removals
   readonly trashPeers: TrashPeers
@@ -96,7 +97,7 @@ export function createOperations(
     allocation: { policies, space, allocator },
     access: { users, denials, tokens, creations },
     content: { accepted, finder, content, holdings },
-    members: { statuses, removalGate },
+    members: { statuses, removalGate, ownership },
     recordSize
   } = parts
   const { peerId, isTrustedToStore } = peers
@@ -201,6 +202,7 @@ export function createOperations(
     reusableBlocks: new ReusableBlocks({ state, holders }),
     aliasTable: table,
     aliases,
+    edits: new AliasEdits({ peers, ownership, removalGate, content, state, holders, adder, requests, table, aliases }),
     owners,
     removals,
     trashPeers,

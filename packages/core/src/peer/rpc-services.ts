@@ -59,8 +59,9 @@ export function extensionServices({
   removalGate,
   facts,
   invitations,
+  edits,
   peers
-}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'peers'> & {
+}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'edits' | 'peers'> & {
   consensus: Pick<Consensus, 'syncFrom'>
 }): ServedService[] {
   const forPrivateNode = (caller: PeerId): LocalMember => {
@@ -78,6 +79,7 @@ export function extensionServices({
       Facts: (epoch, { caller }) => facts.answer(epoch, caller),
       AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
       Join: (code, { caller }) => invitations.redeem(code, caller),
+      EditAlias: (edit, { signal }) => edits.answer(edit, { signal }),
       CollectGarbage: (_, { signal }) => local.repoGc({ signal }),
       Logs: (_, { signal }) => local.logs({ signal })
     }),

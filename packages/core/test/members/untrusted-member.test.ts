@@ -35,7 +35,7 @@ const FORGED: PinInfo = {
 
 /** Every request to another peer, and true for those with a stream of replies. */
 const REQUESTS: Record<
-  Exclude<keyof Member, 'logs' | 'receiveBlocks' | 'stored'>,
+  Exclude<keyof Member, 'logs' | 'editAlias' | 'receiveBlocks' | 'stored'>,
   [call: (member: Member) => Promise<unknown>, isStream?: true]
 > = {
   id: [(member) => member.id()],

@@ -220,7 +220,13 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'if-seen',
       type: 'string',
-      doc: 'ID of a version, or `none`. If the alias is shared for writing, fail if another user has added a later one'
+      doc: 'ID of a version, or `none`. Fail if the alias was edited since, or is shared for writing and has a later version of another user'
+    },
+    {
+      name: 'edit',
+      type: 'boolean',
+      default: false,
+      doc: 'The content changes one path of `if-cid`, which is then checked across the peers. Without that, the alias must be new'
     },
     {
       name: 'if-cid',

@@ -84,7 +84,10 @@ export type Change =
   | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
   | { readonly kind: 'restore-backup' }
   /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
-  | { readonly kind: 'set-alias' | 'roll-back-alias' | 'change-alias' | 'remove-alias'; readonly alias: string }
+  | {
+      readonly kind: 'set-alias' | 'edit-alias' | 'roll-back-alias' | 'change-alias' | 'remove-alias'
+      readonly alias: string
+    }
   /** `alias` has the form `NAME@VERSION`. */
   | { readonly kind: 'remove-version'; readonly alias: string }
   /** `member` is the user who gains or loses access. */

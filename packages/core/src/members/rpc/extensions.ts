@@ -3,6 +3,7 @@ import { defineService, streaming, unary } from '@ipfs-cluster/gorpc'
 import { msgpack } from '../../state/codec/index.ts'
 import { changeResultMsgpack, forwardedChangeMsgpack } from '../../consensus/raft/index.ts'
 import { holdingsMsgpack } from '../../content/replicas/index.ts'
+import { editReplyMsgpack, forwardedEditMsgpack } from './edit-messages.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
 import { damagedShardMsgpack, replicaReadingMsgpack } from './shard-messages.ts'
@@ -67,6 +68,7 @@ export const EXTENSIONS = {
     AddFacts: unary(msgpack.text, msgpack.empty, 'trusted'),
     /** The argument is the code of an invitation. */
     Join: unary(msgpack.bytes, joinReplyMsgpack, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
+    EditAlias: unary(forwardedEditMsgpack, editReplyMsgpack, 'trusted'),
     /** Like `RepoGCLocal`, in parts. */
     CollectGarbage: streaming(msgpack.empty, msgpack.repoGcMsgpack, 'trusted'),
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })

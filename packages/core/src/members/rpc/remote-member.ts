@@ -12,6 +12,7 @@ import type { DamagedShard } from '../../content/shards/index.ts'
 import type { ReplicaReading } from '../../content/verify/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
+import type { EditReply, ForwardedEdit } from './edit-messages.ts'
 import { EXTENSIONS } from './extensions.ts'
 import type { Member, MemberListOptions, MemberStatusOptions } from '../member.ts'
 import type { PeerReport } from '../peer-report.ts'
@@ -149,6 +150,12 @@ export class RemoteMember implements Member {
 
   async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
     return this.#callWithoutTimeout(EXTENSIONS.PinTracker.Verify, cid, options)
+  }
+
+  async editAlias(edit: ForwardedEdit, options: AbortOptions): Promise<EditReply | undefined> {
+    // After the edit was sent, no error shows whether it was applied.
+    if (!(await this.#callWithTimeout(Cluster.Version, {}, options).catch(() => undefined))) return undefined
+    return this.#callWithoutTimeout(EXTENSIONS.Cluster.EditAlias, edit, options)
   }
 
   async repairShard(shard: CID, options: AbortOptions = {}): Promise<number> {

@@ -10,11 +10,13 @@
  */
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { AddParams, BlockQuery, MissingBlocks, PeerId, Pin } from '@ipfs-cluster/api'
+import { IDENTITY } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Denials } from '../../access/denylist/index.ts'
 import type { Comparison, DagSizes, StoredBlocks, Versions } from '../../ipfs/index.ts'
+import { getVerified } from '../../ipfs/ipfs-content.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 import { MAX_HOLDERS, PIN_TIME_FACTOR, SAMPLE_SIZE, SAMPLE_TIMEOUT } from './defaults.ts'
@@ -149,6 +151,18 @@ export class BlockHolders {
       }
     }
     throw blocksMissing(dag.root, cause)
+  }
+
+  /** Reads a verified block from the first of some peers that stores it. @returns undefined if none does */
+  async read(cid: CID, peers: readonly PeerId[], { signal }: AbortOptions): Promise<Uint8Array | undefined> {
+    if (cid.multihash.code === IDENTITY) return undefined
+    for (const [peer] of this.#storesOf(peers).take(MAX_HOLDERS)) {
+      const read = (end: AbortSignal): Promise<Uint8Array> =>
+        getVerified(this.#components.member(peer), cid, { signal: end })
+      const data = await withDeadline(MEMBER_TIMEOUT, signal, read).catch(() => signal?.throwIfAborted())
+      if (data !== undefined) return data
+    }
+    return undefined
   }
 
   /** The blocks below the root of a pin, from the first of its peers that can list them. Ends early if none can. */

@@ -56,8 +56,9 @@ export class Activation {
       if (problem !== undefined) return { ...stored, failure: problem }
       const now = Time.now()
       const readyAt = wasReady(stored) ? stored.alias.readyAt : now
-      // A restore is no run.
-      const succeededAt = wasReady(stored) && !stored.alias.isRepeated ? stored.alias.succeededAt : now
+      // Neither a restore nor an edit may hide that a job has stopped.
+      const isRun = stored.alias.isRepeated || !(wasReady(stored) || stored.alias.isEdit)
+      const succeededAt = isRun ? now : stored.alias.succeededAt
       return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted })
     })
   }

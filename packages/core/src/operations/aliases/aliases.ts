@@ -56,6 +56,7 @@ import {
   withoutRules
 } from './deployment.ts'
 import type { Deployment } from './deployment.ts'
+import { parentsFor } from './forks.ts'
 import type { History } from './history.ts'
 import { merge } from './merge.ts'
 import type { Merge, SavedHistory } from './merge.ts'
@@ -154,7 +155,7 @@ export class Aliases {
     checkSettings(alias, deployment)
     const history = await this.#latest(alias, abort)
     checkConditions(history, deployment)
-    if (table.shares.describe(fullName(alias)).writers.length > 0) checkSeen(alias, history, deployment)
+    checkSeen(alias, history, deployment, table.shares.describe(fullName(alias)).writers.length > 0)
     checkKept(history, deployment)
     checkCapacity(alias, history, deployment)
     if (history.newest === undefined) checkAliasCount(alias, table.names(alias.owner).length)
@@ -185,6 +186,24 @@ export class Aliases {
     return refusal(
       `the alias ${name} is encrypted`,
       `allow plaintext with "ipfs-cluster-ctl alias set ${name} --encrypt=false"`
+    )
+  }
+
+  /**
+   * The version that the peer can edit; undefined if the alias has no content.
+   *
+   * @throws ClusterError `ERR_PLAINTEXT` if only the client can, and `ERR_RECORDS_INCOMPLETE`
+   */
+  async plainBase(alias: AliasName, author: string | undefined, abort: AbortOptions): Promise<Version | undefined> {
+    const { intended } = await this.#latest(alias, abort)
+    const name = fullName(alias)
+    const isEncrypted =
+      (await this.plaintextRefusal(alias, author)) !== undefined ||
+      (intended !== undefined && (await this.#activation.inspect(name, intended.cid, abort)).isEncrypted)
+    if (!isEncrypted) return intended
+    throw new ClusterError(
+      'ERR_PLAINTEXT',
+      `the peer cannot edit the alias ${name} or link a CID into it, because its content must be encrypted. Use "ipfs-cluster-ctl alias put" with a local file`
     )
   }
 
@@ -477,6 +496,7 @@ export class Aliases {
     // The rules of a later run must not be lowered by an earlier one.
     const due = winner === undefined ? lowered : undefined
     const added = { ...(await this.#newTag(alias, content, deployment)), ...run, order, lowered: due }
+    if (winner === undefined) added.parents = parentsFor(history.versions, content.cid)
     const tagFor = (repeated: AliasTag | undefined): AliasTag => {
       if (repeated === undefined) return added
       const renewed = { ...repeated, isRepeated: true, renewedAt: Time.now() }
@@ -517,13 +537,25 @@ export class Aliases {
   }
 
   /** The part of a tag that an unchanged run keeps. */
-  async #newTag(alias: AliasName, { base, isEncrypted }: Content, { author = '' }: Deployment): Promise<AliasTag> {
+  async #newTag(alias: AliasName, { cid, base, isEncrypted }: Content, deployment: Deployment): Promise<AliasTag> {
     const [{ records, table }, name] = [this.#components, fullName(alias)]
     const removed = (await records.get(VERSION_NUMBERS, name))?.value ?? 0
-    const { versions, highestNumber } = table.history(name)
+    const { versions, intended, highestNumber } = table.history(name)
+    const { author = '', isEdit = false } = deployment
+    const model = isEdit ? intended : versions.find((version) => version.cid.equals(cid))
+    const importOptions = deployment.importOptions ?? model?.alias.importOptions ?? ''
     const hasBase = versions.some((version) => version.id === base?.id && isLive(version))
     const number = Math.max(highestNumber, removed) + 1
-    return { ...AliasTag.zero(), name: alias.name, number, author, isEncrypted, base: hasBase ? base : undefined }
+    return {
+      ...AliasTag.zero(),
+      name: alias.name,
+      number,
+      author,
+      isEncrypted,
+      isEdit,
+      importOptions,
+      base: hasBase ? base : undefined
+    }
   }
 
   /** Applies the lower retention of a deployment before its version exists. @returns false if that would not make it fit */

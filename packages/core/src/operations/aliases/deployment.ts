@@ -34,8 +34,8 @@ export const MAX_PENDING = 10
 /** Highest maximum age, in seconds. */
 const MAX_AGE = 3650 * 86_400
 
-/** More than all rules together keep. An alias reaches it only while it cannot be pruned. */
-const MAX_VERSIONS = 2500
+/** More than all rules together keep of uploads and edits. An alias reaches it only while it cannot be pruned. */
+const MAX_VERSIONS = 4500
 
 /** The settings of a new version. */
 export interface Deployment {
@@ -56,6 +56,10 @@ export interface Deployment {
   readonly ifSeen?: string | undefined
   /** The version that must still be the newest. @default no condition */
   readonly ifNewest?: Version | undefined
+  /** True if the content changes one path of `ifCid`. Without that, the alias must have no content. @default false */
+  readonly isEdit?: boolean | undefined
+  /** See `AliasTag.importOptions`. @default those of a version with the same content, or of the edited one */
+  readonly importOptions?: string | undefined
   /** A rollback is also the way to cancel pending versions, so their number does not prevent it. @default false */
   readonly isRollback?: boolean
 }
@@ -152,22 +156,34 @@ export function checkSettings(alias: AliasName, { options, retention, follow }: 
 }
 
 /** @throws ClusterError `ERR_ALIAS_CONFLICT` */
-export function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest }: Deployment): void {
+export function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest, isEdit }: Deployment): void {
   if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict('was changed by another request')
+  if (isEdit === true && ifCid === undefined && intended !== undefined) throw conflict('was created by another request')
   if (ifCid === undefined || ifCid.equals(intended?.cid)) return
   if (intended === undefined) throw conflict(`has no content, but the request expects ${cidToText(ifCid)}`)
   const verb = intended === current ? 'points' : 'is switching'
   throw conflict(`${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
 }
 
-/** For an alias with several writers. @throws ClusterError `ERR_ALIAS_CONFLICT` if the caller lacks the version of another one */
-export function checkSeen(alias: AliasName, history: History, { ifSeen, author = '' }: Deployment): void {
+/**
+ * @param isShared - true if the alias has several writers
+ * @throws ClusterError `ERR_ALIAS_CONFLICT` if the caller would replace an edit, or the version of another writer, unread
+ */
+export function checkSeen(
+  alias: AliasName,
+  history: History,
+  { ifSeen, author = '' }: Deployment,
+  isShared: boolean
+): void {
   if (ifSeen === undefined) return
-  const other = unseenVersions(history, ifSeen).find((version) => version.alias.author !== author)
+  const isForeign = (version: Version): boolean => isShared && version.alias.author !== author
+  const isLatestEdit = (version: Version): boolean => version.alias.isEdit && version === history.intended
+  const other = unseenVersions(history, ifSeen).find((version) => isLatestEdit(version) || isForeign(version))
   if (other === undefined) return
+  const change = other.alias.isEdit ? 'edited a path in' : 'added'
   throw new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `${other.alias.author || 'an operator'} has added version ${versionId(other)} since this machine last read or wrote the alias. ` +
+    `${other.alias.author || 'an operator'} has ${change} version ${versionId(other)} since this machine last ${other.alias.isEdit ? 'downloaded or uploaded' : 'read or wrote'} the alias. ` +
       `Download it with "ipfs-cluster-ctl get @${fullName(alias)}" and merge your changes, or replace it with --force`
   )
 }

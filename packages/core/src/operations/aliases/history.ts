@@ -1,6 +1,7 @@
 import { AliasRules, DEFAULT_KEEP, MAX_KEEP, Time } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion, KeepReason, RunOrder } from '@ipfs-cluster/api'
 import { TAKEDOWN } from '../requests/request-view.ts'
+import { findForks } from './forks.ts'
 import { retain } from './retention.ts'
 import { isLive, isPending, isReady, isUnconfirmed, newestFirst, versionId, wasReady } from './version.ts'
 import type { Version } from './version.ts'
@@ -117,13 +118,18 @@ export class History {
   describe(): Omit<Alias, 'name' | 'followError' | 'readers' | 'writers'> {
     const { current, newest, rules } = this
     const successes = this.versions.map(({ alias }) => alias.succeededAt).filter((time) => !time.isZero)
+    const forks = new Set(findForks(this.versions))
     return {
       ...rules,
       version: current && versionId(current),
       cid: current?.cid,
-      lastSuccess: successes[0] ?? Time.ZERO,
+      // An alias that only gets edits has no runs.
+      lastSuccess: successes[0] ?? (current?.alias.isEdit === true ? current.alias.readyAt : Time.ZERO),
       follow: newest?.alias.follow,
-      versions: this.versions.map((version) => this.#describe(version))
+      versions: this.versions.map((version) => ({
+        ...this.#describe(version),
+        ...(forks.has(version) && { isFork: true })
+      }))
     }
   }
 
@@ -131,7 +137,8 @@ export class History {
     const { cid, created, name, metadata, failure, alias } = version
     const reason = failure || (isUnconfirmed(version) && wasReady(version) ? 'the replicas are being confirmed' : '')
     const state = this.#stateOf(version)
-    return { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
+    const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
+    return alias.isEdit ? { ...described, isEdit: true } : described
   }
 
   #stateOf(version: Version): AliasVersion['state'] {

@@ -7,6 +7,7 @@
 export { AliasTable } from './alias-table.ts'
 export { Aliases } from './aliases.ts'
 export type { Deployment } from './deployment.ts'
+export { AliasEdits } from './edits.ts'
 export type * from './interface.ts'
 export { fullName, parseAliasName } from './names.ts'
 export type { AliasName } from './names.ts'

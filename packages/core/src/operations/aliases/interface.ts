@@ -1,10 +1,24 @@
-import type { Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type {
+  Alias,
+  AliasAccess,
+  AliasEdit,
+  AliasRollback,
+  AliasRun,
+  AliasSettings,
+  NewAliasVersion
+} from '@ipfs-cluster/api'
+import type { AddEntry } from '@ipfs-cluster/dag'
+import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
 export interface AliasChangeOptions extends AbortOptions {
   /** Changes nothing, and returns the alias as it would be. @default false */
   dryRun?: boolean | undefined
+}
+
+export interface PutPathOptions extends AbortOptions, Pick<AliasEdit, 'ifCid'> {
+  /** Is charged for the memory that the upload takes. @default no limit */
+  memory?: Account | undefined
 }
 
 /**
@@ -34,6 +48,20 @@ export interface ClusterAliases {
    * @throws ClusterError `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_PLAINTEXT`, and the errors of `Cluster.pinPath`
    */
   set(name: string, version: NewAliasVersion, options?: AliasChangeOptions): Promise<Alias>
+  /**
+   * Imports one file or directory with the options of a plain alias, and adds a version that has it at a path. The name of
+   * its root is ignored. Creates the alias and the parents of the path if necessary.
+   *
+   * @throws ClusterError `ERR_PLAINTEXT` for an encrypted alias; `ERR_BAD_REQUEST` for a path through a file or link, and to
+   *   replace a directory with a file or the reverse; `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_DENIED`
+   */
+  put(name: string, path: string, entries: AsyncIterable<AddEntry>, options?: PutPathOptions): Promise<Alias>
+  /**
+   * Adds a version in which one path of a plain alias is linked, moved or removed.
+   *
+   * @throws ClusterError `ERR_NO_FILE`, `ERR_CONTENT_UNAVAILABLE`, and the errors of {@link put}
+   */
+  edit(name: string, edit: AliasEdit, options?: Omit<PutPathOptions, 'ifCid'>): Promise<Alias>
   /**
    * Adds a version with the content of an earlier one. The alias stops following a name.
    *

@@ -2,6 +2,7 @@
 import { RETENTION_OPTIONS, RETENTION_RULES, Time } from '@ipfs-cluster/api'
 import type { AliasRules, RetentionRule, RunOrder } from '@ipfs-cluster/api'
 import { TAKEDOWN } from '../requests/request-view.ts'
+import { findForks } from './forks.ts'
 import { History } from './history.ts'
 import { compareRuns, isLive, isReady, versionId, withTag } from './version.ts'
 import type { Version } from './version.ts'
@@ -51,7 +52,13 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
     isRestored: false,
     sparedUntil: Time.ZERO
   }
-  const placed = missing.map((version) => withTag(version, { ...renewed, order: orderIn(live, version) }))
+  // The children of a saved edit may be gone by now.
+  const forks = new Set(findForks(new History(saved.versions).versions))
+  const isSuperseded = (version: Version): boolean =>
+    version.alias.isSuperseded || (version.alias.isEdit && live.intended !== undefined && !forks.has(version))
+  const placed = missing.map((version) =>
+    withTag(version, { ...renewed, order: orderIn(live, version), isSuperseded: isSuperseded(version) })
+  )
   const merged = live.with(placed, raisedRules(live, saved))
   const confirmed = merged.versions.map((each) => (each.alias.isRestored ? withTag(each, { isRestored: false }) : each))
   const obsolete = new Set(

@@ -9,6 +9,7 @@ import type { PinRequests } from '../requests/index.ts'
 import type { AliasTable } from './alias-table.ts'
 import type { VersionCosts } from './costs.ts'
 import { withoutRules } from './deployment.ts'
+import { orphanedBy } from './forks.ts'
 import { isLive, isVersion, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
@@ -51,6 +52,7 @@ export class Pruning {
     const history = table.history(name)
     const obsolete = history.obsolete(now)
     await costs.rebase(history, history.without(obsolete), options)
+    await this.#supersedeParents(name, obsolete)
     await records.change(await this.#keepNumbers(name, obsolete))
     for (const version of obsolete) {
       const isObsolete = (): boolean =>
@@ -77,6 +79,7 @@ export class Pruning {
     const { records, table, requests, costs } = this.#components
     const history = table.history(name)
     await costs.rebase(history, history.without([version]), options)
+    await this.#supersedeParents(name, [version])
     await records.change([
       ...trashed([version].filter(isLive), undefined),
       ...(await this.#keepNumbers(name, [version]))
@@ -93,6 +96,12 @@ export class Pruning {
     // The published version goes last, so that an interruption cannot publish an older one.
     await requests.remove(versions.filter((version) => version !== published))
     await requests.remove(versions)
+  }
+
+  async #supersedeParents(name: string, removed: readonly Version[]): Promise<void> {
+    const { table, requests } = this.#components
+    for (const parent of orphanedBy(table.history(name).versions, removed))
+      await requests.update(parent, (stored) => (isVersion(stored) ? withTag(stored, { isSuperseded: true }) : stored))
   }
 
   async #lower(name: string, rules: RetentionChanges): Promise<void> {

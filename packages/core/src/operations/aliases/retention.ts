@@ -3,10 +3,12 @@
  *
  * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions take up
  * a period, and a restored one has to be confirmed again. Any other version is kept for as long as it would be if it were the only one to become ready. Seeing fewer versions
- * therefore never makes a peer remove more.
+ * therefore never makes a peer remove more. The rules apply to edits and to other versions separately, so that edits push out no
+ * snapshot.
  */
 import { RETENTION_RULES, RULE_REASONS } from '@ipfs-cluster/api'
 import type { KeepReason, RetentionRule, RetentionRules } from '@ipfs-cluster/api'
+import { findForks } from './forks.ts'
 import { isReady, wasReady } from './version.ts'
 import type { Version } from './version.ts'
 
@@ -33,8 +35,10 @@ export function retain(versions: readonly Version[], rules: RetentionRules, now:
   const reasons = new Map(versions.map((version) => [version, [] as KeepReason[]]))
   const published = versions.find(wasReady)
   if (published !== undefined) reasons.get(published)?.push('current')
-  for (const rule of RETENTION_RULES)
-    for (const version of keptBy(rule, rules[rule], versions)) reasons.get(version)?.push(RULE_REASONS[rule])
+  for (const group of Map.groupBy(versions, ({ alias }) => alias.isEdit).values())
+    for (const rule of RETENTION_RULES)
+      for (const version of keptBy(rule, rules[rule], group)) reasons.get(version)?.push(RULE_REASONS[rule])
+  for (const version of findForks(versions)) reasons.get(version)?.push('fork')
   for (const [{ alias }, list] of reasons)
     if (list.length === 0 && !alias.sparedUntil.isZero && now < alias.sparedUntil.toMilliseconds())
       list.push('restored')

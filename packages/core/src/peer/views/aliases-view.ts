@@ -17,17 +17,15 @@ import type {
 import { isLive } from '../../operations/aliases/version.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
+import { aliasEdits } from './alias-edits.ts'
 
 /**
  * The aliases as one caller sees them.
  *
  * @param resolve - resolves paths within the limits of the caller
  */
-export function aliasesView(
-  { aliases, aliasTable }: UseCases,
-  gate: Gate,
-  resolve: Cluster['resolve']
-): ClusterAliases {
+export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['resolve']): ClusterAliases {
+  const { aliases, aliasTable } = useCases
   /** A dry run is not audited, because it changes nothing. */
   const call = async <T>(
     change: Change,
@@ -68,6 +66,7 @@ export function aliasesView(
     })
   }
   return {
+    ...aliasEdits(useCases, { gate, resolve, writable: (name) => aliasOf(name, 'write') }),
     async resolve(text) {
       const [, name = text, version] = /^(.+)@([^@:]+)$/.exec(text) ?? []
       const alias = fullName(aliasOf(name, 'read'))

@@ -1,15 +1,17 @@
-import { ClusterError, retentionChanges } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, retentionChanges } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, AliasTarget } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { refusalOf } from '../../access/admission/gate.ts'
+import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
 import { CLUSTER_OWNER } from '../../consensus/records/index.ts'
 import { firstFileCheck, onlyAgeFiles } from '../../content/encrypted.ts'
 import type { AddEntry, AddOptions } from '../../content/import/interface.ts'
 import { parseRun } from '../../operations/aliases/deployment.ts'
+import { formatImportOptions } from '../../operations/aliases/import-options.ts'
 import { fullName } from '../../operations/aliases/index.ts'
 import type { AliasName, Deployment } from '../../operations/aliases/index.ts'
-import type { Reuse } from '../../operations/requests/index.ts'
+import type { PutRequestOptions, Reuse } from '../../operations/requests/index.ts'
 import { withPolicyName } from '../../state/index.ts'
 import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -23,7 +25,7 @@ import { uploadRequested } from './requested-upload.ts'
  * @param upload - adds content without an alias
  */
 export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']): Cluster['add'] {
-  const { aliases, aliasTable } = useCases
+  const { aliases, aliasTable, edits } = useCases
 
   async function* deploy(
     target: AliasTarget,
@@ -53,13 +55,29 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
             )
           // The owner may have withdrawn the access during the upload.
           accessedAlias(aliasTable, gate, target.name, 'write')
-          const change = { kind: 'set-alias', alias: fullName(alias) } as const
-          return gate.call(change, options, () => aliases.deploy(alias, root, deployment, put))
+          const change = { kind: target.isEdit === true ? 'edit-alias' : 'set-alias', alias: fullName(alias) } as const
+          return gate.call(change, options, () => commit(alias, root, deployment, put))
         }
       })
     } catch (error) {
       throw aliases.withWayOut(alias, error)
     }
+  }
+
+  /** Adds the version. The condition of an edit is checked by the peer that owns the alias. @returns a warning */
+  async function commit(
+    alias: AliasName,
+    root: CID,
+    deployment: Deployment,
+    put: PutRequestOptions
+  ): Promise<string | undefined> {
+    if (deployment.isEdit !== true) return aliases.deploy(alias, root, deployment, put)
+    const { options, retention, ifCid, author = '' } = deployment
+    const { name, replicationFactorMin, replicationFactorMax } = options
+    const settings = { name, metadata: options.metadata ?? {}, replicationFactorMin, replicationFactorMax }
+    const version = { ...settings, ...retention, ifCid, target: cidToText(root) }
+    const edit = { alias: fullName(alias), action: 'replace', path: '', version, author } as const
+    return (await edits.submit({ ...edit, allocations: [...(put.allocations ?? [])] }, { signal: put.signal })).warning
   }
 
   async function checkEncryption(
@@ -89,13 +107,14 @@ export async function prepareUpload(
   params: AddParams,
   abort: AbortOptions
 ): Promise<{ alias: AliasName; deployment: Deployment; placed: AddParams }> {
-  const { name, ifCid, ifSeen, run } = target
+  const { name, ifCid, ifSeen, run, isEdit } = target
   const alias = accessedAlias(aliasTable, gate, name, 'write')
   await gate.admit({ kind: 'set-alias', alias: fullName(alias) }, abort)
   checkAdd(params)
   const start = run === undefined ? await aliases.start(alias, abort) : parseRun(run)
   const retention = retentionChanges((rule) => target[rule])
-  const deployment = { options: params, retention, ifCid, ifSeen, start, ...callerOf(gate, alias) }
+  const settings = { options: params, retention, importOptions: formatImportOptions(params) }
+  const deployment = { ...settings, ifCid, ifSeen, start, isEdit, ...callerOf(gate, alias) }
   const options = await aliases.prepare(alias, deployment, abort)
   const placed = withPolicyName({ ...params, ...options }, await requests.policyFor(alias.owner, options))
   return { alias, deployment, placed }

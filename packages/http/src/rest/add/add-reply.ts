@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { AddEntry, Cluster } from '@ipfs-cluster/core/peer'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
@@ -29,13 +29,7 @@ export async function addReply(
   request: HttpRequest,
   encode: (output: AddedOutput) => string
 ): Promise<Reply> {
-  const boundary = readBoundary(request.raw.headers['content-type'])
-  const parts = parseMultipart(heapGrowth.receiving(bodyBatches(request.raw)), boundary, {
-    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)
-  })
-  const entries = await peek(toEntries(parts))
-  if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
-  const added = cluster.add(entries, params, { signal: request.signal, memory: request.memory })
+  const added = cluster.add(await multipartEntries(request), params, { signal: request.signal, memory: request.memory })
   // The Go release has neither of these, so an early error keeps its status instead of 500.
   const isExtension = params.alias !== undefined || params.format === 'blocks'
   const outputs = mapStream((isExtension ? await awaitFirst(added) : undefined) ?? added, encode)
@@ -48,6 +42,24 @@ export async function addReply(
     headers: [...HEADERS, 'X-Chunked-Output', '1'],
     lines: outputs
   }
+}
+
+/** The entries of an upload to a path: a multipart form, or else the bytes of one file. */
+export async function entriesOf(request: HttpRequest): Promise<AsyncIterable<AddEntry>> {
+  if (/^multipart\//i.test(request.raw.headers['content-type'] ?? '')) return multipartEntries(request)
+  return (async function* () {
+    yield { path: '', kind: 'file', content: heapGrowth.receiving(bodyBatches(request.raw)) } satisfies AddEntry
+  })()
+}
+
+async function multipartEntries({ raw }: HttpRequest): Promise<AsyncIterable<AddEntry>> {
+  const boundary = readBoundary(raw.headers['content-type'])
+  const parts = parseMultipart(heapGrowth.receiving(bodyBatches(raw)), boundary, {
+    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)
+  })
+  const entries = await peek(toEntries(parts))
+  if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
+  return entries
 }
 
 /** A single list. Its status depends on the last object, so it is sent at the end. */

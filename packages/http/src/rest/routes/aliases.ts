@@ -1,10 +1,24 @@
-import { ACTIONS, Alias, AliasAccess, AliasRollback, AliasRun, AliasSettings, NewAliasVersion } from '@ipfs-cluster/api'
+import {
+  ACTIONS,
+  Alias,
+  AliasAccess,
+  AliasEdit,
+  AliasRollback,
+  AliasRun,
+  AliasSettings,
+  ClusterError,
+  getStoredText,
+  NewAliasVersion,
+  quote
+} from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core/peer'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
-import { flag } from '../../routing/route.ts'
-import type { PathParameter, Route } from '../../routing/route.ts'
-import { checkQuery, DRY_RUN } from '../parameters.ts'
+import { flag, optional } from '../../routing/route.ts'
+import type { PathParameter, QueryGroup, Route } from '../../routing/route.ts'
+import { entriesOf } from '../add/add-reply.ts'
+import * as schemas from '../openapi/schemas.ts'
+import { checkQuery, cidParameter, DRY_RUN } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
@@ -23,8 +37,29 @@ const versionParams = {
 
 const query = { dryRun: flag('dry-run', 'Change nothing, and return the alias as it would be') }
 
+/** In the query, because clients resolve `..` in the path of a URL, which would then name the alias itself. */
+const editPath: QueryGroup<string> = {
+  parameters: [
+    { name: 'path', type: 'string', isRequired: true, doc: 'Path in the alias. Missing parents are created' }
+  ],
+  read: (given) => getStoredText(given, 'path')
+}
+
+const editQuery = {
+  path: editPath,
+  ifCid: optional('if-cid', cidParameter, 'Fail unless the newest version has this CID')
+}
+
 const responses = [{ status: 200, doc: 'The alias and its versions', type: Alias }]
 const errors = { 400: BAD_ARGUMENT, 404: 'The alias does not exist', 500: FAILED }
+
+const editErrors = {
+  400: 'The path is invalid, leads through a file or link, or cannot be replaced',
+  403: 'The alias is encrypted, its quota is full, or the caller lacks the permission',
+  409: 'The alias does not match the condition, or has too many pending versions',
+  410: DENIED,
+  500: FAILED
+}
 
 /** Routes for aliases. */
 export const aliasRoutes: readonly Route<Cluster>[] = [
@@ -96,6 +131,58 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       checkQuery(request, ...DRY_RUN)
       const settings = await readStrict(request, AliasSettings)
       return document(Alias.toText(await aliases.change(name, settings, { dryRun, signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasPut',
+    method: 'PUT',
+    path: '/aliases/{name}/files',
+    access: ACTIONS['edit-alias'],
+    isExtension: true,
+    isBulk: true,
+    summary: 'Uploads a file or directory to a path of a plain alias, as a new version. Creates the alias if necessary',
+    params,
+    query: editQuery,
+    body: {
+      contentType: 'multipart/form-data',
+      doc: 'One file or directory, as for `POST /add`. With any other content type, the body is the content of a file',
+      type: schemas.upload
+    },
+    responses,
+    errors: editErrors,
+    async handle({ aliases }, { name, path, ifCid }, request) {
+      const unknown = new URLSearchParams(request.url.replace(/^[^?]*/, ''))
+        .keys()
+        .find((key) => key !== 'path' && key !== 'if-cid')
+      if (unknown !== undefined)
+        throw new ClusterError(
+          'ERR_BAD_REQUEST',
+          `unknown parameter ${quote(unknown)}. An edit has the options of its alias`
+        )
+      const { signal, memory } = request
+      return document(Alias.toText(await aliases.put(name, path, await entriesOf(request), { ifCid, signal, memory })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasEdit',
+    method: 'POST',
+    path: '/aliases/{name}/edits',
+    access: ACTIONS['edit-alias'],
+    isExtension: true,
+    isBulk: true,
+    summary: 'Links stored content to a path of a plain alias, or moves or removes a path, as a new version',
+    params,
+    body: { contentType: 'application/json', doc: 'The edit', type: AliasEdit },
+    responses,
+    errors: {
+      ...editErrors,
+      404: 'The path to move or remove does not exist',
+      504: 'The content to link is not available'
+    },
+    async handle({ aliases }, { name }, request) {
+      checkQuery(request)
+      const { signal, memory } = request
+      return document(Alias.toText(await aliases.edit(name, await readStrict(request, AliasEdit), { signal, memory })))
     }
   }),
   clusterRoute({

@@ -1,0 +1,258 @@
+/**
+ * Edits one path of an alias (docs/dev/decisions/0070-aliases.md#edits).
+ *
+ * 1. The peer that receives an edit admits it, and stores its new content beside the newest version.
+ * 2. It forwards the edit to the *owner* of the alias, which applies the edits of all peers one at a time.
+ * 3. The owner syncs with the other peers, rewrites the directories along the path, and adds a version on the condition that
+ *    the newest one is still the same.
+ *
+ * Peers can disagree about the owner, as during a partition. `forks.ts` then finds the edits that the newest version lacks.
+ */
+import {
+  cidToText,
+  ClusterError,
+  defaultPinOptions,
+  parseCid,
+  retentionChanges,
+  splitEditPath
+} from '@ipfs-cluster/api'
+import type { AddParams, PeerId } from '@ipfs-cluster/api'
+import { encodeCarHeader, encodeSectionHeader, importProfile } from '@ipfs-cluster/dag'
+import type { AddEntry, Block } from '@ipfs-cluster/dag'
+import { editTree } from '@ipfs-cluster/dag/edit'
+import type { TreeEdit } from '@ipfs-cluster/dag/edit'
+import { walkDepthFirst } from '@ipfs-cluster/dag/read'
+import type { BlockReader, ReadOptions } from '@ipfs-cluster/dag/read'
+import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { ClusterContent } from '../../content/content.ts'
+import type { PeerDirectory } from '../../members/directory.ts'
+import type { Ownership } from '../../members/ownership.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
+import type { EditReply, ForwardedEdit } from '../../members/rpc/edit-messages.ts'
+import { withPolicyName } from '../../state/index.ts'
+import type { PinState } from '../../state/index.ts'
+import type { ClusterAdder } from '../add/cluster-adder.ts'
+import type { BlockHolders } from '../add/holders.ts'
+import type { PinRequests } from '../requests/index.ts'
+import type { AliasTable } from './alias-table.ts'
+import type { Aliases } from './aliases.ts'
+import type { Deployment } from './deployment.ts'
+import { importParamsOf } from './import-options.ts'
+import { fullName, parseAliasName } from './names.ts'
+import type { AliasName } from './names.ts'
+import type { Version } from './version.ts'
+
+/** Attempts of one edit. Only uploads and rollbacks can come in between. */
+const MAX_ATTEMPTS = 10
+
+export interface AliasEditsComponents {
+  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'livePeers' | 'nameOf'>
+  ownership: Pick<Ownership, 'ranking'>
+  removalGate: Pick<RemovalGate, 'sync'>
+  content: Pick<ClusterContent, 'open'>
+  state: Pick<PinState, 'get'>
+  holders: Pick<BlockHolders, 'read'>
+  adder: Pick<ClusterAdder, 'add'>
+  requests: Pick<PinRequests, 'policyFor'>
+  table: AliasTable
+  aliases: Pick<Aliases, 'prepare' | 'deploy' | 'plainBase' | 'withWayOut'>
+}
+
+/** The root of the version that has an edit, and how the result differs from the request. */
+export interface EditResult {
+  readonly cid: CID
+  readonly warning: string | undefined
+}
+
+/** What an edit of a plain alias starts from. */
+export interface EditPlan {
+  /** Undefined if the alias has no content. */
+  readonly base: Version | undefined
+  readonly deployment: Deployment
+  /** Imports and places new blocks like those of the base. Its `holders` have the base. */
+  readonly params: AddParams
+}
+
+export class AliasEdits {
+  readonly #components: AliasEditsComponents
+  /** By the full name of the alias. */
+  readonly #edits = new KeyedQueue<string>()
+
+  constructor(components: AliasEditsComponents) {
+    this.#components = components
+  }
+
+  /** Checks an edit of a plain alias. @throws ClusterError `ERR_PLAINTEXT`, and the errors of `Aliases.prepare` */
+  async plan(edit: Pick<ForwardedEdit, 'alias' | 'version' | 'author'>, abort: AbortOptions): Promise<EditPlan> {
+    const { aliases, requests, state } = this.#components
+    const alias = parseAliasName(edit.alias)
+    const base = await aliases.plainBase(alias, edit.author || undefined, abort)
+    const requested = deploymentOf(edit)
+    const deployment = { ...requested, ifCid: requested.ifCid ?? base?.cid }
+    const options = await aliases.prepare(alias, deployment, abort)
+    const holders = (base && (await state.get(base.cid, abort)))?.allocations ?? []
+    const params = { ...importParamsOf(base), ...options, holders }
+    return { base, deployment, params: withPolicyName(params, await requests.policyFor(alias.owner, options)) }
+  }
+
+  /**
+   * Has the owner of the alias apply an edit. When it resolves, this peer has the new version too, if it can reach the owner.
+   *
+   * @throws ClusterError the errors of `editTree` and `Aliases.deploy`; `ERR_RPC_REMOTE` if the outcome is unknown
+   */
+  async submit(edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
+    const { peers, ownership, removalGate } = this.#components
+    for (const owner of ownership.ranking(Buffer.from(edit.alias))) {
+      if (owner === peers.peerId) break
+      const reply = await this.#forward(owner, edit, abort)
+      if (reply === undefined) continue
+      // After a conflict too, so that the client reads the version that has won.
+      await removalGate.sync(abort)
+      if (reply.cid === undefined) throw new ClusterError(reply.code ?? 'ERR_RPC_REMOTE', reply.message)
+      return { cid: reply.cid, warning: reply.message || undefined }
+    }
+    return this.#applyInTurn(edit, abort)
+  }
+
+  /** Applies the edit of another peer. */
+  async answer(edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply> {
+    try {
+      const { cid, warning = '' } = await this.#applyInTurn(edit, abort)
+      return { cid, message: warning }
+    } catch (error) {
+      return { code: error instanceof ClusterError ? error.code : undefined, message: messageOf(error) }
+    }
+  }
+
+  /** Reads from some peers that have the blocks, or else like a download of a root. */
+  reader(root: CID | undefined, holders: readonly PeerId[], { signal }: AbortOptions): BlockReader {
+    const { content, peers } = this.#components
+    const source = root && content.open(root, { signal })
+    const asked = holders.length > 0 ? holders : peers.livePeers()
+    return {
+      get: async (cid) =>
+        (await this.#components.holders.read(cid, asked, { signal })) ??
+        (source ?? content.open(cid, { signal })).getBlock(cid, { signal })
+    }
+  }
+
+  /** @returns undefined if the edit was not sent */
+  async #forward(owner: PeerId, edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply | undefined> {
+    const { peers } = this.#components
+    try {
+      return await peers.member(owner).editAlias?.(edit, abort)
+    } catch (cause) {
+      abort.signal?.throwIfAborted()
+      throw new ClusterError(
+        'ERR_RPC_REMOTE',
+        `the outcome of the edit is unknown, because ${peers.nameOf(owner)} has not responded: ${messageOf(cause)}. ` +
+          `Check it with "ipfs-cluster-ctl alias show ${edit.alias}"`,
+        { cause }
+      )
+    }
+  }
+
+  #applyInTurn(edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
+    const { aliases, removalGate, table } = this.#components
+    const alias = parseAliasName(edit.alias)
+    return this.#edits.run(fullName(alias), async () => {
+      for (let attempt = 1; ; attempt++) {
+        abort.signal?.throwIfAborted()
+        // Another peer can have acknowledged an upload, or an edit as the previous owner.
+        await removalGate.sync(abort)
+        const before = table.history(edit.alias).intended?.id
+        try {
+          return await (edit.action === 'replace' ? this.#replace(alias, edit, abort) : this.#apply(alias, edit, abort))
+        } catch (error) {
+          const isConflict = error instanceof ClusterError && error.code === 'ERR_ALIAS_CONFLICT'
+          const wasOvertaken = isConflict && table.history(edit.alias).intended?.id !== before
+          if (!wasOvertaken || attempt === MAX_ATTEMPTS) throw aliases.withWayOut(alias, error)
+        }
+      }
+    })
+  }
+
+  async #replace(alias: AliasName, edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
+    const cid = parseCid(edit.version.target)
+    const put = { ...abort, allocations: edit.allocations }
+    return { cid, warning: await this.#components.aliases.deploy(alias, cid, deploymentOf(edit), put) }
+  }
+
+  async #apply(alias: AliasName, edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
+    const { aliases, adder } = this.#components
+    const { base, deployment, params } = await this.plan(edit, abort)
+    const holders = [...new Set([...edit.allocations, ...(params.holders ?? [])])]
+    const stored = this.reader(base?.cid, holders, abort)
+    const { root, blocks } = await editTree(stored, base?.cid, treeEditOf(edit), {
+      ...abort,
+      profile: importProfile(params)
+    })
+    if (root.equals(base?.cid)) return { cid: root, warning: undefined }
+    let [bytes, warning]: [number | undefined, string | undefined] = [undefined, undefined]
+    const upload = (entry: AsyncIterable<AddEntry>): Promise<unknown> =>
+      Array.fromAsync(
+        adder.add(
+          entry,
+          { ...params, holders, format: 'blocks' },
+          {
+            ...abort,
+            base: base?.cid,
+            onSize: (_, size) => (bytes = size),
+            async pinRoots(_, allocations) {
+              warning = await aliases.deploy(alias, root, deployment, { ...abort, allocations, bytes })
+            }
+          }
+        )
+      )
+    await upload(carOf(root, blocks)).catch((error: unknown) => {
+      if (!(error instanceof ClusterError) || error.code !== 'ERR_BLOCKS_MISSING') throw error
+      // No single peer has the base and the new content, as with erasure coding.
+      const built = new Map(blocks.map(({ cid, data }) => [cidToText(cid), data]))
+      const all: BlockReader = { get: async (cid) => built.get(cidToText(cid)) ?? stored.get(cid) }
+      return upload(carOf(root, blocksOf(all, root, abort)))
+    })
+    return { cid: root, warning }
+  }
+}
+
+/** An upload with `format=blocks`. @param blocks - the root last */
+export async function* carOf(root: CID, blocks: Iterable<Block> | AsyncIterable<Block>): AsyncGenerator<AddEntry> {
+  async function* content(): AsyncGenerator<Uint8Array | Uint8Array[]> {
+    yield encodeCarHeader([root])
+    for await (const { cid, data } of blocks) yield [encodeSectionHeader(cid.bytes, data.length), data]
+  }
+  yield { path: '', kind: 'file', content: content() }
+}
+
+/** All blocks of a DAG, the root last. */
+export async function* blocksOf(blocks: BlockReader, root: CID, options: ReadOptions): AsyncGenerator<Block> {
+  let data: Uint8Array = new Uint8Array()
+  const get = async (cid: CID): Promise<Uint8Array> => (data = await blocks.get(cid, options))
+  const source = { get, ensure: async (cid: CID) => (await get(cid)).length, leafSize: async () => undefined }
+  const roots: Block[] = []
+  for await (const cid of walkDepthFirst(source, root, { ...options, readLeaves: true })) {
+    if (roots.length === 0) roots.push({ cid, data })
+    else yield { cid, data }
+  }
+  yield* roots
+}
+
+function deploymentOf({ version, author }: Pick<ForwardedEdit, 'version' | 'author'>): Deployment {
+  const { ifCid, name = '', metadata = {}, replicationFactorMin = 0, replicationFactorMax = 0 } = version
+  return {
+    options: { ...defaultPinOptions(), name, metadata, replicationFactorMin, replicationFactorMax },
+    retention: retentionChanges((rule) => version[rule]),
+    keepsVersions: true,
+    author: author || undefined,
+    ifCid,
+    isEdit: true
+  }
+}
+
+function treeEditOf({ action, path: text, version: { target } }: ForwardedEdit): TreeEdit {
+  const path = splitEditPath(text)
+  if (action === 'put') return { action, path, cid: parseCid(target) }
+  return action === 'move' ? { action, path, source: splitEditPath(target) } : { action: 'remove', path }
+}

@@ -1,0 +1,42 @@
+/**
+ * Finds the edits that the newest version lacks, because another peer has changed the alias at the same time. Pure.
+ *
+ * Each version names its *parents*: the versions whose content it has edited or knowingly replaced. An edit that is not the
+ * newest version and has no child is the head of a *fork*. Before a child is removed, its parents are marked as superseded.
+ * A peer that lacks a child or a mark finds more forks, and therefore keeps more.
+ */
+import { isLive } from './version.ts'
+import type { Version } from './version.ts'
+
+/** Parents of one version, at most. Others stay forks. */
+const MAX_PARENTS = 8
+
+/** @param versions - newest first */
+export function findForks(versions: readonly Version[]): Version[] {
+  const newest = versions.find(isLive)
+  return headsOf(versions).filter(({ alias, cid }) => alias.isEdit && !cid.equals(newest?.cid))
+}
+
+/** The request IDs of the parents of a new version: the newest one, and the heads that have its content or the new one. */
+export function parentsFor(versions: readonly Version[], content: Version['cid']): string[] {
+  const newest = versions.find(isLive)
+  if (newest === undefined) return []
+  const merged = headsOf(versions).filter(({ cid }) => cid.equals(newest.cid) || cid.equals(content))
+  return [...new Set([newest, ...merged].map(({ id }) => id))].slice(0, MAX_PARENTS)
+}
+
+/** The edits that would look like forks once some versions are removed. */
+export function orphanedBy(versions: readonly Version[], removed: readonly Version[]): Version[] {
+  const heads = new Set(headsOf(versions))
+  const remaining = versions.filter((version) => removed.every(({ id }) => id !== version.id))
+  const newest = remaining.find(isLive)
+  return headsOf(remaining).filter((version) => version.alias.isEdit && version !== newest && !heads.has(version))
+}
+
+/** The live versions without a child. A failed child counts only if another version has continued it. */
+function headsOf(versions: readonly Version[]): Version[] {
+  const continued = new Set<string>()
+  for (const version of versions)
+    if (isLive(version) || continued.has(version.id)) for (const id of version.alias.parents) continued.add(id)
+  return versions.filter((version) => isLive(version) && !version.alias.isSuperseded && !continued.has(version.id))
+}
