@@ -70,6 +70,8 @@ needs('namespaces').it(
       })
     const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]
     await cluster.settled()
+    // A peer changes no alias before its first sync.
+    await put(second, 'first')
     const { requested: common } = await put(first, 'common')
     await request(first, 'PATCH /aliases/home', '{"keep":1}')
     await until(async () => (await show(second)).cid === common && (await storesIntact(second, parseCid(common))))

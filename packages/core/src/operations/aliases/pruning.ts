@@ -54,7 +54,8 @@ export class Pruning {
     await costs.rebase(history, history.without(obsolete), options)
     await this.#supersedeParents(name, obsolete)
     await records.change(await this.#keepNumbers(name, obsolete))
-    for (const version of obsolete) {
+    // Oldest first, because an edit that has lost its child looks like a fork.
+    for (const version of obsolete.toReversed()) {
       const isObsolete = (): boolean =>
         table
           .history(name)
