@@ -259,6 +259,7 @@ needs('strace').describe('a change is synced before its response', () => {
         )
       }
       await change(RECORDS, name, `POST /aliases/${name}/rollback`, {})
+      await change(RECORDS, `put ${name}`, `PUT /aliases/${name}-edited/files?path=${name}`, {})
       await change(RECORDS, `${name}:keepDaily`, `PATCH /aliases/${name}`, { keep_daily: 7 })
       await change(RECORDS, '/s/k/request:', `DELETE /aliases/${name}/versions/1`)
       await change(RECORDS, '/s/k/request:', `DELETE /aliases/${name}`)

@@ -72,6 +72,8 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /rebalance', 'start-rebalance'],
     ['DELETE /rebalance', 'stop-rebalance'],
     ['PUT /aliases/www', 'set-alias', { target: NEW }],
+    ['PUT /aliases/www/files?path=a', 'edit-alias'],
+    ['POST /aliases/www/edits', 'edit-alias', { action: 'remove', path: 'a' }],
     ['POST /aliases/www/rollback', 'roll-back-alias'],
     ['PATCH /aliases/www', 'change-alias', { keep: 2 }],
     ['DELETE /aliases/www', 'remove-alias'],

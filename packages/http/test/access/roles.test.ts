@@ -29,7 +29,7 @@ const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content')
 const PINS =
   names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
-  deletePinByRequestId aliasSet aliasRollback aliasRemove unpinDryRun trashRestore aliasRun aliasChange
+  deletePinByRequestId aliasSet aliasRollback aliasPut aliasEdit aliasRemove unpinDryRun trashRestore aliasRun aliasChange
   aliasRemoveVersion`)
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
@@ -67,7 +67,11 @@ it.each<[Role, Scope, string[][]]>([
   [
     'user',
     'deploy',
-    [names('add aliases alias aliasSet aliasRun aliasRollback status allocation getPinByRequestId addPin')]
+    [
+      names(
+        'add aliases alias aliasSet aliasRun aliasRollback aliasPut aliasEdit status allocation getPinByRequestId addPin'
+      )
+    ]
   ],
   ['user', 'read-only', [READ_OWN, CONTENT]],
   ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],

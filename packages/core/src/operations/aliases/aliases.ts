@@ -192,14 +192,21 @@ export class Aliases {
   /**
    * The version that the peer can edit; undefined if the alias has no content.
    *
-   * @throws ClusterError `ERR_PLAINTEXT` if only the client can, and `ERR_RECORDS_INCOMPLETE`
+   * @throws ClusterError `ERR_PLAINTEXT` if only the client can; `ERR_CONTENT_UNAVAILABLE`, `ERR_RECORDS_INCOMPLETE`
    */
   async plainBase(alias: AliasName, author: string | undefined, abort: AbortOptions): Promise<Version | undefined> {
     const { intended } = await this.#latest(alias, abort)
     const name = fullName(alias)
+    const inspect = (version: Version): Promise<{ isEncrypted: boolean }> =>
+      this.#activation.inspect(name, version.cid, abort).catch((cause: unknown) => {
+        const message =
+          `cannot edit version ${versionId(version)}, because its content cannot be read: ${messageOf(cause)}. ` +
+          `Wait for its replicas, or remove it with "ipfs-cluster-ctl alias rm ${name}@${versionId(version)}"`
+        throw new ClusterError('ERR_CONTENT_UNAVAILABLE', message, { cause })
+      })
     const isEncrypted =
       (await this.plaintextRefusal(alias, author)) !== undefined ||
-      (intended !== undefined && (await this.#activation.inspect(name, intended.cid, abort)).isEncrypted)
+      (intended !== undefined && (await inspect(intended)).isEncrypted)
     if (!isEncrypted) return intended
     throw new ClusterError(
       'ERR_PLAINTEXT',
