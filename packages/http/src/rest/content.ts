@@ -68,7 +68,7 @@ export async function contentReply(
     if (form.format === 'car') return await carReply(source, path, form, request)
     const node = await findNode(opening, path, request)
     const found = { node, name, opening, blocks: readerBelow(source, path) }
-    if (form.format === 'tar') return await tarReply(source, found, request)
+    if (form.format === 'tar') return await tarReply(source, found, form, request)
     if (form.format === 'stat') return document(FileInfo.toText(infoOf(name, node)))
     if (node.type === 'directory') return (form.format === 'details' ? detailsReply : listReply)(found, node, request)
     if (form.format !== undefined)
@@ -110,12 +110,17 @@ async function carReply(
   return bytesReply({ headers: ['Cache-Control', 'no-store'], bytes, contentType: CAR_TYPE })
 }
 
-async function tarReply(source: ContentSource, found: Found, request: HttpRequest): Promise<Reply> {
+async function tarReply(
+  source: ContentSource,
+  found: Found,
+  { filename }: ContentForm,
+  request: HttpRequest
+): Promise<Reply> {
   const { node, name } = found
   const { raw } = request
   // Files without a modification time get that of the request, so the ETag is a weak one.
   const tag = `W/"${cidToText(node.cid)}.tar"`
-  const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(`${name}.tar`, true)]
+  const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(filename || `${name}.tar`, true)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
   const bytes = await withFirstChunk(archive(source, found, request), request)
   return bytesReply({ headers, bytes, contentType: 'application/x-tar' })

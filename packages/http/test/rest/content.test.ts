@@ -136,6 +136,11 @@ describe('GET /content', () => {
     })
   })
 
+  it('names an archive as requested', async () => {
+    const { headers } = await get(`${root}/none?format=tar&filename=home.tar`)
+    expect(headers).toContainEqual(['Content-Disposition', expect.stringContaining('home.tar')])
+  })
+
   it('lists the default modes of entries that store none', async () => {
     const { body } = await get(`${root}?format=details`)
     const entries = body
