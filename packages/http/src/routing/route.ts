@@ -80,6 +80,8 @@ export interface RouteDoc {
   readonly responses: readonly ResponseDoc[]
   /** Permission that a caller needs. A public route needs no credentials. */
   readonly access: Permission | 'public'
+  /** True if the body is a form with the token, because the request cannot have headers. @default false */
+  readonly hasFormToken?: boolean
   /** True for routes that the Go release does not have. Pages of other origins need to be listed by name to use them. */
   readonly isExtension?: boolean
   /** True for uploads, downloads and listings, of which a caller can run only some at once. @default true for a stream of lines */

@@ -10,6 +10,7 @@ import { callerContexts } from '../auth/caller-contexts.ts'
 import type { CallerContexts } from '../auth/caller-contexts.ts'
 import { healthRoute, tokenRoute } from '../routing/common-routes.ts'
 import { Cors } from '../auth/cors.ts'
+import { importFormToken } from '../auth/form-token.ts'
 import type { RoutedExchange } from '../routing/exchange.ts'
 import { failure, levelOf, messageFor, statusOf } from '../reply/failure.ts'
 import type { ErrorBody } from '../reply/failure.ts'
@@ -125,6 +126,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const isBrowser = raw.method === 'GET' && raw.headers.accept?.includes('text/html') === true
     if (homePage !== undefined && isBrowser && /^\/(\?|$)/.test(request.url))
       return { ...empty(307), headers: ['Location', homePage] }
+    if (route?.hasFormToken === true) await importFormToken(request)
     const auth = await this.#auth.check(request, raw.method === 'OPTIONS' ? PREFLIGHT : route)
     if ('status' in auth) {
       return {

@@ -81,6 +81,27 @@ describe('the web console', () => {
     expect((await get('/id')).headers).toContainEqual(['Www-Authenticate', expect.stringContaining('Basic')])
   })
 
+  it('accepts a token in a form only for downloads, which cannot run scripts', async () => {
+    const issued = await fetch(urlOf('/token'), {
+      method: 'POST',
+      headers: { authorization: `Basic ${btoa('user:secret')}` }
+    })
+    const { token } = (await issued.json()) as { token: string }
+    const submit = (path: string, form: Record<string, string>): Promise<Response> =>
+      fetch(urlOf(path), { method: 'POST', body: new URLSearchParams(form) })
+    const path = '/console/content/no-cid'
+    const accepted = await submit(path, { access_token: token })
+    expect([accepted.status, accepted.headers.get('content-security-policy')]).toEqual([400, 'sandbox'])
+    for (const refused of [
+      await submit(path, {}),
+      await submit(path, { access_token: 'wrong' }),
+      await submit(path, { access_token: token, padding: 'x'.repeat(5000) }),
+      await submit(`${path}?access_token=${token}`, {}),
+      await submit('/token', { access_token: token })
+    ])
+      expect(refused.status).toBe(401)
+  })
+
   it('is where / leads browsers before they log in, but no other client', async () => {
     const browser = { Accept: 'text/html,application/xhtml+xml,*/*;q=0.8' }
     expect(await get('/', browser)).toMatchObject({ status: 307, fields: { location: 'console/' } })

@@ -1,6 +1,8 @@
+import type { Cluster } from '@ipfs-cluster/core/peer'
 import { empty } from '../../reply/reply.ts'
 import { route } from '../../routing/route.ts'
 import type { Route, RouteDoc } from '../../routing/route.ts'
+import { contentRoute } from '../routes/content.ts'
 import { pageFile } from './page-file.ts'
 
 const COMMON = {
@@ -18,8 +20,17 @@ const FILE = { status: 200, doc: 'The file', contentType: 'text/html' }
  *
  * @param directory - directory with the built console
  */
-export function consoleRoutes(directory: string): readonly Route<unknown>[] {
+export function consoleRoutes(directory: string): readonly Route<Cluster>[] {
   return [
+    // A browser streams a response to the disk only if it follows a link or submits a form.
+    {
+      ...contentRoute,
+      name: 'consoleContent',
+      method: 'POST',
+      path: `/console${contentRoute.path}`,
+      supportsHead: false,
+      hasFormToken: true
+    },
     route<unknown>()({
       ...COMMON,
       name: 'console',
