@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { utimesSync, writeFileSync } from 'node:fs'
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Locator, Page } from '../../scripts/tools/browser/index.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
@@ -112,6 +112,9 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await page.getByRole('link', { name: HOSTILE.html }).click()
     await shows('<script>alert(1)</script>')
     await isAccessible()
+    const saved = page.waitForEvent('download')
+    await page.getByRole('button', { name: 'Download' }).click()
+    expect(readFileSync(await (await saved).path(), 'utf8')).toBe('<script>alert(1)</script>')
   })
 
   it('copies a CID, also where plain HTTP has no Clipboard API', async () => {

@@ -1,14 +1,27 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
+import { pinLabels } from '../logic/aliases.ts'
+import type { NamedVersion } from '../logic/aliases.ts'
 import { linkTo } from '../state/route.ts'
+import { Notes } from './layout.tsx'
 import { Untrusted } from './untrusted.tsx'
 
+interface PinLinkProps {
+  readonly pin: { readonly cid: CID; readonly name: string }
+  /** The versions that have this content. The first one labels it. */
+  readonly versions: readonly NamedVersion[]
+}
+
 /** Name of a pin, as a link to its screen. */
-export function PinLink({ pin: { cid, name } }: { pin: { readonly cid: CID; readonly name: string } }): JSX.Element {
+export function PinLink({ pin: { cid, name }, versions }: PinLinkProps): JSX.Element {
+  const [title, note] = pinLabels(name, versions)
   return (
-    <a href={linkTo('pin', cidToText(cid))}>
-      {name === '' ? <span class="muted">unnamed</span> : <Untrusted text={name} max={80} />}
-    </a>
+    <>
+      <a href={linkTo('pin', cidToText(cid))}>
+        {title === '' ? <span class="muted">unnamed</span> : <Untrusted text={title} max={120} />}
+      </a>
+      <Notes lines={[note]} />
+    </>
   )
 }

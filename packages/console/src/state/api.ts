@@ -26,6 +26,9 @@ export const API: URL = new URL('..', document.baseURI)
 
 const token = signal(sessionStorage.getItem(STORED_TOKEN) ?? '')
 
+/** Token of the session; empty without a login. */
+export const sessionToken: ReadonlySignal<string> = token
+
 const isRefused = signal(false)
 
 const identity = signal<WhoAmI | undefined>(undefined)

@@ -1,26 +1,34 @@
+import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
 import { take } from '../logic/take.ts'
 import { client } from './api.ts'
 
-/** Entries of a directory that are shown, and bytes that are read of a text and of an image. */
-export const MAX_ENTRIES = 200
+/** Bytes that are read of a text and of an image. */
 export const MAX_TEXT = 64_000
 const MAX_IMAGE = 16_000_000
 
 /** What can be shown of a file or directory. */
 export type Preview =
-  | { readonly kind: 'directory'; readonly entries: readonly FileInfo[] }
+  | { readonly kind: 'directory'; readonly entries: readonly FileInfo[]; readonly isCut: boolean }
   | { readonly kind: 'text'; readonly text: string; readonly isCut: boolean }
   | { readonly kind: 'image'; readonly image: Blob }
-  | { readonly kind: 'other' }
+  | { readonly kind: 'encrypted' | 'other' }
 
 /** Reads the start of a file, or the first entries of a directory. @param path - a CID, with a path below it */
-export async function loadPreview(path: string, signal: AbortSignal): Promise<Preview> {
+export async function loadPreview(path: string, maxEntries: number, signal: AbortSignal): Promise<Preview> {
   const start = await readFile(path, MAX_TEXT, signal)
-  if (start === undefined)
-    return { kind: 'directory', entries: await take(client.value.contentDetails(path, { signal }), MAX_ENTRIES) }
+  // Below a plain root, encrypted content is a file like any other.
+  const isRoot = !path.includes('/')
+  if (start === undefined) {
+    if ((await client.value.contentStat(path, { signal })).type === 'symlink') return { kind: 'other' }
+    const entries = await take(client.value.contentDetails(path, { signal }), maxEntries + 1)
+    const isCut = entries.length > maxEntries
+    if (isRoot && (await isEncrypted(path, entries, isCut, signal))) return { kind: 'encrypted' }
+    return { kind: 'directory', entries: entries.slice(0, maxEntries), isCut }
+  }
+  if (isRoot && textOf(start.subarray(0, AGE_VERSION_LINE.length)) === AGE_VERSION_LINE) return { kind: 'encrypted' }
   const type = imageTypeOf(start)
   if (type === undefined) {
     const text = textOf(start)
@@ -31,7 +39,19 @@ export async function loadPreview(path: string, signal: AbortSignal): Promise<Pr
   return { kind: 'image', image: new Blob([image], { type }) }
 }
 
-/** Reads at most `length` bytes. @returns undefined for a directory */
+/** True for a directory with only encrypted pages and their index. @param isCut - true if the index may be among further entries */
+async function isEncrypted(
+  path: string,
+  entries: readonly FileInfo[],
+  isCut: boolean,
+  signal: AbortSignal
+): Promise<boolean> {
+  const others = entries.filter(({ name }) => !OBJECT_NAME.test(name))
+  if (others.length > 0 || !isCut) return others.length === 1 && others[0]?.name === INDEX_NAME
+  return client.value.contentStat(`${path}/${INDEX_NAME}`, { signal }).then(Boolean, () => false)
+}
+
+/** Reads at most `length` bytes. @returns undefined for a directory or a symbolic link */
 async function readFile(
   path: string,
   length: number,

@@ -19,10 +19,11 @@ const SCREENS = {
 
 export type ScreenName = keyof typeof SCREENS
 
-/** The screens that the caller may open. */
-export const permittedScreens: ReadonlySignal<readonly ScreenName[]> = computed(() =>
-  (Object.keys(SCREENS) as ScreenName[]).filter((name) => can(SCREENS[name][1]))
-)
+/** The screens that the caller may open. The first one is their start: the overview, or else their aliases. */
+export const permittedScreens: ReadonlySignal<readonly ScreenName[]> = computed(() => {
+  const first = can('cluster:read') ? 'overview' : 'aliases'
+  return [...new Set([first, ...Object.keys(SCREENS)] as ScreenName[])].filter((name) => can(SCREENS[name][1]))
+})
 
 export function screenLabel(name: ScreenName): string {
   return name === 'users' && !can('admin:read') ? 'Tokens' : SCREENS[name][0]

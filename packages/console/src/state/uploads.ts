@@ -7,11 +7,13 @@ import { messageOf } from '../logic/message.ts'
 import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
-import { notifyOfWarning } from './notices.ts'
+import { notify, notifyOfWarning } from './notices.ts'
 
 /** Content to add, with the options that were chosen for it. */
 interface Job extends UploadSource {
   readonly params: Partial<AddParams>
+  /** Makes the upload an edit of this alias. Its name is then the path. */
+  readonly alias?: string
 }
 
 export interface Upload extends Job {
@@ -19,7 +21,8 @@ export interface Upload extends Job {
   readonly state: 'waiting' | 'sending' | 'added' | 'failed'
   /** Bytes sent so far. At `size`, the peer is still building the DAG. */
   readonly sent: number
-  readonly cid?: CID
+  /** Root of the added content. An edit has none. */
+  readonly cid?: CID | undefined
   /** Why it failed, or what is wrong although it was added; empty if nothing is. */
   readonly error: string
 }
@@ -36,11 +39,12 @@ callerName.subscribe(() => uploads.value.forEach(({ id }) => cancelUpload(id)))
 
 /** Adds files and directories, one after the other. */
 export function upload(sources: readonly UploadSource[], params: Partial<AddParams>): void {
-  for (const source of sources.map((each) => ({ ...each, params }))) {
-    const id = ++lastId
-    uploads.value = [{ ...source, id, state: 'waiting', sent: 0, error: '' }, ...uploads.value]
-    enqueue(id, source)
-  }
+  for (const source of sources) start({ ...source, params })
+}
+
+/** Puts a file at a path of a plain alias, after the other uploads. */
+export function uploadToPath(alias: string, path: string, source: UploadSource): void {
+  start({ ...source, name: path, params: {}, alias })
 }
 
 /** False for an upload with a file that was changed or deleted: it has to be chosen again. */
@@ -65,6 +69,12 @@ export function isUploading(): boolean {
   return uploads.value.some(({ state }) => state === 'sending' || state === 'waiting')
 }
 
+function start(job: Job): void {
+  const id = ++lastId
+  uploads.value = [{ ...job, id, state: 'waiting', sent: 0, error: '' }, ...uploads.value]
+  enqueue(id, job)
+}
+
 function enqueue(id: number, source: Job): void {
   const abort = new AbortController()
   aborts.set(id, abort)
@@ -78,6 +88,11 @@ async function send(id: number, source: Job, signal: AbortSignal): Promise<void>
     const error =
       changed === undefined ? '' : `${changed} changed during the upload and may be inconsistent. Choose it again.`
     change(id, { state: 'added', cid, error, entries: [] })
+    // The new version shows the replicas of an edit.
+    if (cid === undefined && error === '') {
+      cancelUpload(id)
+      notify(`Uploaded ${source.name}.`)
+    }
   } catch (error) {
     const changed = await changedFile(source.entries)
     if (changed === undefined) change(id, { state: 'failed', error: messageOf(error) })
@@ -93,7 +108,7 @@ async function send(id: number, source: Job, signal: AbortSignal): Promise<void>
 }
 
 /** Waits for the user if a login has expired. Only then are the files sent: a refusal might come after gigabytes. */
-async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Promise<CID> {
+async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Promise<CID | undefined> {
   for (;;) {
     await untilAccepted(signal)
     change(id, { state: 'sending', sent: 0 })
@@ -107,11 +122,16 @@ async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Pr
   }
 }
 
-async function add(id: number, { name, entries, size, params: chosen }: Job, signal: AbortSignal): Promise<CID> {
+async function add(
+  id: number,
+  { name, entries, size, params: chosen, alias }: Job,
+  signal: AbortSignal
+): Promise<CID | undefined> {
   const client = openClient(
     uploadFetch((sent) => change(id, { sent })),
     0
   )
+  if (alias !== undefined) return void notifyOfWarning(await client.aliases.put(alias, name, entries, { signal }))
   let root: CID | null = null
   const params = { ...chosen, name, streamChannels: false, sizeHint: size }
   for await (const output of client.add(entries, params, { signal })) {

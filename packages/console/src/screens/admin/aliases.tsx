@@ -1,8 +1,8 @@
 import { cidToText, RETENTION_RULES, retentionChanges, retentionText } from '@ipfs-cluster/api'
-import type { Alias, AliasVersion, RetentionRule, Time } from '@ipfs-cluster/api'
+import type { Alias, AliasVersion, RetentionRule } from '@ipfs-cluster/api'
 import { Link2 } from 'lucide-preact'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { Data } from '../../components/data.tsx'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Field } from '../../components/fields.tsx'
@@ -12,13 +12,17 @@ import { ListCard } from '../../components/list-card.tsx'
 import { State } from '../../components/state.tsx'
 import type { Tone } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { Usage } from '../../components/usage.tsx'
+import { accessTo, newestVersion, utcTime } from '../../logic/aliases.ts'
+import type { NamedVersion } from '../../logic/aliases.ts'
 import { formText } from '../../logic/form-text.ts'
 import { counted, formatBytes, formatCount, formatDuration } from '../../logic/format.ts'
 import { ageInCluster } from '../../state/ages.ts'
-import { can, client } from '../../state/api.ts'
+import { caller, can, client } from '../../state/api.ts'
 import { notifyOfWarning } from '../../state/notices.ts'
 import { goTo, linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import { AliasFiles, Forks } from './alias-files.tsx'
 
 const TONES: Readonly<Record<string, Tone>> = {
   current: 'good',
@@ -28,6 +32,8 @@ const TONES: Readonly<Record<string, Tone>> = {
   failed: 'bad'
 }
 
+const ACCESS_NOTES = { own: '', write: 'Shared with you.', read: 'Shared with you, read-only.' }
+
 const RULE_LABELS: Readonly<Record<RetentionRule, string>> = {
   keep: 'Newest versions',
   keepDaily: 'Days',
@@ -36,7 +42,7 @@ const RULE_LABELS: Readonly<Record<RetentionRule, string>> = {
   keepYearly: 'Years'
 }
 
-/** Aliases, or the history of the one in the route. */
+/** Aliases, or the files and the history of the one in the route. */
 export function AliasesScreen(): JSX.Element {
   return route.value.item === '' ? <AliasList /> : <AliasHistory key={route.value.item} name={route.value.item} />
 }
@@ -51,6 +57,7 @@ function AliasList(): JSX.Element {
       >
         {can('aliases:write') && <NewVersion />}
       </Heading>
+      <Usage />
       <ListCard
         of={loaded}
         icon={Link2}
@@ -58,22 +65,31 @@ function AliasList(): JSX.Element {
         command="alias ls"
         keyOf={({ name }) => name}
         columns={[
-          [
-            'Name',
-            ({ name }) => (
-              <a href={linkTo('aliases', name)}>
-                <Untrusted text={name} />
-              </a>
-            ),
-            'name'
-          ],
+          ['Name', (alias) => <AliasName alias={alias} />, 'name'],
           ['Current version', ({ version }) => version ?? '–'],
           [
             'Newest version',
             ({ versions: [newest], followError }) => newest && <VersionState version={newest} note={followError} />
           ],
-          ['Deployed', ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())],
+          ['Changed', ({ versions: [newest] }) => newest && ageInCluster(newest.created.toMilliseconds())],
           ['Versions', ({ versions }) => formatCount(versions.length), 'number']
+        ]}
+      />
+    </>
+  )
+}
+
+function AliasName({ alias }: { alias: Alias }): JSX.Element {
+  return (
+    <>
+      <a href={linkTo('aliases', alias.name)}>
+        <Untrusted text={alias.name} />
+      </a>
+      <Notes
+        lines={[
+          ACCESS_NOTES[accessTo(alias, caller.value)],
+          alias.encrypt ? 'Encrypted.' : '',
+          alias.versions.some(({ isFork }) => isFork) ? 'The history has forked.' : ''
         ]}
       />
     </>
@@ -87,14 +103,25 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
     goTo('aliases')
   }
   const alias = loaded.value
+  const access = alias && accessTo(alias, caller.value)
+  const chosen = route.value.query.get('version')
+  // The files are above the link that was clicked.
+  useEffect(() => void scrollTo(0, 0), [chosen])
   return (
     <>
       <Heading title={<Untrusted text={name} />} lead={alias && summaryOf(alias)}>
-        {alias && can('aliases:write') && <NewVersion name={name} />}
-        {alias && can('pins:write') && (
+        {alias && access !== 'read' && can('aliases:write') && <NewVersion name={name} />}
+        {alias && access === 'own' && can('pins:write') && (
           <>
             <ChangeRetention alias={alias} />
-            <DialogButton label="Remove" title={`Remove ${name}?`} isDangerous done="Alias removed." onSubmit={remove}>
+            <DialogButton
+              label="Remove alias"
+              action="Remove"
+              title={`Remove ${name}?`}
+              isDangerous
+              done="Alias removed."
+              onSubmit={remove}
+            >
               <p>
                 Sites that use this alias stop working, and its history of {counted(alias.versions.length, 'version')}{' '}
                 moves to the trash.
@@ -104,30 +131,60 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
         )}
       </Heading>
       <Data of={loaded}>
-        {({ versions, followError }) => (
-          <Card title="Versions">
-            <Notes lines={[followError]} />
-            <Table
-              rows={versions}
-              keyOf={({ version }) => version}
-              columns={[
-                [
-                  'Created',
-                  ({ created, cid }) => <a href={linkTo('pin', cidToText(cid))}>{utcTime(created)}</a>,
-                  'name'
-                ],
-                ['Version', (version) => <VersionName version={version} />],
-                ['State', (version) => <VersionState version={version} />],
-                ['Size', ({ size }) => (size === undefined ? '–' : formatBytes(size)), 'number'],
-                ['Added', ({ addedBytes }) => (addedBytes === undefined ? '–' : formatBytes(addedBytes)), 'number'],
-                ['Kept by', keptByText],
-                ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />]
-              ]}
-              actions={can('aliases:write') && ((version) => <VersionActions name={name} version={version} />)}
-            />
-          </Card>
+        {(value) => (
+          <>
+            <Forks alias={value} />
+            {can('content:read') && <AliasFiles alias={value} />}
+            <Versions alias={value} />
+          </>
         )}
       </Data>
+    </>
+  )
+}
+
+function Versions({ alias }: { alias: Alias }): JSX.Element {
+  const access = accessTo(alias, caller.value)
+  return (
+    <Card title="Versions">
+      <Notes lines={[alias.followError]} />
+      <Table
+        rows={alias.versions}
+        keyOf={({ version }) => version}
+        columns={[
+          ['Created', (version) => <VersionDate alias={alias} version={version} />, 'name whole'],
+          ['Version', (version) => <VersionName alias={alias} version={version} />, 'whole'],
+          ['State', (version) => <VersionState version={version} />, 'whole'],
+          ['Size', ({ size }) => (size === undefined ? '–' : formatBytes(size)), 'number'],
+          ['Added', ({ addedBytes }) => (addedBytes === undefined ? '–' : formatBytes(addedBytes)), 'number'],
+          ['Kept by', keptByText],
+          ['CID', ({ cid }) => <Identifier text={cidToText(cid)} isShort />]
+        ]}
+        actions={
+          access !== 'read' && can('aliases:write') && ((version) => <VersionActions alias={alias} version={version} />)
+        }
+      />
+    </Card>
+  )
+}
+
+/** Opens the files of a version, at the path that is open. */
+function VersionDate({ alias, version }: NamedVersion): JSX.Element {
+  const { query } = route.value
+  const date = utcTime(version.created)
+  const id = version === newestVersion(alias) ? '' : version.version
+  const href = linkTo('aliases', alias.name, { version: id, path: query.get('path') ?? '' })
+  const isOpen = [id, version.version].includes(query.get('version') ?? '')
+  return (
+    <>
+      {can('content:read') ? (
+        <a href={href} aria-current={isOpen || undefined}>
+          {date}
+        </a>
+      ) : (
+        date
+      )}
+      <Notes lines={[ageInCluster(version.created.toMilliseconds())]} />
     </>
   )
 }
@@ -135,6 +192,7 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
 function summaryOf(alias: Alias): string {
   const { encrypt, maxAge, lastSuccess } = alias
   return [
+    ACCESS_NOTES[accessTo(alias, caller.value)],
     `Keeps ${retentionText(alias)}.`,
     encrypt ? 'Accepts only encrypted versions.' : '',
     maxAge === 0 ? '' : `Expects a successful run every ${formatDuration(1000 * maxAge)}.`,
@@ -142,26 +200,25 @@ function summaryOf(alias: Alias): string {
   ].join(' ')
 }
 
-/** Retention counts days in UTC, so a local time would contradict it. */
-function utcTime(time: Time): string {
-  return `${new Date(time.toMilliseconds()).toISOString().slice(0, 16).replace('T', ' ')} UTC`
-}
-
 function keptByText({ state, keptBy = [] }: AliasVersion): string {
   if (keptBy.length === 0) return state === 'failed' ? '–' : 'no rule'
   return keptBy.filter((reason) => reason !== 'current' || keptBy.length === 1).join(', ')
 }
 
-function VersionName({ version: { version, name } }: { version: AliasVersion }): JSX.Element {
+function VersionName({ alias, version: { version, cid, name, author, isEdit, isFork } }: NamedVersion): JSX.Element {
+  // A share does not include the pins.
+  const hasPin = accessTo(alias, caller.value) === 'own'
   return (
     <>
-      {version}
-      <Notes lines={[name]} />
+      {hasPin ? <a href={linkTo('pin', cidToText(cid))}>{version}</a> : version}{' '}
+      {isFork ? <State tone="warn">fork</State> : isEdit && <span class="badge">edit</span>}
+      <Notes lines={[name, author === '' || author === caller.value?.name ? '' : `by ${author}`]} />
     </>
   )
 }
 
-function VersionActions({ name, version: { version, state } }: { name: string; version: AliasVersion }): JSX.Element {
+function VersionActions({ alias, version: { version, state } }: NamedVersion): JSX.Element {
+  const { name } = alias
   return (
     <>
       {state === 'previous' && (
@@ -176,7 +233,7 @@ function VersionActions({ name, version: { version, state } }: { name: string; v
           <p>This adds a version with the earlier content. Visitors get it as soon as its replicas are confirmed.</p>
         </DialogButton>
       )}
-      {state !== 'current' && can('pins:write') && (
+      {state !== 'current' && accessTo(alias, caller.value) === 'own' && can('pins:write') && (
         <DialogButton
           label="Remove"
           subject={version}
@@ -271,7 +328,7 @@ function NewVersion({ name }: { name?: string }): JSX.Element {
     <DialogButton
       label="Deploy a version"
       title="Deploy a version"
-      isMain
+      isMain={name === undefined}
       done="Version added. The alias switches when the content is replicated."
       onSubmit={deploy}
     >

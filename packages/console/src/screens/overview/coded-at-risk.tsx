@@ -9,6 +9,7 @@ import { counted } from '../../logic/format.ts'
 import { take } from '../../logic/take.ts'
 import { client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import { useVersions } from '../../state/versions.ts'
 
 const MAX_SHOWN = 100
 
@@ -17,6 +18,7 @@ export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const load = (signal: AbortSignal): Promise<CodedPinInfo[]> =>
     take(client.value.codedItems({ signal, atRisk: true }), MAX_SHOWN)
   const loaded = useLoaded(load, [client.value, count], { isRenewed: false })
+  const versionsOf = useVersions(loaded.value ?? [])
   return (
     <Card title={`${counted(count, 'erasure-coded pin')} at risk`}>
       <Data of={loaded}>
@@ -25,7 +27,7 @@ export function CodedAtRisk({ count }: { count: number }): JSX.Element {
             rows={items}
             keyOf={({ cid }) => cidToText(cid)}
             columns={[
-              ['Name', (item) => <PinLink pin={item} />, 'name'],
+              ['Name', (item) => <PinLink pin={item} versions={versionsOf(item.cid)} />, 'name'],
               ['State', (item) => <CodedState item={item} />]
             ]}
           />

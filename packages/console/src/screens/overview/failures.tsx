@@ -14,6 +14,7 @@ import { can, client, isRefusal } from '../../state/api.ts'
 import { loadFailures, MAX_FAILURES } from '../../state/failures.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import { useVersions } from '../../state/versions.ts'
 
 /** Pins that are shown of each group. */
 const MAX_SHOWN = 20
@@ -38,6 +39,8 @@ export function Failures({ count }: { count: number }): JSX.Element {
 }
 
 function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Element {
+  const shown = pins.slice(0, MAX_SHOWN)
+  const versionsOf = useVersions(shown)
   return (
     <Card title={`${counted(pins.length, 'pin')} failed`}>
       <p class="buttons">
@@ -52,10 +55,10 @@ function Group({ group: { reason, pins } }: { group: FailureGroup }): JSX.Elemen
         )}
       </p>
       <Table
-        rows={pins.slice(0, MAX_SHOWN)}
+        rows={shown}
         keyOf={({ cid }) => cidToText(cid)}
         columns={[
-          ['Name', (pin) => <PinLink pin={pin} />, 'name'],
+          ['Name', (pin) => <PinLink pin={pin} versions={versionsOf(pin.cid)} />, 'name'],
           [
             'Failed on',
             ({ peerMap }) => (

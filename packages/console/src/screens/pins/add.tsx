@@ -35,7 +35,7 @@ export function AddScreen(): JSX.Element {
       <AddOptionFields options={options} onChange={setOptions} />
       <Card title="Upload">
         <DropZone onFiles={(sources) => upload(sources, params)} />
-        {uploads.value.length > 0 && <Uploads />}
+        {uploads.value.length > 0 && <Uploads rows={uploads.value} />}
       </Card>
       <Card title="Pin content from the IPFS network">
         <PinForm params={params} />
@@ -79,7 +79,8 @@ function DropZone({ onFiles }: { onFiles: (sources: readonly UploadSource[]) => 
   )
 }
 
-function Uploads(): JSX.Element {
+/** Uploads with their progress. */
+export function Uploads({ rows }: { rows: readonly Upload[] }): JSX.Element {
   return (
     <table class="wide">
       <thead>
@@ -93,7 +94,7 @@ function Uploads(): JSX.Element {
         </tr>
       </thead>
       <tbody>
-        {uploads.value.map((each) => (
+        {rows.map((each) => (
           <tr key={each.id}>
             <td data-label="Name">
               {each.cid === undefined ? (
@@ -128,7 +129,7 @@ function Uploads(): JSX.Element {
 }
 
 function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Upload }): JSX.Element {
-  if (state === 'failed' || cid !== undefined) {
+  if (state === 'failed' || state === 'added') {
     return (
       <>
         {cid && <ReplicasOf cid={cid} />}

@@ -14,6 +14,7 @@ import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
 import { usePeerNames } from '../../state/names.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import { useVersions } from '../../state/versions.ts'
 import type { PinSelection } from './bulk-actions.tsx'
 
 interface PinTableProps {
@@ -30,6 +31,8 @@ interface PinTableProps {
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
   const names = usePeerNames()
   const requested = useRequestedPins(sizes === undefined ? pins : [])
+  // The pins of a user lack the mark.
+  const versionsOf = useVersions(can('cluster:read') ? pins.filter(isRequested) : pins)
   const details = sizes ?? requested
   const hasOwners = owner !== '' || pins.some(isRequested) || details.some(({ owners }) => owners !== undefined)
   const hasPolicies = pins.some((pin) => policyOf(pin) !== '')
@@ -83,7 +86,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                 </td>
               )}
               <td class="name">
-                <PinLink pin={pin} />
+                <PinLink pin={pin} versions={versionsOf(pin.cid)} />
               </td>
               <td data-label="Replicas">
                 <Replicas info={pin} />

@@ -11,12 +11,15 @@ import { Card, Empty, Heading, Notes } from '../../components/layout.tsx'
 import { PinSize } from '../../components/pin-size.tsx'
 import { Replicas } from '../../components/replicas.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
+import { pinLabels, serveCommand } from '../../logic/aliases.ts'
+import type { NamedVersion } from '../../logic/aliases.ts'
 import { formatCount, formatTime } from '../../logic/format.ts'
 import { lacksReplicas, replicasOf } from '../../logic/replicas.ts'
 import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
-import { route } from '../../state/route.ts'
+import { linkTo, route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
+import { useVersions } from '../../state/versions.ts'
 import { AliasUses } from './alias-uses.tsx'
 import { ChangePin } from './change-pin.tsx'
 import { Content } from './content.tsx'
@@ -45,7 +48,8 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
   const { pin, info } = loaded.value ?? {}
   const close = (): void => setDialog(undefined)
   const retry = (): Promise<boolean> => perform(() => client.value.recover(cid), 'Retrying failed replicas.')
-  const title = pin === undefined ? 'Pins' : <Untrusted text={displayName(pin) || 'unnamed'} />
+  const versions = useVersions([{ cid }])(cid)
+  const title = pin === undefined ? 'Pins' : <Untrusted text={pinLabels(displayName(pin), versions)[0] || 'unnamed'} />
   return (
     <>
       <Heading title={title} lead={<Identifier text={text} />}>
@@ -70,7 +74,7 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
           pin === undefined ? (
             <Empty icon={Inbox}>This CID is not in the pinset.</Empty>
           ) : (
-            <Sections pin={pin} info={details.info} />
+            <Sections pin={pin} info={details.info} versions={versions} />
           )
         }
       </Data>
@@ -80,13 +84,29 @@ function PinOf({ cid }: { cid: CID }): JSX.Element {
   )
 }
 
-function Sections({ pin, info }: { pin: SizedPin; info: ExplainedPinInfo }): JSX.Element {
+interface SectionsProps {
+  readonly pin: SizedPin
+  readonly info: ExplainedPinInfo
+  readonly versions: readonly NamedVersion[]
+}
+
+function Sections({ pin, info, versions }: SectionsProps): JSX.Element {
+  const cid = cidToText(pin.cid)
   const isCoded = pin.type === 'meta-pin' && pin.mode === 'recursive'
   const isStored = replicasOf(info).some(({ state }) => state === 'there')
   return (
     <>
-      <AliasUses pin={pin} />
-      {can('content:read') && <Content cid={cidToText(pin.cid)} isStored={isStored} />}
+      <AliasUses versions={versions} />
+      {can('content:read') && (
+        <Content
+          title="Content"
+          cid={cid}
+          name={displayName(pin) || cid}
+          isStored={isStored}
+          command={versions[0] === undefined ? `ipfs-cluster-ctl get ${cid}` : serveCommand(versions[0])}
+          linkOf={(path) => linkTo('pin', cid, { path })}
+        />
+      )}
       <Card title={isCoded ? 'Shards' : 'Replicas'} actions={<Replicas info={info} isCoded={isCoded} />}>
         {isCoded ? <ShardPlacement cid={pin.cid} /> : <ReplicaPlacement info={info} />}
         <Notes lines={[info.neverStored ?? '', ...(info.policy?.problems ?? [])]} />

@@ -8,10 +8,12 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { can, client } from '../../state/api.ts'
 import { notify } from '../../state/notices.ts'
 import { goTo } from '../../state/route.ts'
+import { useVersions } from '../../state/versions.ts'
 import { AliasUses } from './alias-uses.tsx'
 
 /** Asks before a pin is removed. */
 export function RemovePin({ pin, onClose }: { pin: SizedPin; onClose: () => void }): JSX.Element {
+  const versionsOf = useVersions([pin])
   const submit = async (form: FormData): Promise<void> => {
     await unpin(pin.cid, form)
     goTo('pins')
@@ -28,7 +30,7 @@ export function RemovePin({ pin, onClose }: { pin: SizedPin; onClose: () => void
       <p>
         <Untrusted text={displayName(pin) || cidToText(pin.cid)} />
       </p>
-      <AliasUses pin={pin} />
+      <AliasUses versions={versionsOf(pin.cid)} />
       {pin.owners && (
         <p>
           <Untrusted

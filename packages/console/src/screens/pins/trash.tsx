@@ -1,4 +1,5 @@
 import { cidToText, displayName, ownerLabels } from '@ipfs-cluster/api'
+import type { PinOwner } from '@ipfs-cluster/api'
 import { Trash2 } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
@@ -36,7 +37,11 @@ export function TrashScreen(): JSX.Element {
         command="trash ls"
         keyOf={({ cid }) => cidToText(cid)}
         columns={[
-          ['Name', (entry) => <Untrusted text={displayName(entry) || 'unnamed'} max={80} />, 'name'],
+          [
+            'Name',
+            (entry) => <Untrusted text={displayName(entry) || versionOf(entry.owners) || 'unnamed'} max={80} />,
+            'name'
+          ],
           ['Owner', ({ owners }) => <Untrusted text={ownerLabels(owners)} max={40} />],
           ['Size', ({ size }) => size > 0 && formatBytes(size), 'number'],
           ['Removed', ({ removed }) => ageInCluster(removed.toMilliseconds())],
@@ -50,6 +55,12 @@ export function TrashScreen(): JSX.Element {
       />
     </>
   )
+}
+
+/** The trash does not list the date of a version. */
+function versionOf(owners: readonly PinOwner[] = []): string | undefined {
+  const owner = owners.find(({ alias }) => alias !== '')
+  return owner && `version of ${owner.alias}`
 }
 
 function Restore({ cid, name }: { cid: CID; name: string }): JSX.Element {

@@ -1,0 +1,147 @@
+import { cidToText } from '@ipfs-cluster/api'
+import type { Alias, AliasEdit } from '@ipfs-cluster/api'
+import type { JSX } from 'preact'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Field } from '../../components/fields.tsx'
+import { Card } from '../../components/layout.tsx'
+import { State } from '../../components/state.tsx'
+import { Untrusted } from '../../components/untrusted.tsx'
+import { accessTo, newestVersion, serveCommand, utcTime } from '../../logic/aliases.ts'
+import { sourcesOfFiles } from '../../logic/dropped.ts'
+import { formText } from '../../logic/form-text.ts'
+import { caller, can, client } from '../../state/api.ts'
+import { notifyOfWarning } from '../../state/notices.ts'
+import { goTo, linkTo, route } from '../../state/route.ts'
+import { uploads, uploadToPath } from '../../state/uploads.ts'
+import { Uploads } from '../pins/add.tsx'
+import { Content } from '../pins/content.tsx'
+
+const KEPT = 'This adds a version. Earlier versions stay as they are, until retention removes them.'
+
+/** The files of the version in the route. Without one, it follows the newest version, which alone can be edited. */
+export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
+  const { name } = alias
+  const chosen = route.value.query.get('version') ?? ''
+  const newest = newestVersion(alias)
+  const version = chosen === '' ? newest : alias.versions.find((each) => each.version === chosen)
+  const isNewest = version === newest
+  const isPlain = !alias.encrypt && caller.value?.encrypt !== true
+  const canEdit = isNewest && isPlain && can('aliases:write') && accessTo(alias, caller.value) !== 'read'
+  const sent = uploads.value.filter(({ alias: target }) => target === name)
+  return (
+    <>
+      {!isNewest && (
+        <p class="outcome">
+          {version === undefined ? 'The alias does not have this version.' : 'This is an earlier version.'}{' '}
+          <a href={linkTo('aliases', name, { path: route.value.query.get('path') ?? '' })}>Open the newest one</a>
+        </p>
+      )}
+      {version && (
+        <Content
+          key={chosen}
+          title={`Files of ${utcTime(version.created)}`}
+          cid={cidToText(version.cid)}
+          name={`${name.replace(':', '-')}@${version.version}`}
+          isStored={version.state !== 'failed' && version.isUnavailable !== true}
+          command={serveCommand({ alias, version })}
+          linkOf={(path) => linkTo('aliases', name, { version: chosen, path })}
+          edits={canEdit && ((path, isDirectory) => <Edits alias={name} path={path} isDirectory={isDirectory} />)}
+        />
+      )}
+      {sent.length > 0 && (
+        <Card title="Uploads">
+          <Uploads rows={sent} />
+        </Card>
+      )}
+    </>
+  )
+}
+
+interface EditsProps {
+  readonly alias: string
+  readonly path: string
+  readonly isDirectory: boolean
+}
+
+function Edits({ alias, path, isDirectory }: EditsProps): JSX.Element {
+  const edit = async (change: AliasEdit): Promise<void> => {
+    notifyOfWarning(await client.value.aliases.edit(alias, change))
+    goTo('aliases', alias, { path: path.split('/').slice(0, -1).join('/') })
+  }
+  return (
+    <>
+      {(isDirectory || path !== '') && <UploadFiles alias={alias} path={path} isDirectory={isDirectory} />}
+      {path !== '' && (
+        <>
+          <DialogButton
+            label="Move"
+            title={`Move or rename ${path}`}
+            done="Path moved."
+            onSubmit={(form) => edit({ action: 'move', source: path, path: formText(form, 'path') })}
+          >
+            <Field label="New path" name="path" value={path} hint="Missing directories are created." isRequired />
+          </DialogButton>
+          <DialogButton
+            label={isDirectory ? 'Remove directory' : 'Remove file'}
+            action="Remove"
+            title={`Remove ${path}${isDirectory ? ' with all of its files' : ''}?`}
+            isDangerous
+            done="Path removed."
+            onSubmit={() => edit({ action: 'remove', path })}
+          >
+            <p>{KEPT}</p>
+          </DialogButton>
+        </>
+      )}
+    </>
+  )
+}
+
+/** Adds files to a directory, or replaces a file. */
+function UploadFiles({ alias, path, isDirectory }: EditsProps): JSX.Element {
+  const submit = async (form: FormData): Promise<void> => {
+    for (const source of sourcesOfFiles(form.getAll('files').filter((file) => file instanceof File)))
+      uploadToPath(alias, isDirectory ? `${path}/${source.name}`.replace(/^\//, '') : path, source)
+    goTo('aliases', alias, { path })
+  }
+  return (
+    <DialogButton
+      label={isDirectory ? 'Upload' : 'Replace'}
+      title={isDirectory ? `Upload to ${path || alias}` : `Replace ${path}`}
+      isMain={isDirectory}
+      done="Upload started."
+      onSubmit={submit}
+    >
+      <label>
+        {isDirectory ? 'Files' : 'New file'}
+        <input type="file" name="files" multiple={isDirectory} required />
+      </label>
+      <p>
+        {isDirectory && 'A file with the same name is replaced. '}
+        {KEPT}
+      </p>
+    </DialogButton>
+  )
+}
+
+/** Explains each fork of an alias, and how to resolve it. */
+export function Forks({ alias: { name, versions } }: { alias: Alias }): JSX.Element {
+  const forks = versions.filter(({ isFork }) => isFork)
+  return (
+    <>
+      {forks.map(({ version }) => (
+        <p key={version} class="outcome">
+          <State tone="warn">
+            <b>The history has forked.</b>
+          </State>{' '}
+          The newest version lacks the concurrent edits of{' '}
+          <a href={linkTo('aliases', name, { version })}>version {version}</a>. Repeat the edits that you need, and then
+          remove that version. To compare the two, run:{' '}
+          <span class="cid">
+            <Untrusted text={`ipfs-cluster-ctl alias diff ${name} ${version}`} />
+          </span>
+        </p>
+      ))}
+    </>
+  )
+}

@@ -1,0 +1,19 @@
+import { cidToText } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { NamedVersion } from '../logic/aliases.ts'
+import { can, client } from './api.ts'
+import { useLoaded } from './use-loaded.ts'
+
+/** Finds the aliases that have some pins as versions. Returns the newest such version of each alias; none until they are loaded. */
+export function useVersions(pins: readonly { readonly cid: CID }[]): (cid: CID) => NamedVersion[] {
+  const { value: aliases = [] } = useLoaded(
+    async (signal) => (pins.length > 0 && can('aliases:read') ? client.value.aliases.list({ signal }) : []),
+    [client.value, pins.map(({ cid }) => cidToText(cid)).join()],
+    { isRenewed: false }
+  )
+  return (cid) =>
+    aliases.flatMap((alias) => {
+      const version = alias.versions.find((each) => each.state !== 'failed' && each.cid.equals(cid))
+      return version === undefined ? [] : [{ alias, version }]
+    })
+}
