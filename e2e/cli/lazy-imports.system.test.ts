@@ -233,6 +233,7 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   expect(await ctl('get --tar --output - @alice:tree')).not.toBe('')
   await ctl('add -r --encrypt --ignore ignored --alias alice:secret --wait tree')
   expect(await ctl('alias diff alice:secret')).toBe('- ignored\n')
+  await start(stack, CTL, ['alias', 'serve', 'alice:secret'], withEnv()).waitFor(/^Password/m)
 
   const watch = start(stack, CTL, ['status', '--watch'], withEnv())
   expect(await ctl(`pin add --wait ${cid}`)).toContain('PINNED')

@@ -151,6 +151,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         { name: 'diff', load: async () => (await import('./commands/alias/diff.ts')).AliasDiffCommand },
         { name: 'rm', load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand },
         { name: 'rollback', load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand },
+        { name: 'serve', load: async () => (await import('./commands/alias/serve.ts')).AliasServeCommand },
         { name: 'share', load: async () => (await import('./commands/alias/share.ts')).AliasShareCommand }
       ]
     }),

@@ -47,6 +47,11 @@ export class ServedContent {
     afterEach(() => removeDirectory(this.home))
   }
 
+  /** The address of the relay. */
+  get host(): string {
+    return `http://127.0.0.1:${(this.#relay.address() as AddressInfo).port}`
+  }
+
   readonly at = (path: string): string => join(this.home, path)
 
   /** Like {@link at}, for a name that is not UTF-8. */
@@ -55,9 +60,8 @@ export class ServedContent {
   /** Runs a command as the administrator, unless `env` has a token. */
   readonly ctl = (words: readonly string[], env: Record<string, string> = {}, stdin = ''): ReturnType<typeof run> => {
     this.traffic = { up: 0, down: 0, requests: [] }
-    const host = `http://127.0.0.1:${(this.#relay.address() as AddressInfo).port}`
     const credentials = 'CLUSTER_TOKEN' in env ? [] : ['--basic-auth', 'root:secret']
-    return run(['--host', host, '--force-http', ...credentials, ...words], { HOME: this.home, ...env }, { stdin })
+    return run(['--host', this.host, '--force-http', ...credentials, ...words], { HOME: this.home, ...env }, { stdin })
   }
 
   /** @returns the output of a command that must succeed */

@@ -107,6 +107,7 @@ const PREREQUISITES = {
   prometheus: debian('prometheus', 'prometheus', 'promtool'),
   python: debian('python3'),
   qemu: { ...debian('qemu-user', 'qemu-x86_64'), implies: ['linux-amd64'] },
+  rclone: debian('rclone'),
   schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
   systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },

@@ -8,6 +8,8 @@ import { readCid } from '../arguments/parse.ts'
 
 export const aliasArg = arg({ required: true, description: 'name of the alias, or USER:NAME for the alias of a user' })
 
+export const aliasVersionArg = arg({ required: true, description: 'NAME or USER:NAME, with @VERSION for one version' })
+
 export const retentionFlags = {
   keep: int({ default: DEFAULT_KEEP, summary: 'number of newest versions to keep. The alias stores each --keep rule' }),
   'keep-daily': int({
@@ -29,6 +31,20 @@ export function readAliasName(text = ''): string {
   throw new ExitError(
     `error : invalid alias name ${JSON.stringify(text)}. Use up to 63 lowercase letters, digits, hyphens, underscores and single dots, and start with a letter or a digit.`
   )
+}
+
+/** True for the number or the ID of a version. */
+export function isVersion(text: string): boolean {
+  return /^\d+(-[0-9a-f]+)?$/.test(text)
+}
+
+/** Reads `NAME` or `NAME@VERSION`. @throws ExitError if a part is invalid */
+export function readAliasVersion(text = ''): { name: string; version: string | undefined } {
+  // The name of a user can contain @.
+  const [, alias = text, version] = /^(.+)@([^@:]*)$/.exec(text) ?? []
+  const name = readAliasName(alias)
+  if (version === undefined || isVersion(version)) return { name, version }
+  throw new ExitError(`error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show".`)
 }
 
 /** The retention rules that are on the command line. */

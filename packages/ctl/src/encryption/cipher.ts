@@ -1,3 +1,4 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { Decrypter, Encrypter } from 'age-encryption'
 import { DecoderInput } from '../get/decoder-input.ts'
@@ -7,6 +8,10 @@ import type { KeyFile } from './key-file.ts'
 /** Limit in bytes. The library would buffer a header of any size. */
 const MAX_HEADER_SIZE = 1024 * 1024
 const LAST_HEADER_LINE = /\n--- .{43}\n/
+
+/** Bytes that usually contain the header, and those of the nonce that follows it. */
+const USUAL_HEADER_SIZE = 4096
+const NONCE_SIZE = 16
 
 /** Keeps the header below its limit even with post-quantum keys, which take about 1.6 kB each. */
 const MAX_RECIPIENTS = 500
@@ -45,15 +50,44 @@ export async function encrypt(
  * @throws ExitError if no key matches or the file is corrupt. Errors of `ciphertext` are passed on unchanged.
  */
 export async function* decrypt(ciphertext: AsyncIterable<Uint8Array>, keyFile: KeyFile): AsyncGenerator<Uint8Array> {
+  const file = await peek(ciphertext, MAX_HEADER_SIZE)
+  if (!LAST_HEADER_LINE.test(file.head)) throw corrupt('the header is incomplete or too large')
+  const input = new DecoderInput(file, corrupt)
+  yield* input.explain(decrypterOf(keyFile).decrypt(ReadableStream.from(input)))
+}
+
+/**
+ * Reads only the start of an age file, and authenticates its header.
+ *
+ * @returns `payloadOffset` is the position of the first chunk
+ * @throws like {@link decrypt}
+ */
+export async function decryptHeader(
+  ciphertext: AsyncGenerator<Uint8Array, void, void>,
+  keyFile: KeyFile
+): Promise<{ fileKey: Uint8Array; nonce: Uint8Array; payloadOffset: number }> {
+  let file = await peek(ciphertext, USUAL_HEADER_SIZE + NONCE_SIZE)
+  if (!LAST_HEADER_LINE.test(file.head.slice(0, USUAL_HEADER_SIZE)))
+    file = await peek(file, MAX_HEADER_SIZE + NONCE_SIZE)
+  // Ends the download.
+  await ciphertext.return()
+  const line = LAST_HEADER_LINE.exec(file.head.slice(0, -NONCE_SIZE))
+  if (line === null) throw corrupt('the header is incomplete or too large')
+  const [head, end] = [Buffer.from(file.head, 'latin1'), line.index + line[0].length]
+  const fileKey = await decrypterOf(keyFile)
+    .decryptHeader(head.subarray(0, end))
+    .catch((error: unknown) => {
+      throw error instanceof ExitError ? error : corrupt(escapeControls((error as Error).message))
+    })
+  return { fileKey, nonce: head.subarray(end, end + NONCE_SIZE), payloadOffset: end + NONCE_SIZE }
+}
+
+function decrypterOf(keyFile: KeyFile): Decrypter {
   const decrypter = new Decrypter()
   for (const key of keyFile.privateKeys) decrypter.addIdentity(key)
   // The library has no error codes. It tries identities in order, so it reaches this one only if no key matches.
   decrypter.addIdentity({ unwrapFileKey: () => Promise.reject(wrongKey(keyFile)) })
-
-  const file = await peek(ciphertext, MAX_HEADER_SIZE)
-  if (!LAST_HEADER_LINE.test(file.head)) throw corrupt('the header is incomplete or too large')
-  const input = new DecoderInput(file, corrupt)
-  yield* input.explain(decrypter.decrypt(ReadableStream.from(input)))
+  return decrypter
 }
 
 function wrongKey({ path }: KeyFile): ExitError {
@@ -62,7 +96,7 @@ function wrongKey({ path }: KeyFile): ExitError {
   })
 }
 
-function corrupt(reason: string): ExitError {
+export function corrupt(reason: string): ExitError {
   return new ExitError(`error : the content is truncated or corrupt: ${reason}`, 1, {
     hints: ['Try another peer with --host, or save the encrypted file with --no-decrypt.']
   })

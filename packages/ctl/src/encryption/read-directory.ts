@@ -114,25 +114,41 @@ export class EncryptedDirectory {
 
   /** @throws ExitError if there is no such entry, or its page cannot be read */
   async find(steps: readonly string[]): Promise<Row> {
-    const path = steps.join('/')
-    const root = this.index?.root ?? { mode: PRIVATE_ROOT, uid: 0, gid: 0, mtimeNs: undefined }
-    if (path === '') return { ...root, type: 'directory', path, size: 0 }
-    const key = sortKey(path)
-    for (const page of this.#pagesBetween(key, key)) {
-      const row = (await this.#load(page)).rows.find((each) => each.path === path)
-      if (row !== undefined) return row
-    }
-    throw new ExitError(`error : the encrypted directory has no entry ${JSON.stringify(path)}`, EXIT.refused, {
+    const found = await this.lookUp(steps)
+    if (found !== undefined) return found.row
+    const path = JSON.stringify(steps.join('/'))
+    throw new ExitError(`error : the encrypted directory has no entry ${path}`, EXIT.refused, {
       hints: ['List its entries with "ipfs-cluster-ctl ls".']
     })
+  }
+
+  /** Like {@link find}, with the age file if the page has one. @returns undefined if there is no such entry */
+  async lookUp(steps: readonly string[]): Promise<{ row: Row; object?: Place | undefined } | undefined> {
+    const path = steps.join('/')
+    const root = this.index?.root ?? { mode: PRIVATE_ROOT, uid: 0, gid: 0, mtimeNs: undefined }
+    if (path === '') return { row: { ...root, type: 'directory', path, size: 0 } }
+    const key = sortKey(path)
+    for (const page of this.#pagesBetween(key, key)) {
+      const { rows, objects } = await this.#load(page)
+      const row = rows.find((each) => each.path === path)
+      if (row === undefined) continue
+      const link = row.content && objects.get(row.content.object)
+      return { row, object: link && { steps: [page.name, row.content.object], cid: link.cid } }
+    }
+    return undefined
   }
 
   /** The entries of a directory, or else the entry itself. */
   async *list(top: Row): AsyncGenerator<FileInfo, void, void> {
     if (top.type !== 'directory') return yield infoOf(top)
+    for await (const row of this.rowsIn(top)) yield infoOf(row)
+  }
+
+  /** The rows of the entries of a directory. */
+  async *rowsIn(top: Row): AsyncGenerator<Row, void, void> {
     const prefix = `${subtreeKey(top.path)}\0`
     for (const page of this.#pagesWith(prefix))
-      yield* (await this.#load(page)).rows.filter(({ path }) => sortKey(path).startsWith(prefix)).map(infoOf)
+      yield* (await this.#load(page)).rows.filter(({ path }) => sortKey(path).startsWith(prefix))
   }
 
   /** All rows in their order, except those of the pages that another version has too. */
@@ -214,7 +230,7 @@ export class EncryptedDirectory {
     }
     for (const [{ row, link }, stream] of this.#download.each([page.name], absent)) {
       try {
-        await sink.file({ ...itemOf(row), size: row.size, content: this.#decrypt(row, stream.file(link.cid)) })
+        await sink.file({ ...itemOf(row), size: row.size, content: this.decryptFile(row, stream.file(link.cid)) })
         onFile(row.path, objectLink(link, row))
       } catch (error) {
         stream.close()
@@ -224,7 +240,7 @@ export class EncryptedDirectory {
   }
 
   /** A writer can name any object in a row, so only the hash ties one to it. */
-  async *#decrypt(
+  async *decryptFile(
     { size, content }: Row,
     ciphertext: AsyncIterable<Uint8Array>
   ): AsyncGenerator<Uint8Array, void, void> {
@@ -256,8 +272,14 @@ export class EncryptedDirectory {
   }
 
   #read(page: PageRange): Promise<LoadedPage> {
-    if (this.#last?.page !== page) this.#last = { page, loaded: this.#fetch(page) }
-    return this.#last.loaded
+    if (this.#last?.page === page) return this.#last.loaded
+    const loaded = this.#fetch(page)
+    this.#last = { page, loaded }
+    // The next attempt can succeed.
+    loaded.catch(() => {
+      if (this.#last?.loaded === loaded) this.#last = undefined
+    })
+    return loaded
   }
 
   async #fetch({ name, cid, first, next }: PageRange): Promise<LoadedPage> {

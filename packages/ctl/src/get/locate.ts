@@ -29,6 +29,10 @@ export interface LocateOptions {
   readonly keyFile: string | undefined
   /** Accepts plaintext from an alias that was encrypted. @default false */
   readonly force?: boolean
+  /** True if a list of the peer, not the user, has named the version. Plaintext then needs `force` too. @default false */
+  readonly isListed?: boolean
+  /** Defaults to printing the text on standard error. */
+  readonly onWarning?: (text: string) => void
   readonly signal?: AbortSignal
 }
 
@@ -73,10 +77,10 @@ async function checkVersion(
   io: Io,
   { download, encrypted }: Omit<Location, 'steps'>,
   alias: LocalAlias,
-  { isCurrent, force = false }: { isCurrent: boolean; force?: boolean }
+  { isCurrent, isListed = false, force = false, onWarning }: LocateOptions & { isCurrent: boolean }
 ): Promise<void> {
   const record = await alias.read()
-  const warn = (text: string): void => void io.stderr.write(`warning: ${escapeControls(text)}\n`)
+  const warn = onWarning ?? ((text: string): void => void io.stderr.write(`warning: ${escapeControls(text)}\n`))
   if (encrypted === undefined) {
     if (!record.isEncrypted) return
     if (await isAgeFile(download))
@@ -84,7 +88,7 @@ async function checkVersion(
         ? warn(`the alias ${alias.name} had a directory, but this is a single file, which anyone can have written`)
         : undefined
     const problem = `the alias ${alias.name} is encrypted, but ${cidToText(download.root)} is plaintext, which anyone can have written`
-    if (force || !isCurrent) return warn(problem)
+    if (force || !(isCurrent || isListed)) return warn(problem)
     throw new ExitError(`error : ${problem}`, 1, {
       hints: [`Find your last version with "ipfs-cluster-ctl alias show ${alias.name}", or add --force.`]
     })
@@ -102,7 +106,8 @@ async function checkVersion(
   await (isAuthentic && index.alias === alias.name ? alias.onIndex(index) : alias.update(() => ({ isEncrypted: true })))
 }
 
-async function isAgeFile(download: Download): Promise<boolean> {
+/** True if the root is a single age file. */
+export async function isAgeFile(download: Download): Promise<boolean> {
   using stream = download.open({})
   const node = await stream.node(download.root)
   return node.type === 'file' && isEncrypted(await peek(stream.content(node)))

@@ -1,0 +1,124 @@
+import type { AliasVersion } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { LRUCache } from 'lru-cache'
+import { isVersion } from '../alias/arguments.ts'
+import { requireKeyFile } from '../encryption/key-file.ts'
+import { EXIT } from '../exit-status.ts'
+import { Download } from '../get/download.ts'
+import { isFatal, reasonOf } from '../get/failures.ts'
+import { isAgeFile, locate } from '../get/locate.ts'
+import type { LocateOptions } from '../get/locate.ts'
+import { openAgeFile } from './age-file.ts'
+import { EncryptedTree } from './encrypted.ts'
+import type { FileResource, Resource, Tree, Warn } from './interface.ts'
+import { findPlain, plainFile } from './plain.ts'
+
+/** Versions in memory. Each has its index and one page. */
+const MAX_OPEN = 16
+
+/** An alias, and how to read it. */
+export interface AliasSource extends LocateOptions {
+  readonly client: ClusterClient
+  readonly io: Io
+  /** As the user has typed it. */
+  readonly name: string
+  readonly keyFile: string
+  /** Ends with the server. */
+  readonly signal: AbortSignal
+  readonly onWarning: Warn
+}
+
+/**
+ * The content of one version. If that is a single file, it has the name of the alias.
+ *
+ * @param version - a number or an ID. Defaults to the version that is current now
+ * @throws like `locate`
+ */
+export async function openVersion(source: AliasSource, version?: string): Promise<Tree> {
+  const { client, io, name, onWarning } = source
+  const path = version === undefined ? `@${name}` : `@${name}@${version}`
+  const { download, encrypted } = await locate(client, io, path, source)
+  const { root } = download
+  if (encrypted !== undefined) {
+    const keyFile = await requireKeyFile(io, source.keyFile, path)
+    return new EncryptedTree({ client, root, directory: encrypted, keyFile, signal: source.signal })
+  }
+  const place = { steps: [], cid: root }
+  const node = await download.node(place)
+  if (node.type !== 'file')
+    return { find: (steps, signal) => findPlain(new Download(client, root, signal), steps, onWarning) }
+
+  const keyFile = (await isAgeFile(download)) ? await requireKeyFile(io, source.keyFile, path) : undefined
+  const open = async (signal: AbortSignal): Promise<FileResource> => {
+    const file = plainFile(new Download(client, root, signal), place, node)
+    return keyFile === undefined ? file : openAgeFile(file, keyFile)
+  }
+  const { size, tag, modified } = await open(source.signal)
+  const member = { name: name.slice(name.indexOf(':') + 1), type: 'file', size, tag, modified } as const
+  return {
+    async find(steps, signal) {
+      if (steps.length === 0) return { type: 'directory', members: () => [member] }
+      return steps.join('/') === member.name ? open(signal) : undefined
+    }
+  }
+}
+
+/** A directory for each version that has reached its replicas, such as `2026-01-05T023000Z_7-3f9a1c`. */
+export class AllVersions implements Tree {
+  readonly #source: AliasSource
+  /** By the names of their directories. */
+  #versions = new Map<string, AliasVersion>()
+  readonly #open = new LRUCache<string, Promise<Tree>>({ max: MAX_OPEN })
+
+  private constructor(source: AliasSource) {
+    this.#source = source
+  }
+
+  /** @throws like `locate` for the current version, unless that is only damaged or absent */
+  static async open(source: AliasSource): Promise<AllVersions> {
+    const all = new AllVersions(source)
+    await all.#refresh()
+    // Only the current version reveals a replay. If it is damaged, the others are needed most.
+    await openVersion(source).catch((error: unknown) => {
+      if (isFatal(error) || (error instanceof ExitError && error.exitCode !== EXIT.refused)) throw error
+      source.onWarning(`cannot read the current version: ${reasonOf(error)}`)
+    })
+    return all
+  }
+
+  async find([directory, ...steps]: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
+    if (directory === undefined || !this.#versions.has(directory)) await this.#refresh(signal)
+    if (directory === undefined) {
+      const members = [...this.#versions].map(
+        ([name, { created }]) => ({ name, type: 'directory', modified: new Date(created.toMilliseconds()) }) as const
+      )
+      return { type: 'directory', members: () => members }
+    }
+    const version = this.#versions.get(directory)?.version
+    return version === undefined ? undefined : (await this.#treeOf(version)).find(steps, signal)
+  }
+
+  async #refresh(signal = this.#source.signal): Promise<void> {
+    const { versions } = await this.#source.client.aliases.get(this.#source.name, { signal })
+    const ready = versions.filter(({ state, version }) => ['current', 'previous'].includes(state) && isVersion(version))
+    this.#versions = new Map(ready.map((each) => [directoryOf(each), each]))
+  }
+
+  #treeOf(version: string): Promise<Tree> {
+    let tree = this.#open.get(version)
+    if (tree === undefined) {
+      const onWarning: Warn = (text) => this.#source.onWarning(`version ${version}: ${text}`)
+      tree = openVersion({ ...this.#source, onWarning, isListed: true }, version)
+      this.#open.set(version, tree)
+      tree.catch(() => this.#open.delete(version))
+    }
+    return tree
+  }
+}
+
+/** Has no colon, which some file systems refuse. */
+function directoryOf({ created, version }: AliasVersion): string {
+  return `${new Date(created.toMilliseconds()).toISOString().replaceAll(/:|\.\d+/g, '')}_${version}`
+}
