@@ -18,8 +18,8 @@ const words = (text: string): string[] => text.trim().split(/\s+/)
 
 /** The last word of our commands in a group. Add one only if none of the first five has its meaning. */
 const VERBS = words(`add ls show set rm
-  accept-loss compact convert cordon diff drain empty export force-new-cluster import init invite leave measure new-epoch
-  prune publish release repair restore rollback serve share tail test trust use validate
+  accept-loss compact convert cordon diff drain empty export force-new-cluster import init invite leave measure mv new-epoch
+  prune publish put release repair restore rollback serve share tail test trust use validate
   checks history level maintenance ready timeline trends untracked workers`)
 
 /** Synonyms of `--dry-run`, `--cancel`, `--force`, `--metadata` and `--enc`. */
@@ -30,7 +30,7 @@ const SHARED_FLAGS =
   words(`after all allocations allow-policies allow-untrusted archive ca-file cancel changes-per-hour cid count
   default dry-run embedded-ipfs enc encrypt expire-in file forbid force gateway if keep max-bytes max-in-progress max-pins
   metadata mode name peer peers policy print-only quiet redundancy replication replication-max replication-min require revoke
-  role secrets since spread status stop-with-stdin storage tag unpin user wait wait-timeout watch
+  role secrets since spread status stop-with-stdin storage tag to unpin user wait wait-timeout watch
   consensus local filter no-status wait-limit keep-daily keep-monthly keep-weekly keep-yearly`)
 
 /** The letters of flags. In the Go release, some have a second meaning. */

@@ -234,6 +234,11 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   await ctl('add -r --encrypt --ignore ignored --alias alice:secret --wait tree')
   expect(await ctl('alias diff alice:secret')).toBe('- ignored\n')
   await start(stack, CTL, ['alias', 'serve', 'alice:secret'], withEnv()).waitFor(/^Password/m)
+  for (const alias of ['alice:tree', 'alice:secret']) {
+    for (const edit of [`put ${alias}/new file`, `mv ${alias}/new moved`, `rm --wait ${alias}/kept`])
+      await ctl(`alias ${edit}`)
+    expect(await ctl(`ls @${alias}`)).toMatch(/^MODE.*\n.* moved\n$/)
+  }
 
   const watch = start(stack, CTL, ['status', '--watch'], withEnv())
   expect(await ctl(`pin add --wait ${cid}`)).toContain('PINNED')

@@ -4,7 +4,7 @@ export const EXIT = {
   failed: 1,
   /** The peer returned an error, some of several changes failed, or content is not available. */
   refused: 2,
-  /** A snapshot was refused, because its input is empty, or some of its files are unreadable. */
+  /** A snapshot or an edit was refused, because its input is empty, or some of its files are unreadable. */
   unreadable: 4,
   /** A restore has saved all files except those that it has listed. */
   incomplete: 5,

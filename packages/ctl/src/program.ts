@@ -149,6 +149,8 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         { name: 'ls', load: async () => (await import('./commands/alias/ls.ts')).AliasLsCommand },
         { name: 'show', load: async () => (await import('./commands/alias/show.ts')).AliasShowCommand },
         { name: 'diff', load: async () => (await import('./commands/alias/diff.ts')).AliasDiffCommand },
+        { name: 'put', load: async () => (await import('./commands/alias/put.ts')).AliasPutCommand },
+        { name: 'mv', load: async () => (await import('./commands/alias/mv.ts')).AliasMvCommand },
         { name: 'rm', load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand },
         { name: 'rollback', load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand },
         { name: 'serve', load: async () => (await import('./commands/alias/serve.ts')).AliasServeCommand },

@@ -106,7 +106,7 @@ export class IncrementalUpload {
       }
     })
     await this.#source.cache?.confirm((roots) => isStored(roots, { recursive: true }))
-    yield* this.#source.changes(this.#profile, isStored)
+    yield* this.#source.changes?.(this.#profile, isStored) ?? []
   }
 
   async *#attempt(

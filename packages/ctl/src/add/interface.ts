@@ -47,8 +47,8 @@ export interface IncrementalSource {
   sample(profile: ImportProfile): Promise<CID[]>
   /** Puts the blocks of all files that are not cached. Yields the outputs of a regular upload, the root last. */
   build(context: BuildContext): AsyncIterable<AddedOutput>
-  /** The files that an upload would send. Changes neither the cluster nor the links in the cache. */
-  changes(profile: ImportProfile, isStored: BlockQuery): AsyncIterable<ChangedFile>
+  /** The files that an upload would send. Changes neither the cluster nor the links in the cache. Absent without dry runs. */
+  changes?(profile: ImportProfile, isStored: BlockQuery): AsyncIterable<ChangedFile>
 }
 
 export interface BuildContext {

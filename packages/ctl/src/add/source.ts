@@ -31,7 +31,7 @@ export async function plainSource(init: SourceInit): Promise<UploadSource> {
   if (!(survey.isLarge || init.isDryRun) || walk.noCopy || paths.some(isStream))
     return { entries, [Symbol.dispose]() {} }
   const { PlainDag } = await import('./plain-dag.ts')
-  const cache = alias && (await openCache(init, alias.local.id, importHash(params)))
+  const cache = alias && (await openCache(init, alias.local.id, hash('sha256', importQuery(params))))
   const sample = survey.sample.map((path) => () => localEntries(path, { ...walk, snapshot: undefined }))
   return {
     entries,
@@ -61,11 +61,14 @@ export function liveRoots(alias: Alias | undefined): string[] {
   return (alias?.versions ?? []).filter(({ state }) => state !== 'failed').map(({ cid }) => cidToText(cid))
 }
 
-/** Identifies the options that decide the DAG of a file. */
-export function importHash(params: AddParams): string {
-  const { cidVersion, hash: hashName, chunker, layout, rawLeaves } = params
-  return hash(
-    'sha256',
-    JSON.stringify([cidVersion, hashName, chunker, layout, rawLeaves, importOptionsToParams(params)])
-  )
+/** The options that decide the DAG of a file, as a query of `POST /add`. */
+export function importQuery(params: AddParams): string {
+  return new URLSearchParams([
+    ['chunker', params.chunker],
+    ['cid-version', String(params.cidVersion)],
+    ['hash', params.hash],
+    ['layout', params.layout || 'balanced'],
+    ['raw-leaves', String(params.rawLeaves)],
+    ...importOptionsToParams(params)
+  ]).toString()
 }

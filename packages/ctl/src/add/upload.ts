@@ -1,4 +1,5 @@
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
 import { readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IncrementalUpload, Refusal } from './incremental.ts'
@@ -39,6 +40,12 @@ export async function* changedFiles(
     for await (const chunk of readContent(entry.content)) bytes += chunk.length
     yield { name: entry.name, bytes }
   }
+}
+
+/** The client reports an error of the content as one of its request. */
+export function refusalOf(error: unknown): ExitError | undefined {
+  if (error instanceof ExitError) return error
+  return error instanceof Error ? refusalOf(error.cause) : undefined
 }
 
 async function plan(

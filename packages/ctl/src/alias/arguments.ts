@@ -1,4 +1,4 @@
-import { ALIAS_NAME, DEFAULT_KEEP, RETENTION_OPTIONS, retentionChanges } from '@ipfs-cluster/api'
+import { ALIAS_NAME, DEFAULT_KEEP, RETENTION_OPTIONS, retentionChanges, splitEditPath } from '@ipfs-cluster/api'
 import type { RetentionChanges } from '@ipfs-cluster/api'
 import { arg, ExitError, int, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
@@ -45,6 +45,22 @@ export function readAliasVersion(text = ''): { name: string; version: string | u
   const name = readAliasName(alias)
   if (version === undefined || isVersion(version)) return { name, version }
   throw new ExitError(`error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show".`)
+}
+
+/** Reads `NAME/PATH` or `@NAME/PATH`. @throws ExitError if either part is missing or invalid */
+export function readAliasPath(text = ''): { name: string; path: string[] } {
+  const [name = '', ...steps] = text.replace(/^@/, '').split('/')
+  if (/@[^@:]*$/.test(name)) throw new ExitError('error : an edit applies to the newest version. Omit @VERSION.')
+  return { name: readAliasName(name), path: readEditPath(steps.join('/')) }
+}
+
+/** The names of a path in an alias. @throws ExitError if it is empty or invalid */
+export function readEditPath(text: string): string[] {
+  try {
+    return splitEditPath(text)
+  } catch (error) {
+    throw ExitError.during('', error)
+  }
 }
 
 /** The retention rules that are on the command line. */

@@ -13,6 +13,11 @@ export async function findAlias(client: ClusterClient, name: string | undefined)
   }
 }
 
+/** The sequence number in the ID of a version, such as `7-3f9a1c`. */
+export function versionNumber(id: string): number {
+  return Number.parseInt(id, 10)
+}
+
 /** The versions that were seen are stored by the full name. */
 function checkName(alias: Alias, requested: string): Alias {
   if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias

@@ -34,13 +34,15 @@ const UNKNOWN: AliasRecord = { isEncrypted: false, counter: 0, recipients: [], s
 
 export class LocalAlias {
   readonly name: string
+  /** The addresses of the peers. */
+  readonly hosts: readonly string[]
   readonly #io: Io
   /** Each peer of a failover has a copy of the record. */
   readonly #keys: readonly string[]
 
-  /** @param hosts - the addresses of the peers */
   constructor(io: Io, hosts: readonly string[], name: string) {
     this.name = name
+    this.hosts = hosts
     this.#io = io
     this.#keys = hosts.map((host) => `${host} ${name}`)
   }

@@ -33,6 +33,7 @@ export const aliasPrinter: Printer<Alias> = {
     const notes = joined(
       update,
       newest?.reason,
+      alias.versions.some(({ isFork }) => isFork) ? 'has a fork: see "alias show"' : '',
       followNote(alias),
       usersNote('readers', alias.readers),
       usersNote('writers', alias.writers)
@@ -46,16 +47,17 @@ export const aliasLogPrinter: Printer<Alias> = {
   json: Alias.toJSON,
   view(alias) {
     const rows = alias.versions.map((each, i) => {
-      const { version, state, cid, created, size, addedBytes, name, reason } = each
+      const { version, cid, created, size, addedBytes, name, reason } = each
       const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
       const notes = joined(each.isUnavailable ? UNAVAILABLE : '', reason, i === 0 ? followNote(alias) : '')
-      return [shortTime(created), version, state, ...sizes, keptByCell(each), name, cidToText(cid), notes]
+      return [shortTime(created), version, stateCell(each), ...sizes, keptByCell(each), name, cidToText(cid), notes]
     })
     const summary = [
       `Keeps ${retentionText(alias)}.`,
       alias.encrypt ? 'Accepts only encrypted versions.' : '',
       alias.maxAge === 0 ? '' : maxAgeText(alias),
-      alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`
+      alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`,
+      ...alias.versions.filter(({ isFork }) => isFork).map(({ version }) => forkText(alias.name, version))
     ]
     return [{ columns: VERSION_COLUMNS, rows }, '', ...summary.filter(Boolean)]
   }
@@ -63,6 +65,18 @@ export const aliasLogPrinter: Printer<Alias> = {
 
 export function maxAgeText({ maxAge }: Alias): string {
   return maxAge === 0 ? 'Has no maximum age.' : `Expects a successful run every ${formatGoDuration(1000 * maxAge)}.`
+}
+
+function stateCell({ state, isEdit, isFork }: AliasVersion): Cell {
+  if (isFork === true) return { text: `${state} fork`, tone: 'bad' }
+  return isEdit === true ? `${state} edit` : state
+}
+
+function forkText(name: string, version: string): string {
+  return (
+    `Version ${version} is a fork: the newest version lacks its edits. Compare them with "alias diff ${name} ${version}". ` +
+    `Then drop the fork with "alias rm ${name}@${version}", or switch to it with "alias rollback ${name} ${version}".`
+  )
 }
 
 /** If the column is too narrow, it has the rules that keep the version longest. */

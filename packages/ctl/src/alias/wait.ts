@@ -9,6 +9,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { neverStoredHints } from '../wait.ts'
+import { versionNumber } from './find.ts'
 
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }
@@ -20,30 +21,46 @@ const STILL_PENDING = 'The alias is unchanged, but it switches if the content ar
 
 const OVERTAKEN = 'a later run has become current, so this content is stored as a previous version'
 
+const FORKED = 'the newest version lacks this edit, because of a concurrent change. See "ipfs-cluster-ctl alias show"'
+
+interface WaitOptions {
+  /** Milliseconds, or 0 for none. */
+  readonly timeout: number
+  readonly stderr: TextSink
+  /** True if the peer has reported a later run already. @default false */
+  readonly isLate?: boolean
+  /** True for an edit, which later edits include. @default false */
+  readonly isEdit?: boolean
+}
+
 /**
  * Waits until the newest version with a CID has the replicas that its run has asked for. It is then current, unless a later run
  * has overtaken it.
  *
- * @param options - `timeout` is in milliseconds, or 0 for none. `isLate` is set if the peer has reported such a run already
  * @throws ExitError if the version fails or is removed, or at the timeout
  */
 export async function waitForAlias(
   client: ClusterClient,
   name: string,
   cid: CID | null | undefined,
-  { timeout, stderr, isLate = false }: { timeout: number; stderr: TextSink; isLate?: boolean }
+  { timeout, stderr, isLate = false, isEdit = false }: WaitOptions
 ): Promise<Alias> {
   const line = new LiveLine(stderr)
   const start = performance.now()
   const signal = timeout > 0 ? AbortSignal.timeout(timeout) : undefined
   let lastReason = `no response. ${STILL_PENDING}`
+  let ownVersion: string | undefined
   try {
     for (let delay = DELAY.first; ; delay = Math.min(2 * delay, DELAY.max)) {
       const alias = await client.aliases.get(name, { signal })
-      const { state, reason = '' } = alias.versions.find((version) => version.cid.equals(cid)) ?? {}
+      const { state, reason = '', version, isFork } = alias.versions.find((each) => each.cid.equals(cid)) ?? {}
       const hasWaited = performance.now() - start > GRACE
       if (state === 'failed') throw new Error(`the version has failed: ${reason}`)
+      if (isEdit && isFork === true) throw new Error(FORKED)
       if (state === 'current' && reason === '') return alias
+      // Retention spares forks, so an edit that it has pruned is part of a later one.
+      ownVersion = version ?? ownVersion ?? (hasWaited ? '0' : undefined)
+      if (isEdit && hasLaterEdit(alias, ownVersion)) return alias
       if (state === 'previous' && reason === '' && (isLate || hasWaited)) {
         line.clear()
         if (!isLate) stderr.write(`warning: ${OVERTAKEN}\n`)
@@ -67,4 +84,11 @@ export async function waitForAlias(
   } finally {
     line.clear()
   }
+}
+
+/** True if the current version is an edit with a higher number than some version. */
+function hasLaterEdit({ versions }: Alias, version: string | undefined): boolean {
+  const current = versions.find(({ state }) => state === 'current')
+  if (current?.isEdit !== true || version === undefined) return false
+  return versionNumber(current.version) > versionNumber(version)
 }

@@ -9,7 +9,7 @@ import {
   REDUNDANCIES,
   REDUNDANCY_CODES
 } from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId, WhoAmI } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -23,9 +23,10 @@ import { Snapshot } from '../add/snapshot.ts'
 import { plainSource } from '../add/source.ts'
 import type { SourceInit } from '../add/source.ts'
 import { surveyOf } from '../add/survey.ts'
-import { changedFiles, upload } from '../add/upload.ts'
+import { changedFiles, refusalOf, upload } from '../add/upload.ts'
 import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
 import { checkNotEmpty } from '../alias/empty-version.ts'
+import { encryptsByDefault } from '../alias/encryption-default.ts'
 import { findAlias } from '../alias/find.ts'
 import { LocalAlias } from '../alias/local-alias.ts'
 import { recordSeen, seenVersion } from '../alias/seen.ts'
@@ -89,7 +90,7 @@ const flags = {
     if: ifFlag,
     force: bool({
       summary:
-        'accept empty input, an alias that was rolled back, and a version of another user that you have not downloaded'
+        'accept empty input, an alias that was rolled back, and an edit or a version of another user that you have not downloaded'
     }),
     encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
     to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' })
@@ -196,10 +197,9 @@ name and metadata of the pin are not encrypted.
       const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn })
       if (local === undefined) return flags.wait ? waitUntilPinned(client, root, flags, line) : undefined
       if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
-      const { name } = local
-      if (caller !== undefined || name.includes(':')) await recordSeen(client, this.context, name, String(root?.cid))
+      await recordSeen(client, this.context, local, String(root?.cid))
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
-      if (flags.wait) await waitForAlias(client, name, root?.cid, wait)
+      if (flags.wait) await waitForAlias(client, local.name, root?.cid, wait)
     })
   }
 
@@ -219,7 +219,7 @@ name and metadata of the pin are not encrypted.
     const paths = isSnapshot ? await Promise.all(argv.map(followedPath)) : argv
     const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
     if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-    const run = params.alias && (await this.#startRun(client, params.alias, { flags, given }))
+    const run = local && params.alias && (await this.#startRun(client, params.alias, { flags, given, local }))
     if (run !== undefined) params.alias = run.target
     const walk = {
       ...params,
@@ -303,7 +303,7 @@ name and metadata of the pin are not encrypted.
   async #startRun(
     client: ClusterClient,
     target: AliasTarget,
-    { flags, given }: { flags: Flags; given: ReadonlySet<string> }
+    { flags, given, local }: { flags: Flags; given: ReadonlySet<string>; local: LocalAlias }
   ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
     await requireExtended(client, 'deploy to an alias')
     const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
@@ -312,7 +312,7 @@ name and metadata of the pin are not encrypted.
       throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
     const isExplicit = flags.force || target.ifCid !== undefined
     return {
-      target: { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, described) },
+      target: { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, local, described) },
       described
     }
   }
@@ -353,12 +353,6 @@ name and metadata of the pin are not encrypted.
   }
 }
 
-/** The client reports an error of the content as one of its request. */
-function refusalOf(error: unknown): ExitError | undefined {
-  if (error instanceof ExitError) return error
-  return error instanceof Error ? refusalOf(error.cause) : undefined
-}
-
 /** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
 function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolean): Flags {
   const { archive, nocopy, format } = typed
@@ -382,23 +376,6 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
     encrypt,
     ...(archive && { recursive: true, hidden: true, 'preserve-mode': true, 'preserve-mtime': true })
   }
-}
-
-/**
- * The setting of the caller. An administrator who imports a directory also gets that of its owner. The peer cannot turn it off
- * for an alias that this machine knows to be encrypted.
- */
-async function encryptsByDefault(
-  client: ClusterClient,
-  alias: LocalAlias | undefined,
-  caller: WhoAmI | undefined
-): Promise<boolean> {
-  if ((await alias?.read())?.isEncrypted === true) return true
-  const owner = /^(\w.*):/.exec(alias?.name ?? '')?.[1]
-  if (caller?.encrypt === true || owner === undefined || caller?.permissions.includes('admin:read') === false)
-    return caller?.encrypt === true
-  await requireExtended(client, 'deploy to an alias')
-  return (await client.access.user(owner)).encrypt === true
 }
 
 function readSizeHint(text: string): number {

@@ -61,9 +61,9 @@ download.
           ...options,
           name: steps.at(-1) ?? rootName(path)
         })
-        // A part of a version is no basis for the next one.
-        if (alias !== undefined && steps.length === 0 && !flags.tar)
-          await recordSeen(client, this.context, alias.name, cidToText(download.root))
+        // Neither a part of a version nor its ciphertext is a basis for the next one.
+        if (alias !== undefined && steps.length === 0 && keyFile !== undefined)
+          await recordSeen(client, this.context, alias, cidToText(download.root))
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes.
         stop.signal.throwIfAborted()

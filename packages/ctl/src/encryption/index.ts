@@ -1,5 +1,6 @@
 /** Import this module dynamically, so that commands load the age library only when they use it. */
 export { decrypt } from './cipher.ts'
+export { editEncrypted } from './edit.ts'
 export { createKeyFile, readKeyFile, requireKeyFile } from './key-file.ts'
 export { sortKey } from './pages.ts'
 export type { Row } from './pages.ts'

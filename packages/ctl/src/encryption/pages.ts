@@ -72,7 +72,7 @@ export interface Index {
   readonly counter: number
   /** Decides the boundaries and the names of the pages, in hex. */
   readonly key: string
-  /** Identifies the import options. */
+  /** The import options, as a query of `POST /add`. */
   readonly options: string
   readonly root: Metadata
   readonly recipients: readonly Recipient[]

@@ -20,6 +20,7 @@ import { Digest, KEYS, objectLink, scopeOf } from './objects.ts'
 import { MAX_TEXT, PAGE_NAME, parseIndex, parsePage, sortKey, subtreeKey } from './pages.ts'
 import type { Index, Page, Row } from './pages.ts'
 import { PRIVATE_ROOT } from './write-directory.ts'
+import type { StoredRow } from './write-directory.ts'
 
 /** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
 const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
@@ -156,6 +157,14 @@ export class EncryptedDirectory {
     if (this.#opened.index === undefined) throw this.#opened.error
     const shared = new Set(other.#pages.map(({ cid }) => cidToText(cid)))
     for (const page of this.#pages) if (!shared.has(cidToText(page.cid))) yield* (await this.#load(page)).rows
+  }
+
+  /** The rows of the page at a position of the index. */
+  async rowsAt(position: number): Promise<StoredRow[]> {
+    const page = this.#pages[position]
+    if (page === undefined) return []
+    const { rows, objects } = await this.#load(page)
+    return rows.map((row) => ({ row, object: row.content && objects.get(row.content.object) }))
   }
 
   /** Restores an entry, with all entries below it. */

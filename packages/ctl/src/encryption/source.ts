@@ -11,10 +11,10 @@ import { profileOf } from '../add/incremental.ts'
 import type { BuildContext, ChangedFile, IncrementalSource, LocalEntry, UploadSource } from '../add/interface.ts'
 import { isDirectoryPath, localEntries } from '../add/local.ts'
 import type { WalkOptions } from '../add/local.ts'
-import { importHash, liveRoots, openCache } from '../add/source.ts'
+import { importQuery, liveRoots, openCache } from '../add/source.ts'
 import type { SourceInit } from '../add/source.ts'
 import { SAMPLE_SIZE } from '../add/survey.ts'
-import type { Link, UploadCache } from '../cache/upload-cache.ts'
+import type { UploadCache } from '../cache/upload-cache.ts'
 import { Download } from '../get/download.ts'
 import { isFatal, reasonOf } from '../get/failures.ts'
 import { sortableName } from '../system-path.ts'
@@ -27,11 +27,11 @@ import { EncryptedDirectory } from './read-directory.ts'
 import { resolveRecipients } from './recipients.ts'
 import type { RecipientOptions } from './recipients.ts'
 import { DirectoryWriter, findObject } from './write-directory.ts'
-import type { AgeFile, WriterInit } from './write-directory.ts'
+import type { AgeFile, WriterInit, WrittenDirectory } from './write-directory.ts'
 
 /** Names that the peer receives instead of the real ones. */
 const FILE_NAME = 'encrypted.age'
-const DIRECTORY_NAME = 'encrypted'
+export const DIRECTORY_NAME = 'encrypted'
 
 /** The newest versions among which one of the user is searched. */
 const MAX_SEARCHED = 20
@@ -78,7 +78,7 @@ export async function encryptedSource(client: ClusterClient, init: EncryptionIni
     const onAdded = async (): Promise<void> => alias?.local.update(() => ({ recipients }))
     return { entries: async () => file(), files, onAdded, [Symbol.dispose]() {} }
   }
-  const shared = { recipients, options: importHash(init.params) }
+  const shared = { recipients, options: importQuery(init.params) }
   const cache = await prepareCache(init, previous, shared)
   const key = previous.index?.key ?? cache?.setting('key') ?? randomBytes(32).toString('hex')
   cache?.saveSetting('key', key)
@@ -94,7 +94,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
   readonly files: (cache?: UploadCache) => Promise<AsyncIterable<LocalEntry>>
   readonly #init: EncryptionInit
   readonly #writer: Omit<WriterInit, 'builder'>
-  #written: { root: Link; index: Index } | undefined
+  #written: WrittenDirectory | undefined
 
   constructor(init: EncryptionInit, files: DirectorySource['files'], writer: Omit<WriterInit, 'builder'>) {
     this.#init = init
@@ -152,7 +152,10 @@ class DirectorySource implements UploadSource, IncrementalSource {
   }
 }
 
-async function findPrevious(client: ClusterClient, { io, keyFile, alias }: EncryptionInit): Promise<Previous> {
+export async function findPrevious(
+  client: ClusterClient,
+  { io, keyFile, alias }: Pick<EncryptionInit, 'io' | 'keyFile' | 'alias'>
+): Promise<Previous> {
   if (!hasKeyFile(io, keyFile)) return { reason: 'this machine has neither a cache nor a private key' }
   let reason = 'your key has not written a recent version of the alias'
   for (const root of liveRoots(alias?.described).slice(0, MAX_SEARCHED)) {
@@ -181,14 +184,17 @@ async function acceptPrevious(
   { index, root }: { index: Index; root: string }
 ): Promise<void> {
   if (alias === undefined) return
-  const { name } = alias.local
   // A version that has failed is still listed.
   const isNewest = alias.described?.versions[0]?.cid.equals(parseCid(root)) === true
-  if (isNewest && !force && index.counter < (await alias.local.read()).counter)
-    throw new ExitError(`error : the alias ${name} has returned to an older version than this machine has seen`, 1, {
-      hints: [`Check it with "ipfs-cluster-ctl alias show ${name}". After a rollback or a removal, add --force once.`]
-    })
+  if (isNewest && !force && index.counter < (await alias.local.read()).counter) throw rollbackError(alias.local.name)
   await alias.local.onIndex(index)
+}
+
+/** The error for an alias whose counter is lower than the recorded one. */
+export function rollbackError(name: string): ExitError {
+  return new ExitError(`error : the alias ${name} has returned to an older version than this machine has seen`, 1, {
+    hints: [`Check it with "ipfs-cluster-ctl alias show ${name}". After a rollback or a removal, add --force once.`]
+  })
 }
 
 /** @returns undefined for a small directory without an alias, which a regular upload sends faster */

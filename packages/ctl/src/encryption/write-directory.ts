@@ -11,7 +11,7 @@ import type { DagBuilder } from './dag-builder.ts'
 import { contentOf, Digest, KEYS, objectLink } from './objects.ts'
 import type { FileContent } from './objects.ts'
 import { boundaryAt, formatIndex, formatPage, formatRow, PAGE_LIMITS, PAGE_NAME } from './pages.ts'
-import type { Index, Metadata, Page } from './pages.ts'
+import type { Index, Metadata, Page, Row } from './pages.ts'
 
 /** The mode of a root that keeps `get` from showing its content to other accounts. */
 export const PRIVATE_ROOT = 0o700
@@ -21,13 +21,21 @@ export type LocalFile = LocalEntry & { type: 'file' }
 /** An age file to upload. Read it to its end before the next one. */
 export type AgeFile = AddEntry & { type: 'file'; content: AsyncIterable<Uint8Array> }
 
+/** An entry of a stored version, with the link to its age file. */
+export interface StoredRow {
+  readonly row: Row
+  readonly object?: Link | undefined
+}
+
 export interface WriterInit {
   /** The `counter` is that of the previous version. */
   readonly header: Omit<Index, 'root' | 'pages'>
   /** The private keys that authenticate the index. */
   readonly identities: readonly string[]
-  /** Records the mode of the root. Otherwise, it is private. */
-  readonly keepsRootMode: boolean
+  /** Records the mode of the root. Otherwise, it is private. @default false */
+  readonly keepsRootMode?: boolean
+  /** True if a forger can have chosen the page key, and could then confirm paths by the names of their pages. @default false */
+  readonly hasForeignKey?: boolean
   readonly builder: DagBuilder
   /** Absent if all age files have to be new. */
   readonly cache?: UploadCache | undefined
@@ -42,55 +50,91 @@ interface OpenPage {
   bytes: number
 }
 
-/** Encrypts a tree, and keeps only one page of it in memory. */
+/** The root of an encrypted directory. */
+export interface WrittenDirectory {
+  readonly root: Link
+  readonly index: Index
+}
+
+/**
+ * Encrypts one tree, and keeps only one page of it in memory. Add its entries in the order of `sortKey`. Each method yields the
+ * age files that are not cached, with their paths in the directory.
+ */
 export class DirectoryWriter {
   readonly #init: WriterInit
   readonly #publicKeys: ReadonlySet<string>
+  readonly #key: Uint8Array
+  readonly #pages: Page[] = []
+  #open: OpenPage | undefined
 
   constructor(init: WriterInit) {
     this.#init = init
     this.#publicKeys = new Set(init.header.recipients.map(({ key }) => key))
+    this.#key = Buffer.from(init.header.key, 'hex')
   }
 
-  /**
-   * Yields the age files that are not cached, with their paths in the directory.
-   *
-   * @param tree - the root, and then all entries in the order of `sortKey`. The content of a file must be readable twice
-   */
-  async *write(tree: AsyncIterable<LocalEntry>): AsyncGenerator<AgeFile, { root: Link; index: Index }, void> {
-    const { header, keepsRootMode, builder } = this.#init
-    const key = Buffer.from(header.key, 'hex')
-    const pages: Page[] = []
+  /** Adds a whole tree. @param tree - the root, and then all entries */
+  async *write(tree: AsyncIterable<LocalEntry>): AsyncGenerator<AgeFile, WrittenDirectory, void> {
     let top: LocalEntry | undefined
-    let page: OpenPage | undefined
     for await (const entry of tree) {
-      await yieldIfDue()
-      if (top === undefined) {
-        top = entry
-        continue
-      }
-      const path = entry.name.slice(top.name.length + 1)
-      const { name, isBoundary } = boundaryAt(key, path)
-      if (
-        page === undefined ||
-        isBoundary ||
-        page.rows.length === PAGE_LIMITS.rows ||
-        page.bytes >= PAGE_LIMITS.bytes
-      ) {
-        if (page !== undefined) pages.push(yield* this.#close(page))
-        page = { name, first: path, rows: [], links: new Map(), bytes: 0 }
-      }
-      const content = entry.type === 'file' ? yield* this.#file(entry, page) : { size: 0 }
-      const target = entry.type === 'symlink' ? entry.target : undefined
-      const row = formatRow({ type: entry.type, path, ...metadataOf(entry), ...content, target })
-      page.rows.push(row)
-      page.bytes += Buffer.byteLength(row)
+      if (top === undefined) top = entry
+      else yield* this.addEntry(entry.name.slice(top.name.length + 1), entry)
     }
-    if (page !== undefined) pages.push(yield* this.#close(page))
-    const root = { ...metadataOf(top ?? {}), ...(!keepsRootMode && { mode: PRIVATE_ROOT }) }
-    const { index, link } = yield* this.#index({ ...header, root, pages })
-    const entries = new Map<string, Link>(pages.map((each) => [each.name, each]))
+    const root = { ...metadataOf(top ?? {}), ...(this.#init.keepsRootMode !== true && { mode: PRIVATE_ROOT }) }
+    return yield* this.finish(root, { canRepeat: true })
+  }
+
+  /** @param entry - the content of a file must be readable twice */
+  async *addEntry(path: string, entry: LocalEntry): AsyncGenerator<AgeFile, void, void> {
+    await yieldIfDue()
+    const page = this.#pageFor(path) ?? (yield* this.#begin(path))
+    const content = entry.type === 'file' ? yield* this.#file(entry, page) : { size: 0 }
+    const target = entry.type === 'symlink' ? entry.target : undefined
+    append(page, { type: entry.type, path, ...metadataOf(entry), ...content, target })
+  }
+
+  async *addRow({ row, object }: StoredRow): AsyncGenerator<AgeFile, void, void> {
+    const page = this.#pageFor(row.path) ?? (yield* this.#begin(row.path))
+    if (row.content !== undefined && object !== undefined) page.links.set(row.content.object, object)
+    append(page, row)
+  }
+
+  /** Links a stored page. The next row starts another one. */
+  async *addPage(page: Page): AsyncGenerator<AgeFile, void, void> {
+    yield* this.#endPage()
+    this.#pages.push(page)
+  }
+
+  /** True if a row with this path would be the first of its page. */
+  startsPage(path: string): boolean {
+    return this.#pageFor(path) === undefined
+  }
+
+  /** @param options - with `canRepeat`, an unchanged tree keeps the index of the previous version, and so its CID */
+  async *finish(root: Metadata, { canRepeat = false } = {}): AsyncGenerator<AgeFile, WrittenDirectory, void> {
+    const { header, builder } = this.#init
+    yield* this.#endPage()
+    const { index, link } = yield* this.#index({ ...header, root, pages: this.#pages }, canRepeat)
+    const entries = new Map<string, Link>(this.#pages.map((each) => [each.name, each]))
     return { root: await builder.directory(entries.set(INDEX_NAME, link)), index }
+  }
+
+  /** The open page, unless it ends before a path. */
+  #pageFor(path: string): OpenPage | undefined {
+    const page = this.#open
+    if (page === undefined || page.rows.length === PAGE_LIMITS.rows || page.bytes >= PAGE_LIMITS.bytes) return undefined
+    return boundaryAt(this.#key, path).isBoundary ? undefined : page
+  }
+
+  async *#begin(first: string): AsyncGenerator<AgeFile, OpenPage, void> {
+    yield* this.#endPage()
+    const name = this.#init.hasForeignKey === true ? randomName() : boundaryAt(this.#key, first).name
+    return (this.#open = { name, first, rows: [], links: new Map(), bytes: 0 })
+  }
+
+  async *#endPage(): AsyncGenerator<AgeFile, void, void> {
+    if (this.#open !== undefined) this.#pages.push(yield* this.#close(this.#open))
+    this.#open = undefined
   }
 
   async *#file(file: LocalFile, page: OpenPage): AsyncGenerator<AgeFile, FileContent, void> {
@@ -99,7 +143,7 @@ export class DirectoryWriter {
     let link = await findObject(file, cache)
     onEntry?.(file.name, link && file.size)
     if (link === undefined) {
-      const [digest, object] = [new Digest(), randomBytes(16).toString('hex')]
+      const [digest, object] = [new Digest(), randomName()]
       const stored = yield* this.#store(`${page.name}/${object}`, digest.of(file.content))
       const content = { size: digest.size, content: { sha256: digest.sha256, object } }
       link = objectLink(stored, content)
@@ -128,10 +172,9 @@ export class DirectoryWriter {
     return { name, first, cid: link.cid, size: link.size }
   }
 
-  /** An unchanged tree keeps the index of the previous version, and so its CID. */
-  async *#index(previous: Index): AsyncGenerator<AgeFile, { index: Index; link: Link }, void> {
+  async *#index(previous: Index, canRepeat: boolean): AsyncGenerator<AgeFile, { index: Index; link: Link }, void> {
     const { identities, cache } = this.#init
-    const unchanged = cache?.link(KEYS.text(formatIndex(previous, identities)))
+    const unchanged = canRepeat ? cache?.link(KEYS.text(formatIndex(previous, identities))) : undefined
     if (unchanged !== undefined) return { index: previous, link: unchanged }
     const index = { ...previous, counter: previous.counter + 1 }
     const text = formatIndex(index, identities)
@@ -160,6 +203,16 @@ export async function findObject(
   for await (const _ of digest.of(content));
   if (earlier !== undefined && contentOf(earlier).content?.sha256 === digest.sha256) return earlier
   return cache.link(KEYS.object({ size: digest.size, content: { sha256: digest.sha256, object: '' } }))
+}
+
+function append(page: OpenPage, row: Row): void {
+  const text = formatRow(row)
+  page.rows.push(text)
+  page.bytes += Buffer.byteLength(text)
+}
+
+function randomName(): string {
+  return randomBytes(16).toString('hex')
 }
 
 function metadataOf({ mode = PRIVATE_ROOT, uid = 0, gid = 0, mtimeNs }: Partial<LocalEntry>): Metadata {

@@ -1,12 +1,9 @@
-import { randomUUID } from 'node:crypto'
-import { open, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { Pin, stringify } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { parseNdjson } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { openUnlinked } from '../unlinked-file.ts'
 
 const CHUNK = 256 * 1024
 
@@ -57,12 +54,4 @@ export class Spool implements AsyncDisposable {
     }
     yield Buffer.from(this.#pending)
   }
-}
-
-/** The file has no name, so a killed import leaves nothing behind. */
-async function openUnlinked(): Promise<FileHandle> {
-  const path = join(tmpdir(), `ipfs-cluster-import-${randomUUID()}`)
-  const file = await open(path, 'ax+', 0o600)
-  await rm(path)
-  return file
 }

@@ -2,15 +2,18 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, Prompt } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { readAliasName } from '../../alias/arguments.ts'
+import { readAliasName, readAliasPath } from '../../alias/arguments.ts'
+import { editAlias, editFlags } from '../../alias/edit.ts'
 import { CtlCommand } from '../../command.ts'
 import { countOf } from '../../output/text/humanize.ts'
 
 const WITHOUT_TRASH = 'If the trash is off, the removal is permanent after the grace period.'
 
 export class AliasRmCommand extends CtlCommand {
-  static override summary = 'Remove a version, or an alias with all of its versions'
+  static override summary = 'Remove a path, a version, or an alias with all of its versions'
   static override description = `
+With NAME/PATH, adds a version without that file or directory. See "alias put".
+
 With NAME@VERSION, moves one version to the trash. That cannot be the current
 version. With NAME, moves the whole alias there, after a confirmation.
 
@@ -19,12 +22,25 @@ Until the trash has purged it, "trash restore" brings the version back, or the
 alias with its history. Shares do not return.
 `
   static override args = {
-    alias: arg({ required: true, description: 'NAME or USER:NAME, with @VERSION for one version' })
+    alias: arg({
+      required: true,
+      description: 'NAME or USER:NAME, with /PATH for one path, or @VERSION for one version'
+    })
   }
-  static override flags = { force: bool({ summary: 'remove a whole alias without a confirmation' }) }
+  static override flags = {
+    ...editFlags,
+    force: bool({ summary: 'remove a whole alias without a confirmation, or edit one that was rolled back' })
+  }
 
   async run(): Promise<number> {
-    const { args, flags } = this.input(AliasRmCommand)
+    const { args, flags, given } = this.input(AliasRmCommand)
+    if (args.alias?.includes('/') === true) {
+      const { name, path } = readAliasPath(args.alias)
+      const request = { name, edit: { action: 'remove', path }, flags, given } as const
+      return this.ask((client, output, hosts) => editAlias(client, this.context, { ...request, output, hosts }))
+    }
+    const needless = Object.keys(editFlags).find((flag) => flag !== 'force' && given.has(flag))
+    if (needless !== undefined) throw new ExitError(`error : --${needless} needs a path, as in NAME/PATH`)
     // The name of a user can contain @.
     const [, text = args.alias, version] = /^(.+)@([^@:]*)$/.exec(args.alias ?? '') ?? []
     const name = readAliasName(text)

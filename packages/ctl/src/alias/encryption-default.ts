@@ -1,0 +1,21 @@
+import type { WhoAmI } from '@ipfs-cluster/api'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { requireExtended } from '../connection/extended.ts'
+import type { LocalAlias } from './local-alias.ts'
+
+/**
+ * The default of `--encrypt`, which is the setting of the caller. An administrator who imports a directory also gets that of
+ * its owner. The peer cannot turn it off for an alias that this machine knows to be encrypted.
+ */
+export async function encryptsByDefault(
+  client: ClusterClient,
+  alias: LocalAlias | undefined,
+  caller: WhoAmI | undefined
+): Promise<boolean> {
+  if ((await alias?.read())?.isEncrypted === true) return true
+  const owner = /^(\w.*):/.exec(alias?.name ?? '')?.[1]
+  if (caller?.encrypt === true || owner === undefined || caller?.permissions.includes('admin:read') === false)
+    return caller?.encrypt === true
+  await requireExtended(client, 'deploy to an alias')
+  return (await client.access.user(owner)).encrypt === true
+}
