@@ -110,6 +110,9 @@ const SCENARIOS: Record<string, Scenario> = {
     const kubo = await network.addKubo('public')
     await text(`${kubo.rpc}/name/publish?arg=/ipfs/${cid}&resolve=false`, 'POST')
     expect(await text(`${ipfsRpc}/name/resolve?arg=${kubo.id}`, 'POST')).toContain(cid)
+    await output(outside.peer.ctl('alias', 'set', 'www', cid, '--wait'))
+    const published = (await output(outside.peer.ctl('alias', 'publish', 'www'))).trim()
+    expect(await text(`${ipfsRpc}/name/resolve?arg=${published}`, 'POST')).toContain(cid)
 
     let router: Program | undefined
     await network.addPeer('nat', {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryDirectory } from './directory.ts'
 import { QUICK } from './cluster.ts'
@@ -24,7 +24,7 @@ export interface PublicKubo extends WanHost {
   rpc: string
 }
 
-/** A cluster peer with an embedded node, on a host of its own. */
+/** A cluster peer on the host of its IPFS node. */
 export interface PublicPeer extends WanHost {
   peer: Peer
 }
@@ -34,6 +34,8 @@ export interface PublicPeerOptions extends HostOptions {
   env?: Record<string, string>
   /** A running peer whose cluster this one joins. @default a cluster of its own */
   joins?: PublicPeer
+  /** The IPFS node, whose host the peer then shares. @default an embedded node on a new host */
+  kubo?: PublicKubo | undefined
   /** Runs between `init` and the start. */
   prepare?(peer: PublicPeer): void
 }
@@ -104,21 +106,24 @@ export class PublicNetwork implements AsyncDisposable {
 
   /** Starts a peer whose node has the default addresses, and knows the DHT servers and the router that run by now. */
   async addPeer(kind: HostKind, options: PublicPeerOptions = {}): Promise<PublicPeer> {
-    const host = await this.wan.addHost(kind, options)
-    const { joins, ipv6 = false } = options
+    const { joins, kubo, ipv6 = false } = options
+    const host = kubo ?? (await this.wan.addHost(kind, options))
     const any = ipv6 ? '/ip6/::' : '/ip4/0.0.0.0'
     const peer = await Peer.init({
       directory: join(this.#directory.path, `peer-${host.ip}`),
       namespace: host.namespace,
+      ...(kubo && { ipfsPort: RPC_PORT }),
       env: {
         ...QUICK,
         CLUSTER_PEERNAME: `peer${this.#peers.length}`,
         CLUSTER_SECRET: joins?.peer.env['CLUSTER_SECRET'] ?? randomBytes(32).toString('hex'),
         CLUSTER_LISTENMULTIADDRESS: `${any}/tcp/9096`,
-        CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `${TCP},/ip6/::/tcp/4001`,
-        CLUSTER_IPFSNODE_PROFILE: 'online',
-        CLUSTER_IPFSNODE_ROUTERS: `https://${this.wan.ip}`,
-        ...(this.servers.length > 0 && { CLUSTER_IPFSNODE_BOOTSTRAP: this.#bootstrap.join() }),
+        ...(kubo === undefined && {
+          CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `${TCP},/ip6/::/tcp/4001`,
+          CLUSTER_IPFSNODE_PROFILE: 'online',
+          CLUSTER_IPFSNODE_ROUTERS: `https://${this.wan.ip}`,
+          ...(this.servers.length > 0 && { CLUSTER_IPFSNODE_BOOTSTRAP: this.#bootstrap.join() })
+        }),
         ...(this.#hasRouter && { NODE_EXTRA_CA_CERTS: join(this.#files, 'cert.pem') }),
         ...options.env
       }
@@ -155,6 +160,21 @@ export class PublicNetwork implements AsyncDisposable {
     const text =
       typeof response === 'string' ? response : JSON.stringify({ Providers: [{ Schema: 'peer', ...response }] })
     writeFileSync(join(this.#files, `${cid}.json`), text)
+  }
+
+  /** The IPNS record that the router has received for a name; empty if there is none. */
+  routedRecord(name: string): Buffer {
+    const file = join(this.#files, `${name}.json`)
+    return existsSync(file) ? readFileSync(file) : Buffer.alloc(0)
+  }
+
+  /** Runs `ipfs key export` on a Kubo. @returns the path of the file */
+  async exportKey({ ip }: PublicKubo, key: string): Promise<string> {
+    const file = join(this.#directory.path, `${ip}-${key}.key`)
+    const env = { HOME: this.#directory.path, IPFS_PATH: join(this.#directory.path, `kubo-${ip}`) }
+    const { code, stderr } = await runProgram(this.#kuboBin, ['key', 'export', key, '--output', file], { env })
+    if (code !== 0) throw new Error(`ipfs key export failed:\n${stderr}`)
+    return file
   }
 
   /** Makes the gateway respond to a CID with these bytes. @returns its multiaddr */

@@ -6,6 +6,8 @@ import {
   AliasRun,
   AliasSettings,
   cidToText,
+  IpnsKey,
+  IpnsSettings,
   NewAliasVersion
 } from '@ipfs-cluster/api'
 import type { AbortOptions } from './abort-options.ts'
@@ -139,6 +141,31 @@ export class AliasClient {
   /** Withdraws the access of another user. They can still decrypt the versions that were encrypted for them. */
   async unshare(name: string, user: string, options: AbortOptions = {}): Promise<Alias> {
     return this.#requester.document('DELETE', sharePath(name, user), Alias, options)
+  }
+
+  /**
+   * Publishes an alias under an IPNS name, which then follows its current version. The result has the name in `ipns`.
+   *
+   * @throws ApiError with status 400 for an unsupported key, or 409 if the key is in use for another alias, or another key for
+   *   this one
+   */
+  async publish(name: string, { key, ...options }: AbortOptions & IpnsSettings = {}): Promise<Alias> {
+    const content = IpnsSettings.toJSON({ key })
+    return this.#requester.document('PUT', `${pathOf(name)}/ipns`, Alias, { ...options, content })
+  }
+
+  /** Stops publishing an alias, and keeps its key. The last record stays valid until it expires. */
+  async unpublish(name: string, options: AbortOptions = {}): Promise<Alias> {
+    return this.#requester.document('DELETE', `${pathOf(name)}/ipns`, Alias, options)
+  }
+
+  /**
+   * Returns the private IPNS key of an alias.
+   *
+   * @throws ApiError with status 404 if it has none
+   */
+  async exportKey(name: string, options: AbortOptions = {}): Promise<IpnsKey> {
+    return this.#requester.document('POST', `${pathOf(name)}/ipns/export`, IpnsKey, options)
   }
 
   /**

@@ -152,6 +152,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         { name: 'put', load: async () => (await import('./commands/alias/put.ts')).AliasPutCommand },
         { name: 'mv', load: async () => (await import('./commands/alias/mv.ts')).AliasMvCommand },
         { name: 'rm', load: async () => (await import('./commands/alias/rm.ts')).AliasRmCommand },
+        { name: 'publish', load: async () => (await import('./commands/alias/publish.ts')).AliasPublishCommand },
         { name: 'rollback', load: async () => (await import('./commands/alias/rollback.ts')).AliasRollbackCommand },
         { name: 'serve', load: async () => (await import('./commands/alias/serve.ts')).AliasServeCommand },
         { name: 'share', load: async () => (await import('./commands/alias/share.ts')).AliasShareCommand }

@@ -50,7 +50,8 @@ export class NodeLink implements Startable {
         }),
       settledPins: (before) => this.#settledPins(before),
       pinScopes: (cids) => this.#pinScopes(cids),
-      resolveAlias: (name) => this.#resolveAlias(name)
+      resolveAlias: (name) => this.#resolveAlias(name),
+      ipnsRecord: (name) => this.#ipnsRecord(name)
     })
   }
 
@@ -83,6 +84,13 @@ export class NodeLink implements Startable {
     const cid = await this.#components.cluster.aliases.resolve(name)
     if (cid === undefined) this.#requireCaughtUp()
     return cid?.toString()
+  }
+
+  async #ipnsRecord(name: string): Promise<Uint8Array | undefined> {
+    this.#isCached = true
+    const record = await this.#components.cluster.aliases.ipnsRecord(name)
+    if (record === undefined) this.#requireCaughtUp()
+    return record
   }
 
   /** A peer that is still syncing cannot rule out that something exists. */

@@ -95,6 +95,7 @@ describe('the process of the embedded IPFS node', () => {
       pinScopes: () => [],
       fetchBlock: () => undefined,
       resolveAlias: () => undefined,
+      ipnsRecord: () => undefined,
       rebuildBlock: async ({ cid, indexShard }) => {
         if (cid === 'broken') throw new Error('too many shards are lost')
         return cid === 'there' ? Uint8Array.of(1, 2, indexShard.length) : undefined

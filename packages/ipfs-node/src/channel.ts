@@ -17,6 +17,8 @@ export interface PeerCalls {
   pinScopes(cids: string[]): PinScope[]
   /** @returns the current CID; undefined if the alias has none */
   resolveAlias(name: string): string | undefined
+  /** See `Catalog.ipnsRecord`. */
+  ipnsRecord(name: string): Uint8Array | undefined
   /** See `EvictTrash`. */
   evictTrash(bytes: number): boolean
   /** See `SettledPins`. */
@@ -33,7 +35,7 @@ export interface StoreCalls {
 
 /** Calls that the node answers. */
 export interface NodeCalls extends StoreCalls {
-  /** Discards the cached results of `pinScopes` and `resolveAlias`. */
+  /** Discards the cached results of `pinScopes`, `resolveAlias` and `ipnsRecord`. */
   invalidate(nothing: undefined): void
   gatewayStats(nothing: undefined): GatewayStats
   /** Each `WorkerStatus` as JSON, because the channel does not preserve classes. */

@@ -33,6 +33,6 @@ export interface NodeComponents {
   bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable'>
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
-  /** Absent unless the profile is `online`, or there are static names. */
+  /** Absent unless the profile is `online`, or there are static names or a cluster peer. */
   names?: Names
 }

@@ -199,10 +199,11 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   }
 }
 
-function createNames({ dns, staticNames }: IpfsNodeInit, swarm: Swarm | undefined): Names | undefined {
-  if (swarm?.publicNetwork === undefined) return staticNames && new Names({}, staticNames)
+function createNames({ dns, staticNames, hosting }: IpfsNodeInit, swarm: Swarm | undefined): Names | undefined {
+  const ownRecord = hosting?.catalog?.ipnsRecord?.bind(hosting.catalog)
+  if (swarm?.publicNetwork === undefined) return (staticNames ?? ownRecord) && new Names({ ownRecord }, staticNames)
   return new Names(
-    { resolveTxt: txtResolver(dns), getRecord: (key, options) => swarm.record(key, options) },
+    { ownRecord, resolveTxt: txtResolver(dns), getRecord: (key, options) => swarm.record(key, options) },
     staticNames
   )
 }

@@ -21,6 +21,7 @@ export class Parent implements Catalog {
   // Promises, so that concurrent requests share a lookup, and a late reply cannot undo an invalidation.
   readonly #scopes = new LRUCache<string, Promise<PinScope[]>>(CACHE)
   readonly #aliases = new LRUCache<string, Promise<CID | undefined>>(CACHE)
+  readonly #records = new LRUCache<string, Promise<Uint8Array | undefined>>(CACHE)
 
   constructor(port: Port) {
     this.#channel = new Channel(port)
@@ -67,9 +68,14 @@ export class Parent implements Catalog {
     })
   }
 
+  ipnsRecord(name: string): Promise<Uint8Array | undefined> {
+    return lookUp(this.#records, name, (signal) => this.#channel.call('ipnsRecord', name, { signal }))
+  }
+
   #invalidate(): void {
     this.#scopes.clear()
     this.#aliases.clear()
+    this.#records.clear()
   }
 }
 

@@ -23,6 +23,7 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
   )
   peer.handlers = {
     resolveAlias,
+    ipnsRecord: () => undefined,
     evictTrash: () => false,
     settledPins: () => [],
     pinScopes: () => ['dag'],

@@ -22,6 +22,8 @@ export const PERMISSIONS = {
   'content:add': ['user', 'operator', 'admin'],
   'aliases:read': ROLES,
   'aliases:write': ['user', 'operator', 'admin'],
+  // Without `operator`, who manages the aliases of others, because a key outlasts any revocation.
+  'aliases:publish': ['user', 'admin'],
   'cluster:read': ['viewer', 'operator', 'admin'],
   'cluster:write': ['operator', 'admin'],
   'logs:read': ['operator', 'admin'],
@@ -49,6 +51,9 @@ export const ACTIONS = {
   'set-alias': 'aliases:write',
   'edit-alias': 'aliases:write',
   'roll-back-alias': 'aliases:write',
+  'publish-alias': 'aliases:publish',
+  'unpublish-alias': 'aliases:publish',
+  'export-ipns-key': 'aliases:publish',
   'create-session': 'account:read',
   'create-token': 'account:write',
   'revoke-token': 'account:write',

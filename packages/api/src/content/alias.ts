@@ -240,6 +240,19 @@ export const ShareRecord = struct('ShareRecord', {
   generation: field('generation', unsigned)
 })
 
+/** The IPNS name under which an alias is published. */
+export interface IpnsName extends Infer<typeof IpnsName> {}
+export const IpnsName = struct('IpnsName', {
+  /** The name without `/ipns/`, such as `k51…`. */
+  name: field('name', text),
+  /** Expiry of the published record of the current version. Omitted until there is one. */
+  expires: optional('expires', time),
+  /** True if only the gateways of the cluster have the record, because its IPFS nodes are private. */
+  isLocal: optional('local', boolean),
+  /** Reason why the record is not published or renewed. */
+  error: optional('error', text)
+})
+
 /** A name with its current content and its history. */
 export interface Alias extends Infer<typeof Alias> {}
 export const Alias = struct('Alias', {
@@ -256,6 +269,8 @@ export const Alias = struct('Alias', {
   follow: optional('follow', absentable(FollowedName)),
   /** Reason why the alias cannot follow that name. */
   followError: optional('follow_error', text),
+  /** The IPNS name that follows the current version. Omitted unless the alias is published. */
+  ipns: optional('ipns', absentable(IpnsName)),
   /** Other users who can read the versions. Omitted if there are none. */
   readers: optional('readers', list(text)),
   /** Other users who can read and add versions. Omitted if there are none. */

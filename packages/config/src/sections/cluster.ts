@@ -296,6 +296,15 @@ export const clusterSection = section({
         'How long the peer keeps the content of a removed pin, so that `trash restore` can bring it back. Only the ' +
         'time in which the peer runs counts. `init --embedded-ipfs` sets 24 hours. Followers have no trash.'
     }),
+    ipns_lifetime: option(duration, {
+      default: 48 * 60 * 60_000,
+      written: 'changed',
+      check: (value) => (value < 10_000 ? 'cluster.ipns_lifetime is invalid' : undefined),
+      range: 'at least "10s"',
+      doc:
+        'How long the IPNS record of a published alias is valid. A peer renews it after a twelfth of this time. ' +
+        'DHT servers keep a record for at most 48 hours.'
+    }),
     follower_mode: option(bool, {
       default: false,
       absent: 'zero',

@@ -70,7 +70,7 @@ export const ipfsNodeSection = section({
       doc:
         'URLs of lookup services (delegated routers) that tell the node where to find content. The node uses them ' +
         'in addition to the IPFS distributed hash table (DHT). Applies only to the `online` profile. The routers ' +
-        'can see which CIDs the node fetches. A URL can end in `/routing/v1`. Use `[]` to disable them.'
+        'can see which CIDs the node fetches, and receive the IPNS records of published aliases. A URL can end in `/routing/v1`. Use `[]` to disable them.'
     }),
     announce_strategy: option(choice(['auto', 'pinned', 'roots', 'none'], 'ipfs_node.announce_strategy is invalid'), {
       default: 'auto',

@@ -22,6 +22,7 @@ const REQUEST_CHANGES = new Set<Change['kind']>([
   'restore',
   'recover',
   'edit-alias',
+  'publish-alias',
   'share-alias',
   'unshare-alias'
 ])

@@ -7,6 +7,7 @@ import type { LowerParts, OperationsDependencies, OperationsParts } from '../ope
 import type { PinTracker } from '../tracker/index.ts'
 import { aliasController, aliasLookupController, removedVersionController } from './aliases.ts'
 import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_STATE_SYNC_INTERVAL } from './defaults.ts'
+import { ipnsPublishingController, ipnsSigningController } from './ipns.ts'
 import { Repair } from './placement/index.ts'
 import type { RepairInit } from './placement/index.ts'
 import { memberCalls } from './placement/member-calls.ts'
@@ -73,7 +74,7 @@ export function createControllers(
   const { policies, space, allocator } = allocation
   const { holdings, finder, replicas, proofs } = content
   const { ownership, statuses, trust, removalGate } = members
-  const { removals, placements } = operations
+  const { removals, placements, publishing } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
   const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
   const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
@@ -109,6 +110,8 @@ export function createControllers(
   runtime.add(aliasController({ table, aliases }))
   runtime.add(aliasLookupController({ records, table, aliases, pinning }))
   runtime.add(removedVersionController({ records, table, requests, removalGate }))
+  runtime.add(ipnsSigningController({ peerId, records, table, publishing, removalGate }))
+  runtime.add(ipnsPublishingController({ peerId, records, table, publishing, removalGate }))
   runtime.add(sizes.controller)
   runtime.add(scrub)
   runtime.add(drainVerification)

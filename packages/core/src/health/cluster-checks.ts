@@ -5,6 +5,7 @@ import { trustAdvice } from '../consensus/trust-advice.ts'
 import type { ClusterCheck, Problem } from './interface.ts'
 import { counted, nameOf, namesOf } from './names.ts'
 import { aliasCheck } from './alias-check.ts'
+import { ipnsCheck } from './ipns-check.ts'
 import { policyCheck } from './policy-check.ts'
 import { writesCheck } from './writes.ts'
 import { admissionCheck, factsProblem, privacyCheck, settingsCheck } from './consistency-checks.ts'
@@ -268,7 +269,8 @@ export const clusterChecks: readonly ClusterCheck[] = [
   members,
   repair,
   policyCheck,
-  aliasCheck
+  aliasCheck,
+  ipnsCheck
 ]
 
 /** Checks that compare the peers with each other. */

@@ -28,7 +28,7 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   /** See `PeerReport.settings`. */
   readonly settings: ReadonlyMap<PeerId, Readonly<Record<string, string>> | undefined>
   readonly writeFailures: readonly WriteFailure[]
-  /** Without the aliases whose pending version was never stored. */
+  /** An alias whose pending version was never stored has no versions here. */
   readonly aliases: readonly Alias[]
   /** See `Safety.possiblyUnavailable`. */
   readonly possiblyUnavailable: number

@@ -203,7 +203,7 @@ async function withoutNeverStored({ consensus, holdings }: OverviewComponents, a
   const pendingKey = ({ versions: [newest] }: Alias): string => (newest?.state === 'pending' ? pinKey(newest.cid) : '')
   const keys = aliases.map(pendingKey).filter(Boolean)
   const neverStored = new Set(await findNeverStored(consensus.state, holdings.latest(), keys))
-  return aliases.filter((alias) => !neverStored.has(pendingKey(alias)))
+  return aliases.map((alias) => (neverStored.has(pendingKey(alias)) ? { ...alias, versions: [] } : alias))
 }
 
 function byName(a: PeerOverview, b: PeerOverview): number {

@@ -177,7 +177,7 @@ async function* carFiles(
 }
 
 /** Creates the request body of a command that accepts files. */
-function uploadOf(files: AsyncIterable<FileContent> | Iterable<FileContent>): Upload {
+export function uploadOf(files: AsyncIterable<FileContent> | Iterable<FileContent>): Upload {
   const boundary = createBoundary()
   return {
     contentType: `multipart/form-data; boundary=${boundary}`,

@@ -138,6 +138,13 @@ export interface StoredBlocks {
   refs(root: CID, options: AbortOptions): AsyncIterable<CID>
 }
 
+/** Exchanges signed IPNS records with the network of an IPFS node. A name has no `/ipns/` before it. */
+export interface IpnsRouting {
+  /** The best record that the network has, not verified; undefined if none was found. */
+  get(name: string, options: AbortOptions): Promise<Uint8Array | undefined>
+  put(name: string, record: Uint8Array, options: AbortOptions): Promise<void>
+}
+
 export interface FindPinsOptions extends AbortOptions {
   /** Also find pins that have lost blocks. The embedded node hides them, but keeps their other blocks. @default false */
   incomplete?: boolean
@@ -225,6 +232,8 @@ export interface IpfsConnector extends Startable {
   repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc>
   /** Resolves a path such as `/ipfs/bafy.../a/b` or `/ipns/name` to a CID. */
   resolve(path: string, options?: AbortOptions): Promise<CID>
+  /** Absent: only the gateways of the cluster resolve the IPNS names of aliases, and a health check reports that. */
+  readonly ipns?: IpnsRouting | undefined
   /** @param options - `isDirect` leaves out nodes that are connected only through a relay, which carries no blocks */
   swarmPeers(options?: AbortOptions & { isDirect?: boolean }): Promise<PeerId[]>
   /**

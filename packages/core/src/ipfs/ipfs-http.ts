@@ -8,7 +8,7 @@ import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { notPinned } from '../state/index.ts'
-import { BlockWriter } from './block-writer.ts'
+import { BlockWriter, uploadOf } from './block-writer.ts'
 import { dagSize } from './dag-size.ts'
 import {
   ID_SHARING,
@@ -48,6 +48,7 @@ import type {
   IpfsPin,
   IpfsPinOptions,
   IpfsPinStatus,
+  IpnsRouting,
   StoredBlocks
 } from './interface.ts'
 import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
@@ -95,6 +96,21 @@ export class IpfsHttp implements IpfsConnector {
     },
     measure: (dag, options) => measure(this.#rpc, dag, options),
     refs: (root, options) => refs(this.#rpc, root, options)
+  }
+  readonly ipns: IpnsRouting = {
+    get: async (name, options) => {
+      try {
+        const { Extra } = await this.#rpc.json<{ Extra?: unknown }>(await this.#routing('get', name, options), options)
+        return typeof Extra === 'string' ? Buffer.from(Extra, 'base64') : undefined
+      } catch (err) {
+        if (err instanceof KuboError && err.kuboMessage.includes('routing: not found')) return undefined
+        throw err
+      }
+    },
+    put: async (name, record, options) => {
+      const path = await this.#routing('put', name, options)
+      await Array.fromAsync(this.#rpc.stream(path, { ...options, upload: uploadOf([[[record]]]) }))
+    }
   }
   readonly #components: IpfsHttpComponents
   readonly #settings: Required<IpfsHttpInit>
@@ -388,6 +404,11 @@ export class IpfsHttp implements IpfsConnector {
     if (!(await this.#isEmbedded(options))) return {}
     const { Problems } = await this.#rpc.json<{ Problems?: object | null }>('cluster/network', options)
     return Object.fromEntries(Object.entries(Problems ?? {}).filter(([, text]) => typeof text === 'string'))
+  }
+
+  /** Kubo's `name/put` would refuse a renewed record, because it has the same sequence number. */
+  async #routing(command: 'get' | 'put', name: string, options: AbortOptions): Promise<string> {
+    return `${(await this.#isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'}${command}?arg=/ipns/${name}`
   }
 
   /** True for the embedded node, which has further commands. */

@@ -10,6 +10,7 @@ import type { IpfsConnector } from '../ipfs/index.ts'
 import type { MembersParts } from '../members/create.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
+import { pingOf } from '../members/metrics.ts'
 import type { PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { LedgerStore } from '../state/index.ts'
@@ -17,7 +18,7 @@ import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
 import { untilPinned } from './add/converting.ts'
-import { AliasEdits, Aliases, AliasTable } from './aliases/index.ts'
+import { AliasEdits, Aliases, AliasTable, Publishing } from './aliases/index.ts'
 import { Backups } from './backup/backups.ts'
 import { Confirmations } from './pin/confirmations.ts'
 import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
@@ -77,6 +78,7 @@ export interface OperationsParts {
   readonly aliasTable: AliasTable
   readonly aliases: Aliases
   readonly edits: AliasEdits
+  readonly publishing: Publishing
   readonly owners: Owners
   readonly removals: Removals
   readonly trashPeers: TrashPeers
@@ -88,7 +90,11 @@ export interface OperationsParts {
 export function createOperations(
   dependencies: OperationsDependencies,
   parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
-  init: Partial<PinningInit> & { unpinAfter?: number | undefined; invitations?: InvitationsInit | undefined }
+  init: Partial<PinningInit> & {
+    unpinAfter?: number | undefined
+    ipnsLifetime?: number | undefined
+    invitations?: InvitationsInit | undefined
+  }
 ): OperationsParts {
   const { logger, events, ipfs, consensus, writer, records, metrics, schedulingStates, peerTable, blockWriter } =
     dependencies
@@ -177,6 +183,10 @@ export function createOperations(
     confirmations,
     removalGate
   })
+  // Kubo reports no network.
+  const mayBePublic = (peer: PeerId): boolean => (pingOf(metrics, peer).ipfsNetwork ?? 'public') === 'public'
+  const publishers = (): PeerId[] =>
+    dependencies.facts.current.isPrivate ? [] : ownership.writers().filter(mayBePublic)
   const owners = new Owners({ state, records, requests })
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
   const { unpinAfter = DEFAULT_GRACE_PERIOD } = init
@@ -203,6 +213,7 @@ export function createOperations(
     aliasTable: table,
     aliases,
     edits: new AliasEdits({ peers, ownership, removalGate, content, state, holders, adder, requests, table, aliases }),
+    publishing: new Publishing({ records, table, aliases, ipfs, publishers }, init.ipnsLifetime),
     owners,
     removals,
     trashPeers,

@@ -320,7 +320,7 @@ function backupView({ backups }: UseCases, { caller, authorize, stream }: Gate):
   return {
     async *create(options) {
       authorize('admin:read', 'create-backup')
-      yield* backups.create(options)
+      yield* backups.create({ ...options, hasKeys: refusalOf(caller, 'aliases:publish') === undefined })
     },
     restore: (lines, options) =>
       stream({ kind: 'restore-backup' }, options, () =>

@@ -12,6 +12,8 @@ export interface ClusterInit extends RepairInit {
   unpinAfter?: number | undefined
   /** Running time for which the content of a removed pin stays pinned. Followers ignore it. @default 0 */
   trashRetention?: number | undefined
+  /** Time for which the IPNS record of an alias is valid. @default 172,800,000 */
+  ipnsLifetime?: number | undefined
   /** Human-readable name of the peer. */
   peername: string
   /**

@@ -10,6 +10,7 @@ import * as repair from '../../src/controllers/placement/defaults.ts'
 import { IPFS_HTTP_DEFAULTS } from '../../src/ipfs/defaults.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL } from '../../src/members/defaults.ts'
 import * as network from '../../src/network/defaults.ts'
+import { DEFAULT_IPNS_LIFETIME } from '../../src/operations/aliases/ipns/rules.ts'
 import { DEFAULT_REPLICATION_FACTOR } from '../../src/operations/pin/defaults.ts'
 import * as pintracker from '../../src/tracker/defaults.ts'
 
@@ -23,6 +24,7 @@ describe('defaults of components match those of their configuration sections', (
     [made.cluster.stateSyncInterval, DEFAULT_STATE_SYNC_INTERVAL],
     [made.cluster.pinRecoverInterval, DEFAULT_PIN_RECOVER_INTERVAL],
     [made.cluster.pinRecoverInterval, pintracker.DEFAULT_RECOVER_INTERVAL],
+    [made.cluster.ipnsLifetime, DEFAULT_IPNS_LIFETIME],
     [made.cluster.peerWatchInterval, DEFAULT_PEER_WATCH_INTERVAL],
     [made.cluster.monitorPingInterval, monitor.DEFAULT_PING_INTERVAL],
     [made.cluster.dialPeerTimeout, network.DEFAULT_DIAL_TIMEOUT],

@@ -1,4 +1,4 @@
-import { Alias, cidToText, formatGoDuration, retentionText } from '@ipfs-cluster/api'
+import { Alias, cidToText, escapeControls, formatGoDuration, retentionText } from '@ipfs-cluster/api'
 import type { AliasVersion } from '@ipfs-cluster/api'
 import type { Cell, Columns, Printer } from '../output/printer.ts'
 import { shortTime, sizeOf } from '../output/text/humanize.ts'
@@ -35,6 +35,7 @@ export const aliasPrinter: Printer<Alias> = {
       newest?.reason,
       alias.versions.some(({ isFork }) => isFork) ? 'has a fork: see "alias show"' : '',
       followNote(alias),
+      alias.ipns && `/ipns/${alias.ipns.name}`,
       usersNote('readers', alias.readers),
       usersNote('writers', alias.writers)
     )
@@ -57,10 +58,26 @@ export const aliasLogPrinter: Printer<Alias> = {
       alias.encrypt ? 'Accepts only encrypted versions.' : '',
       alias.maxAge === 0 ? '' : maxAgeText(alias),
       alias.lastSuccess.isZero ? '' : `Last successful run: ${shortTime(alias.lastSuccess)}.`,
-      ...alias.versions.filter(({ isFork }) => isFork).map(({ version }) => forkText(alias.name, version))
+      ...alias.versions.filter(({ isFork }) => isFork).map(({ version }) => forkText(alias.name, version)),
+      ...ipnsText(alias)
     ]
     return [{ columns: VERSION_COLUMNS, rows }, '', ...summary.filter(Boolean)]
   }
+}
+
+/** Prints only the IPNS path of an alias, for scripts. */
+export const ipnsPrinter: Printer<Alias> = {
+  json: Alias.toJSON,
+  text: ({ ipns }) => (ipns === undefined ? '' : `/ipns/${escapeControls(ipns.name)}\n`)
+}
+
+function ipnsText({ ipns }: Alias): string[] {
+  if (ipns === undefined) return []
+  const { name, expires, isLocal, error } = ipns
+  const state = expires.isZero
+    ? 'The record of the current version is not published yet.'
+    : `Its record is valid until ${shortTime(expires)}${isLocal ? ', only on the gateways of this private cluster' : ''}.`
+  return [`IPNS name: /ipns/${name}`, state, error && `Publishing has failed: ${error}.`]
 }
 
 export function maxAgeText({ maxAge }: Alias): string {

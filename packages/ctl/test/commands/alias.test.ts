@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
@@ -44,6 +44,20 @@ it.each(['--archive', '-r'])('refuses an empty directory as the next version wit
   await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)
   expect(await ctl(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'has no files'))
   expect(await read(name)).toBe('photo')
+})
+
+it('publishes an alias, and moves its IPNS key to another one', async () => {
+  const key = join(directory, 'ipns.key')
+  for (const name of ['named', 'renamed']) await outputOf(`alias set ${name} ${A} --wait`)
+  const path = await outputOf('alias publish named')
+  expect(path).toMatch(/^\/ipns\/k51\w+$/)
+  expect(await outputOf('alias show named')).toContain(`IPNS name: ${path}`)
+  expect(await outputOf(`alias publish named --export ${key}`)).toBe('')
+  expect((await stat(key)).mode & 0o777).toBe(0o600)
+  expect(await ctl(`alias publish named --export ${key}`)).toEqual(failure(1, 'file exists'))
+  expect(await outputOf('alias publish named --cancel')).toBe('')
+  expect(await outputOf(`alias publish renamed --import ${key}`)).toBe(path)
+  for (const name of ['named', 'renamed']) await outputOf(`alias rm ${name} --force`)
 })
 
 it('deploys, inherits settings, prunes, rolls back and removes', async () => {

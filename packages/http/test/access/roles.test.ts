@@ -31,6 +31,7 @@ const PINS =
   names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
   deletePinByRequestId aliasSet aliasRollback aliasPut aliasEdit aliasRemove unpinDryRun trashRestore aliasRun aliasChange
   aliasRemoveVersion`)
+const PUBLISH = names('aliasPublish aliasUnpublish aliasExportKey')
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
   denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
@@ -74,12 +75,12 @@ it.each<[Role, Scope, string[][]]>([
     ]
   ],
   ['user', 'read-only', [READ_OWN, CONTENT]],
-  ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS]],
+  ['user', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, PUBLISH]],
   ['viewer', 'full', [READ_OWN, ACCOUNT, READ_ALL]],
   ['operator', 'read-only', [READ_OWN, CONTENT, READ_ALL, LOGS]],
   ['operator', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, READ_ALL, LOGS, OPERATE]],
   ['admin', 'read-only', [READ_OWN, CONTENT, READ_ALL, LOGS, READ_ADMIN]],
-  ['admin', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, READ_ALL, LOGS, OPERATE, READ_ADMIN, ADMINISTER]]
+  ['admin', 'full', [READ_OWN, ACCOUNT, CONTENT, PINS, PUBLISH, READ_ALL, LOGS, OPERATE, READ_ADMIN, ADMINISTER]]
 ])(
   'permits exactly the routes of the role %s with the scope %s, and audits the others',
   async (role, scope, groups) => {

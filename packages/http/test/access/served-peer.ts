@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { TokenSettings, UserSettings } from '@ipfs-cluster/api'
 import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
 import type { AuditEvent, Caller, Cluster } from '@ipfs-cluster/core'
-import type { InformersInit } from '@ipfs-cluster/core/peer'
+import type { InformersInit, PeerInit } from '@ipfs-cluster/core/peer'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
@@ -99,10 +99,18 @@ export class ServedPeer {
   #apis!: Record<ApiName, HttpApi>
   #users = 0
 
-  /** @param informers - required for pins that are not stored on every peer */
+  /**
+   * @param informers - required for pins that are not stored on every peer
+   * @param options - `configure` changes the settings of the peer
+   */
   constructor(
     informers: InformersInit = {},
-    { waitForPins = false, trashRetention = 0, budgets = undefined as MemoryBudgets | undefined } = {}
+    {
+      waitForPins = false,
+      trashRetention = 0,
+      budgets = undefined as MemoryBudgets | undefined,
+      configure = (init: PeerInit) => init
+    } = {}
   ) {
     let directory: string
     let services: Startable[]
@@ -118,19 +126,21 @@ export class ServedPeer {
         announce: PUBLIC_ADDRESSES
       })
       await mkdir((this.denylists = join(directory, 'denylists')))
-      const peer = createPeer({
-        peerId: PEER,
-        cluster: {
-          peername: 'peer0',
-          trashRetention,
-          reservedUserNames: ['root'],
-          denylists: { directories: [this.denylists] }
-        },
-        ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
-        informers,
-        audit: (event, caller) => this.audited.push({ ...event, caller }),
-        overrides: { datastore: () => this.datastore }
-      })
+      const peer = createPeer(
+        configure({
+          peerId: PEER,
+          cluster: {
+            peername: 'peer0',
+            trashRetention,
+            reservedUserNames: ['root'],
+            denylists: { directories: [this.denylists] }
+          },
+          ipfsHttp: { nodeMultiaddress: this.node.apiMultiaddr },
+          informers,
+          audit: (event, caller) => this.audited.push({ ...event, caller }),
+          overrides: { datastore: () => this.datastore }
+        })
+      )
       const init = { ...LONG_DEADLINES, httpListenMultiaddress: [ANY_PORT], basicAuthCredentials: { root: 'secret' } }
       const components = { cluster: peer.cluster, logger: nullLogger, budgets }
       this.#apis = {

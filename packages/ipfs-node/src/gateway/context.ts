@@ -23,6 +23,8 @@ export interface Route {
   segments: readonly string[]
   /** Host and port of the subdomain gateway or the site. */
   authority: string
+  /** True for `/routing/v1/ipns/NAME`, whose only format is the signed record. @default false */
+  isRecord?: boolean
 }
 
 /** A request, and what its handlers need. */

@@ -36,15 +36,20 @@ export async function handleRequest(context: RequestContext, configured: Configu
     const choices = '/ipfs/CID?format=raw, /ipfs/CID/PATH?format=car or /ipns/KEY?format=ipns-record'
     throw new GatewayError(406, `this gateway sends only verifiable responses: request ${choices}`)
   }
-  const reply = await (request.format === 'ipns-record' ? recordReply(context, route) : contentReply(context, route))
+  const reply = await (wantsRecord(request, route) ? recordReply(context, route) : contentReply(context, route))
   const { ETag: tag } = reply.headers
   if (reply.status >= 300 || typeof tag !== 'string' || !isKnownTag(request.headers, tag)) return reply
   const headers = Object.entries(reply.headers).filter(([name]) => VALIDATION_HEADERS.has(name))
   return { status: 304, headers: Object.fromEntries(headers) }
 }
 
-function isVerifiable({ format }: GatewayRequest, { root, segments }: Route): boolean {
-  if (root.namespace === 'ipns') return format === 'ipns-record'
+function wantsRecord({ format }: GatewayRequest, { isRecord }: Route): boolean {
+  return isRecord === true || format === 'ipns-record'
+}
+
+function isVerifiable(request: GatewayRequest, route: Route): boolean {
+  const [{ format }, { root, segments }] = [request, route]
+  if (root.namespace === 'ipns') return wantsRecord(request, route)
   return format === 'car' || (format === 'raw' && segments.length === 0)
 }
 

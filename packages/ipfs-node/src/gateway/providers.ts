@@ -26,7 +26,7 @@ interface PeerRecord {
 export async function routingReply({ node, init, request }: RequestContext): Promise<Reply> {
   const [, , kind, text, ...rest] = request.segments
   if (kind !== 'providers' || text === undefined || rest.length > 0) {
-    throw new GatewayError(501, 'this gateway answers only /routing/v1/providers/CID')
+    throw new GatewayError(501, 'this gateway answers only /routing/v1/providers/CID and /routing/v1/ipns/NAME')
   }
   const cid = parsePath(`/ipfs/${text}`).root
   const provider = node.denylist.denies(cid) ? undefined : await init.providerOf?.(cid)

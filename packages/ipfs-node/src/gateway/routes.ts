@@ -80,7 +80,7 @@ async function routeDnslink({ init, node: { names }, request, signal }: RequestC
 async function routePath(context: RequestContext, subdomainGateway?: string): Promise<Route | Reply> {
   const { request } = context
   const [namespace, text = '', ...segments] = request.segments
-  if (namespace === 'routing' && text === 'v1') return routingReply(context)
+  if (namespace === 'routing' && text === 'v1') return routeRecord(segments) ?? routingReply(context)
   if (namespace === undefined && request.wantsHtml) return { status: 200, headers: HTML_HEADERS, body: WELCOME }
   if (namespace !== 'ipfs' && namespace !== 'ipns') throw new GatewayError(404, '404 page not found')
   const uri = request.query.get('uri')
@@ -97,6 +97,12 @@ async function routePath(context: RequestContext, subdomainGateway?: string): Pr
   // A site with its own origin may use the parameter for other purposes.
   assertKnownFormat(request.query.get('format'))
   return { via: 'path', root, prefix: [namespace, text], segments, authority: '' }
+}
+
+/** Routes `/routing/v1/ipns/NAME`. @param segments - those after `/routing/v1` */
+function routeRecord([kind, name, ...segments]: readonly string[]): Route | undefined {
+  if (kind !== 'ipns' || name === undefined) return undefined
+  return { via: 'path', root: parseRoot('ipns', name), prefix: ['ipns', name], segments, authority: '', isRecord: true }
 }
 
 function toSubdomain(request: GatewayRequest, root: ContentRoot, authority: string, path: string): Reply {

@@ -6,6 +6,7 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { NotServedError } from '../gateway/errors.ts'
 import type { Admission, AdmissionRequest, GatewayInit, Provider } from '../gateway/interface.ts'
+import { isDomain } from '../names/ipns.ts'
 import type { Pins } from '../pins/pins.ts'
 import { localCatalog, scopeOf } from './catalog.ts'
 import { failLookup } from './errors.ts'
@@ -100,7 +101,8 @@ export class Hosting {
     const { root, via, format, segments } = request
     if (root.namespace === 'ipns') {
       // Otherwise, clients could cause any number of DNS queries and DHT lookups.
-      if (via !== 'site') throw new NotServedError('names are not resolved')
+      if (via !== 'site' && !(await this.#publishes(root.name)))
+        throw new NotServedError('outside names are not resolved')
       return {}
     }
     const { cid } = root
@@ -112,6 +114,10 @@ export class Hosting {
     if (via !== 'site' && format === 'raw' && segments.length === 0)
       return { blocks: onlyBlock(cid, this.#singleBlocks) }
     throw new NotServedError(`${cid.toString()} is not pinned`)
+  }
+
+  async #publishes(name: string): Promise<boolean> {
+    return !isDomain(name) && (await this.#catalog.ipnsRecord?.(name).catch(failLookup)) !== undefined
   }
 
   /** @returns the blocks that pins cover from a CID on; undefined if the CID belongs to no known pin */

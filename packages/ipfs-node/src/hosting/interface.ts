@@ -13,6 +13,8 @@ export interface Catalog {
   pinScopes(cids: readonly CID[]): Promise<PinScope[]>
   /** @returns the current CID; undefined if the alias has none */
   resolveAlias(name: string): Promise<CID | undefined>
+  /** The signed record of an IPNS name in base36; undefined unless the catalog publishes that name. Absent: it has none. */
+  ipnsRecord?(name: string): Promise<Uint8Array | undefined>
 }
 
 /** Selects what the gateway serves. */

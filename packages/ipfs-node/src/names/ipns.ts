@@ -70,7 +70,8 @@ export function canonicalName(name: string): string {
   return name.toLowerCase().replace(/\.$/, '')
 }
 
-function parseKey(name: string): PeerId {
+/** @throws KuboError if the name is no key */
+export function parseKey(name: string): PeerId {
   try {
     return isBase58Name(name) ? peerIdFromString(name) : peerIdFromMultihash(parseCid(name).multihash)
   } catch (err) {

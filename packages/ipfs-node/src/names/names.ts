@@ -8,10 +8,13 @@ import type { GetRecord, NameValue } from './ipns.ts'
 import { NameCache } from './name-cache.ts'
 import type { StaticNames } from './static-names.ts'
 
-/** Both are absent unless the node is online. */
 export interface NamesComponents {
+  /** Absent unless the node is online. */
   resolveTxt?: ResolveTxt
+  /** Absent unless the node is online. */
   getRecord?: GetRecord
+  /** See `Catalog.ipnsRecord`. */
+  ownRecord?: ((name: string) => Promise<Uint8Array | undefined>) | undefined
 }
 
 export interface LookupOptions extends AbortOptions {
@@ -41,7 +44,9 @@ export class Names {
    * @throws KuboError
    */
   async resolve(path: string, options: AbortOptions = {}): Promise<string> {
-    const value = await withTimeout(options, (limited) => follow(path, (name) => this.#read(name, limited), limited))
+    const value = await withTimeout(options, (limited) =>
+      follow(path, async (name) => (await this.#readOwn(name)) ?? this.#read(name, limited), limited)
+    )
     return value.path
   }
 
@@ -52,7 +57,15 @@ export class Names {
 
   /** Reads one name with the cache, and does not follow its value. @throws KuboError */
   async get(name: string, options: AbortOptions = {}): Promise<NameValue> {
-    return abortable(this.#cache.get(canonicalName(name)), options)
+    const canonical = canonicalName(name)
+    return (await this.#readOwn(canonical)) ?? abortable(this.#cache.get(canonical), options)
+  }
+
+  /** Reads a name that the cluster publishes. It bypasses the cache, so that a deployment takes effect at once. */
+  async #readOwn(name: string): Promise<NameValue | undefined> {
+    // Other names must not depend on the peer.
+    const record = isDomain(name) ? undefined : await this.#components.ownRecord?.(name).catch(() => undefined)
+    return record && readIpnsRecord(name, async () => record)
   }
 
   async #read(name: string, options: AbortOptions): Promise<NameValue> {

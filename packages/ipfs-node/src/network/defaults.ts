@@ -56,6 +56,10 @@ export const SEARCH_TIMEOUT = 30_000
 export const MAX_PROVIDERS = 20
 /** Characters of one response of a delegated router. */
 export const MAX_ROUTER_RESPONSE = 2 << 20
+/** Milliseconds to get or put an IPNS record. */
+export const IPNS_TIMEOUT = { dht: 90_000, router: 30_000 } as const
+/** Bytes of the largest valid IPNS record. */
+export const MAX_IPNS_RECORD = 10 << 10
 /** HTTP gateways that are asked before a search because they sent an earlier block, and concurrent requests to them. */
 export const MAX_GATEWAYS = 4
 export const MAX_GATEWAY_REQUESTS = 16

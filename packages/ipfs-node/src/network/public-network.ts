@@ -35,6 +35,7 @@ import {
 import { Gateways } from './gateways.ts'
 import type { HostAddresses } from './host.ts'
 import { startHost } from './host.ts'
+import { IpnsRecords } from './ipns-records.ts'
 import { ProviderSearch } from './provider-search.ts'
 import type { ReachabilityComponents } from './reachability.ts'
 import { Reachability } from './reachability.ts'
@@ -60,6 +61,7 @@ export class PublicNetwork implements Startable {
   readonly libp2p: Host
   readonly search: ProviderSearch
   readonly records: ProviderRecords
+  readonly ipns: IpnsRecords
   readonly #components: PublicNetworkComponents
   readonly #isAnnounceSet: boolean
   readonly #servers = new WeakSet<Connection>()
@@ -86,6 +88,14 @@ export class PublicNetwork implements Startable {
       gateways: new Gateways({ logger: libp2p.logger, reputation: components.reputation })
     })
     this.records = new ProviderRecords({ libp2p, dht: libp2p.services.dht, addresses: () => this.#publicAddresses() })
+    this.ipns = new IpnsRecords(
+      {
+        dht: libp2p.services.dht,
+        isConnected: () => this.#connectedServers().length > 0,
+        log: (message) => components.log(message)
+      },
+      init.routers
+    )
     this.#task = new RepeatingTask({
       name: 'public-network',
       interval: CHECK_INTERVAL,

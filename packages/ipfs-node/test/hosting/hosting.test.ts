@@ -1,4 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
+import { generateKeyPair } from '@libp2p/crypto/keys'
+import { createIPNSRecord, marshalIPNSRecord } from 'ipns'
 import { base36 } from 'multiformats/bases/base36'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
@@ -107,6 +109,34 @@ describe('the content of the gateway', () => {
   })
 })
 
+describe('the IPNS names of the catalog', () => {
+  it('are the only ones that a restricted gateway resolves, without a network or a cache', async () => {
+    const [key, other] = [await generateKeyPair('Ed25519'), await generateKeyPair('Ed25519')]
+    const [name = '', unknown] = [key, other].map(({ publicKey }) => publicKey.toCID().toString(base36))
+    let record: Uint8Array | undefined
+    const catalog: Catalog = {
+      pinScopes: async (cids) => cids.map(() => 'dag'),
+      resolveAlias: async () => undefined,
+      ipnsRecord: async (each) => (each === name ? record : undefined)
+    }
+    const node = await startNode({ hosting: { serve: 'pinned', catalog } })
+    const get = (path: string): Promise<Response> => fetch(node.gateway + path)
+    for (const content of ['first', 'second']) {
+      const { root } = await addDirectory(node, content)
+      record = marshalIPNSRecord(await createIPNSRecord(key, `/ipfs/${root}`, 1, 60_000))
+      expect(await (await get(`/ipns/${name}/file`)).text()).toBe(content)
+    }
+    for (const path of [`/routing/v1/ipns/${name}`, `/ipns/${name}?format=ipns-record`]) {
+      const response = await get(path)
+      expect(response.headers.get('content-type')).toBe('application/vnd.ipfs.ipns-record')
+      expect(Buffer.from(await response.bytes())).toEqual(Buffer.from(record!))
+    }
+    for (const path of ['/routing/v1/ipns', '/ipns']) expect((await get(`${path}/${unknown}`)).status).toBe(404)
+    record = marshalIPNSRecord(await createIPNSRecord(other, '/ipfs/bafkqaaa', 2, 60_000))
+    expect((await get(`/ipns/${name}`)).status).toBe(502)
+  })
+})
+
 describe('/routing/v1/providers', () => {
   async function addresses(
     { gateway }: TestNode,
@@ -148,6 +178,6 @@ describe('/routing/v1/providers', () => {
   it('refuses invalid CIDs and other lookups', async () => {
     const { gateway } = await startNode()
     expect((await fetch(`${gateway}/routing/v1/providers/invalid`)).status).toBe(400)
-    expect((await fetch(`${gateway}/routing/v1/ipns/name`)).status).toBe(501)
+    expect((await fetch(`${gateway}/routing/v1/peers/name`)).status).toBe(501)
   })
 })

@@ -35,6 +35,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   sync: { action: [AcceptLoss, 'admin:write'] },
   policies: { screen: 'policies' },
   aliases: { screen: 'aliases' },
+  ipns: { screen: 'aliases' },
   sites: { screen: 'aliases' },
   webhooks: { screen: 'settings' }
 }

@@ -88,6 +88,8 @@ export type Change =
       readonly kind: 'set-alias' | 'edit-alias' | 'roll-back-alias' | 'change-alias' | 'remove-alias'
       readonly alias: string
     }
+  /** Concerns the IPNS name of an alias. Never has the key. */
+  | { readonly kind: 'publish-alias' | 'unpublish-alias' | 'export-ipns-key'; readonly alias: string }
   /** `alias` has the form `NAME@VERSION`. */
   | { readonly kind: 'remove-version'; readonly alias: string }
   /** `member` is the user who gains or loses access. */

@@ -15,7 +15,9 @@ import {
   RemovedVersion,
   RoleRecord,
   ShareRecord,
+  SignedName,
   SizeRecord,
+  StoredIpnsKey,
   StoredKeys,
   StoredPolicy,
   StoredToken,
@@ -158,6 +160,12 @@ export const REMOVED_VERSIONS = new RecordKind(
   ({ version }, id) => version.alias !== undefined && removedVersionKey(version) === id && isRequest(version)
 )
 
+/** By IPNS name, so that a key has one alias even after concurrent imports. Secret. */
+export const IPNS_KEYS = new RecordKind('ipns-key', StoredIpnsKey, ({ name }, id) => name === id)
+
+/** By {@link signedNameKey}, so that the highest sequence number wins over a concurrent renewal of a lower one. */
+export const SIGNED_NAMES = new RecordKind('ipns-record', SignedName, (signed, id) => signedNameKey(signed) === id)
+
 /** By `OWNER:ALIAS:USER`. */
 export const SHARES = new RecordKind('share', ShareRecord)
 /** By the ID of the share. Separate from it, so that a revocation wins over a concurrent change. */
@@ -198,6 +206,11 @@ export function removedVersionKey({
   id
 }: Pick<PinRequest, 'owner' | 'id'> & { alias?: { name: string } | undefined }): string {
   return `${owner}:${alias?.name}:${id}`
+}
+
+/** ID of the record of a signed IPNS record. */
+export function signedNameKey({ name, sequence }: SignedName): string {
+  return `${name}:${sequence}`
 }
 
 function isRequest({ owner, id, cid, alias }: PinRequest): boolean {

@@ -6,6 +6,7 @@ import { FOLLOW_FAILURES, requestKey, REQUESTS } from '../../consensus/records/i
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import { History } from './history.ts'
+import { IpnsTable } from './ipns/table.ts'
 import { fullName } from './names.ts'
 import { Shares } from './shares.ts'
 import { StoredRules } from './stored-rules.ts'
@@ -21,6 +22,7 @@ export class AliasTable {
   readonly changes = new EventBus<{ change: string }>()
   readonly shares: Shares
   readonly rules: StoredRules
+  readonly ipns: IpnsTable
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
@@ -34,6 +36,7 @@ export class AliasTable {
 
   constructor(records: Records, events: EventBus<ClusterEvents>) {
     this.shares = new Shares(records)
+    this.ipns = new IpnsTable(records)
     this.rules = new StoredRules(records, (name) => {
       this.#set(name, this.history(name).versions)
       this.changes.emit('change', name)
@@ -56,6 +59,7 @@ export class AliasTable {
   async start(): Promise<void> {
     await this.shares.start()
     await this.rules.start()
+    await this.ipns.start()
     for (const request of await this.#records.getMany(REQUESTS, await this.#records.index.aliasVersions()))
       if (isVersion(request) && this.#early?.has(requestKey(request)) !== true) this.#store(request, request)
     for (const [name, { current }] of this.#histories) if (current !== undefined) this.#published.set(name, current)
@@ -113,7 +117,8 @@ export class AliasTable {
   #describe(name: string, history: History, failure: FollowFailure | undefined): Alias | undefined {
     if (history.newest === undefined) return undefined
     const followError = failure?.version === versionId(history.newest) ? failure.error : ''
-    return { name, ...history.describe(), ...this.shares.describe(name), followError }
+    const ipns = this.ipns.describe(name, history.current)
+    return { name, ...history.describe(), ...this.shares.describe(name), followError, ipns }
   }
 
   /** @returns the full name of the alias */

@@ -334,6 +334,11 @@ export class Aliases {
     })
   }
 
+  /** Runs an action while this peer makes no other change of an alias. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  exclusively<T>(alias: AliasName, abort: AbortOptions, action: () => Promise<T>): Promise<T> {
+    return this.#changes.run(alias.owner, () => this.#existing(alias, abort).then(action))
+  }
+
   /** The deployment that returns to an earlier version. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT` */
   async planRollback(
     alias: AliasName,
@@ -411,6 +416,7 @@ export class Aliases {
       if (dryRun || !result.isChanged) return result
       // Each step only keeps more, so that a peer which has merged some of them prunes nothing.
       await this.#pruning.cancelLowering(name, saved.rules)
+      if (live.newest === undefined) await table.ipns.onRestore(name)
       for (const { alias: tag, ...request } of spared)
         await requests.update(request, (stored) =>
           isVersion(stored) ? withTag(stored, { sparedUntil: tag.sparedUntil }) : stored
@@ -592,6 +598,7 @@ export class Aliases {
     const { records, table } = this.#components
     const { readers, writers } = table.shares.describe(name)
     await records.change([...readers, ...writers].map((user) => table.shares.revoke(name, user)))
+    await table.ipns.onRemoval(name)
     await this.#pruning.removeAll(name)
     await records.change([FOLLOW_FAILURES.delete(name)])
   }

@@ -5,6 +5,8 @@ import type {
   AliasRollback,
   AliasRun,
   AliasSettings,
+  IpnsKey,
+  IpnsSettings,
   NewAliasVersion
 } from '@ipfs-cluster/api'
 import type { AddEntry } from '@ipfs-cluster/dag'
@@ -76,6 +78,19 @@ export interface ClusterAliases {
   share(name: string, user: string, options?: AbortOptions & Partial<AliasAccess>): Promise<Alias>
   /** Withdraws that access. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
   unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>
+  /**
+   * Publishes the alias under an IPNS name, which then follows its current version. Replaces a key that is not in use.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_BAD_REQUEST` for an unsupported key; `ERR_ALIAS_CONFLICT` if the key is
+   *   in use for another alias, or another key for this one
+   */
+  publish(name: string, options?: AbortOptions & IpnsSettings): Promise<Alias>
+  /** Stops publishing, and keeps the key. The last record stays valid until it expires. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  unpublish(name: string, options?: AbortOptions): Promise<Alias>
+  /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
+  exportKey(name: string, options?: AbortOptions): Promise<IpnsKey>
+  /** Returns the signed record of a published alias from memory, by its IPNS name in base36. Undefined if there is none. */
+  ipnsRecord(ipnsName: string): Promise<Uint8Array | undefined>
   /**
    * Moves the alias to the trash, with all versions. Content without other requests is unpinned after the grace period.
    *

@@ -25,7 +25,7 @@ import type { AliasTable } from '../aliases/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import type { ChildPins } from '../pin/sharded/child-pins.ts'
 import type { PinRequests } from '../requests/index.ts'
-import { BACKUP_KINDS } from './record-kinds.ts'
+import { BACKUP_KINDS, IPNS_KINDS } from './record-kinds.ts'
 import { Restore } from './restore.ts'
 import type { BackupLine, RestoreComponents, RestoreInit } from './restore.ts'
 
@@ -46,7 +46,7 @@ export interface BackupsComponents extends RestoreComponents {
   removalGate: Pick<RemovalGate, 'now' | 'sync' | 'whyOutdated' | 'whyNoMajority'>
   childPins: Pick<ChildPins, 'pinsOf' | 'restore'>
   requests: Pick<PinRequests, 'exclusively' | 'ofOwners'>
-  table: Pick<AliasTable, 'names' | 'history'>
+  table: Pick<AliasTable, 'names' | 'history' | 'ipns'>
 }
 
 /** The counts of a running backup. */
@@ -60,7 +60,8 @@ export class Backups {
     this.#components = components
   }
 
-  async *create({ signal }: AbortOptions = {}): AsyncGenerator<string> {
+  /** @param options - `hasKeys` includes the IPNS keys */
+  async *create({ signal, hasKeys }: AbortOptions & { hasKeys: boolean }): AsyncGenerator<string> {
     const { peerId: peer, consensus, records, removalGate } = this.#components
     const hasLoss = async (): Promise<boolean> => (await records.hasLoss()) || (await consensus.hasLoss?.()) === true
     const reason = (await this.#whyOutdated({ signal })) ?? ((await hasLoss()) ? 'this peer has lost data' : undefined)
@@ -68,10 +69,12 @@ export class Backups {
     const run: Run = { signal, pins: 0, records: 0, warnings: [] }
     if (removalGate.whyNoMajority !== undefined)
       warn(run, `recent changes may be missing: ${removalGate.whyNoMajority}`)
+    if (!hasKeys && this.#components.table.ipns.names().length > 0)
+      warn(run, 'the IPNS keys of the aliases are missing. To include them, use a token with the scope "full"')
     const header = BackupHeader.toLine({ backup: BACKUP_FORMAT, created: Time.now(), peer, heads: [...records.heads] })
     const hash = createHash('sha256').update(header)
     yield header
-    for await (const entries of this.#entries(run)) {
+    for await (const entries of this.#entries(run, hasKeys)) {
       const text = entries.map((entry) => BackupEntry.toLine({ ...NO_ENTRY, ...entry })).join('')
       hash.update(text)
       if (text !== '') yield text
@@ -105,9 +108,9 @@ export class Backups {
     return (await records.waitUntilComplete(options)) ? undefined : 'this peer may lack changes to the records'
   }
 
-  async *#entries(run: Run): AsyncGenerator<Partial<BackupEntry>[]> {
+  async *#entries(run: Run, hasKeys: boolean): AsyncGenerator<Partial<BackupEntry>[]> {
     const { state, records, table } = this.#components
-    for (const kind of BACKUP_KINDS)
+    for (const kind of BACKUP_KINDS.filter((each) => hasKeys || !IPNS_KINDS.includes(each)))
       for await (const batch of records.entries(kind, run)) {
         run.records += batch.length
         yield batch.map(({ key, value }) => ({ key, value: Buffer.from(value).toString() }))

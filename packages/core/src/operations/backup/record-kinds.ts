@@ -3,6 +3,7 @@ import {
   DEFAULT_POLICIES,
   DENIALS,
   IDENTITIES,
+  IPNS_KEYS,
   PEER_CREATORS,
   POLICIES,
   PUBLIC_KEYS,
@@ -12,6 +13,7 @@ import {
   REVOKED_SHARES,
   REVOKED_TOKENS,
   SHARES,
+  SIGNED_NAMES,
   TOKENS,
   USERS,
   VERSION_NUMBERS,
@@ -20,6 +22,9 @@ import {
 import type { RecordKind } from '../../consensus/records/index.ts'
 
 export type AnyKind = Pick<RecordKind<unknown>, 'prefix' | 'idOf' | 'decode'>
+
+/** Only for a caller who may export the keys. A key follows its records, so that it never lacks its sequence number. */
+export const IPNS_KINDS: readonly AnyKind[] = [SIGNED_NAMES, IPNS_KEYS]
 
 /**
  * The records of a backup, in the order of a restore. Access is withdrawn before it is granted, so that an interruption
@@ -43,5 +48,6 @@ export const BACKUP_KINDS: readonly AnyKind[] = [
   PEER_CREATORS,
   VERSION_NUMBERS,
   SHARES,
+  ...IPNS_KINDS,
   WEBHOOKS
 ]

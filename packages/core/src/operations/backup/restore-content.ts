@@ -51,7 +51,7 @@ export interface ContentRestoreComponents {
   childPins: Pick<ChildPins, 'restore'>
   requests: Pick<PinRequests, 'exclusively'>
   owners: Pick<Owners, 'exist'>
-  table: Pick<AliasTable, 'history'>
+  table: Pick<AliasTable, 'history' | 'ipns'>
   aliases: Pick<Aliases, 'restore'>
   /** True for a peer that is online or expected to return. */
   isMember: (peer: PeerId) => boolean

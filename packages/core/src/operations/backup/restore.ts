@@ -10,7 +10,8 @@ import {
   ClusterError,
   creatorsOf,
   isDefined,
-  parseJSON
+  parseJSON,
+  Time
 } from '@ipfs-cluster/api'
 import type { Creator, JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
@@ -23,6 +24,7 @@ import {
   denialId,
   DENIALS,
   IDENTITIES,
+  IPNS_KEYS,
   POLICIES,
   PUBLIC_KEYS,
   REMOVED_USERS,
@@ -31,13 +33,15 @@ import {
   REVOKED_CREATORS,
   REVOKED_FAMILIES,
   REVOKED_TOKENS,
+  SIGNED_NAMES,
+  signedNameKey,
   TOKENS,
   USERS,
   WEBHOOKS
 } from '../../consensus/records/index.ts'
 import type { RecordKind } from '../../consensus/records/index.ts'
 import { checkMaxAge, checkRetention } from '../aliases/deployment.ts'
-import { fullName } from '../aliases/index.ts'
+import { fullName, parseAliasName } from '../aliases/index.ts'
 import { BACKUP_KINDS } from './record-kinds.ts'
 import type { AnyKind } from './record-kinds.ts'
 import { ContentRestore } from './restore-content.ts'
@@ -196,9 +200,7 @@ export class Restore {
   async #restoreRecord(kind: AnyKind, key: string, value: Uint8Array): Promise<Outcome | undefined> {
     const { records } = this.#components
     const id = key.slice(kind.prefix.length)
-    const user = ([USERS, ASSIGNED_ROLES, PUBLIC_KEYS] as AnyKind[]).includes(kind)
-      ? id
-      : (TOKENS.decode(key, value) ?? IDENTITIES.decode(key, value))?.user
+    const user = userOf(kind, key, value)
     const isPartial = this.#cids.size + this.#users.size > 0
     const isChosen = user !== undefined && this.#users.size > 0 && selects(this.#users, user)
     if (isPartial && !isChosen && !ALWAYS.includes(kind)) return undefined
@@ -209,9 +211,10 @@ export class Restore {
     const policy = kind === POLICIES ? await records.get(POLICIES, id) : undefined
     if ((await records.has(kind, id)) && !revives(policy && POLICIES.put(id, policy).value))
       return isPartial && !isChosen ? undefined : { outcome: 'present' }
-    const refusal = await this.#refusalOf(key, value, kind === USERS ? undefined : user)
+    const refusal =
+      this.#newerIpnsState(key, value) ?? (await this.#refusalOf(key, value, kind === USERS ? undefined : user))
     if (refusal !== undefined) return refusal
-    const put = this.#withRestorer(key, value)
+    const put = asUnpublished(key, value) ?? this.#withRestorer(key, value)
     const resolve = (current: Uint8Array | undefined): Put | undefined =>
       current === undefined || revives(current) ? put : undefined
     if (this.#options.dryRun !== true)
@@ -241,6 +244,17 @@ export class Restore {
       this.#recreated.add(account.name)
   }
 
+  /** The outcome for an IPNS record or key that the cluster has replaced. */
+  #newerIpnsState(key: string, value: Uint8Array): Outcome | undefined {
+    const { ipns } = this.#components.table
+    const [signed, stored] = [SIGNED_NAMES.decode(key, value), IPNS_KEYS.decode(key, value)]
+    const { name, alias } = signed ?? stored ?? {}
+    if (name === undefined || alias === undefined) return undefined
+    if (signed !== undefined && signed.sequence < (ipns.signed(name)?.sequence ?? 0n)) return { outcome: 'present' }
+    const isReplaced = ipns.key(name) === undefined && ipns.keysOf(alias).length > 0
+    return isReplaced ? { outcome: 'skipped', reason: `the alias ${alias} has another key` } : undefined
+  }
+
   /** @param user - the account to which the record gives access */
   async #refusalOf(key: string, value: Uint8Array, user: string | undefined): Promise<Outcome | undefined> {
     const { records, removalGate } = this.#components
@@ -267,6 +281,20 @@ export class Restore {
     if (end <= this.#options.notAfter) return undefined
     return { outcome: 'failed', reason: 'the token would outlive your credentials. Use credentials that do not expire' }
   }
+}
+
+/** The user to whom a record belongs. */
+function userOf(kind: AnyKind, key: string, value: Uint8Array): string | undefined {
+  if (([USERS, ASSIGNED_ROLES, PUBLIC_KEYS] as AnyKind[]).includes(kind)) return kind.idOf(key)
+  const alias = (IPNS_KEYS.decode(key, value) ?? SIGNED_NAMES.decode(key, value))?.alias
+  if (alias !== undefined) return parseAliasName(alias).owner
+  return (TOKENS.decode(key, value) ?? IDENTITIES.decode(key, value))?.user
+}
+
+/** Makes the peers compare a restored IPNS record with that of the network at once. Undefined for other records. */
+function asUnpublished(key: string, value: Uint8Array): Put | undefined {
+  const signed = SIGNED_NAMES.decode(key, value)
+  return signed && SIGNED_NAMES.put(signedNameKey(signed), { ...signed, publishedUntil: Time.ZERO, error: '' })
 }
 
 function createdObject(key: string, value: Uint8Array): { kind: CreatedKind; object: Creator } | undefined {

@@ -25,7 +25,7 @@ import { aliasEdits } from './alias-edits.ts'
  * @param resolve - resolves paths within the limits of the caller
  */
 export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['resolve']): ClusterAliases {
-  const { aliases, aliasTable } = useCases
+  const { aliases, aliasTable, publishing } = useCases
   /** A dry run is not audited, because it changes nothing. */
   const call = async <T>(
     change: Change,
@@ -82,6 +82,25 @@ export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['re
     get: async (name, options) => aliases.get(aliasOf(name, 'read'), options),
     share: async (name, user, { write = false, ...abort } = {}) => share(name, user, { write }, abort),
     unshare: async (name, user, abort = {}) => share(name, user, undefined, abort),
+    async publish(name, { key, ...abort } = {}) {
+      const alias = aliasOf(name, 'own')
+      await gate.call({ kind: 'publish-alias', alias: fullName(alias) }, abort, () =>
+        publishing.publish(alias, key, abort)
+      )
+      return aliases.get(alias, abort)
+    },
+    async unpublish(name, abort = {}) {
+      const alias = aliasOf(name, 'own')
+      await gate.call({ kind: 'unpublish-alias', alias: fullName(alias) }, abort, () => publishing.cancel(alias, abort))
+      return aliases.get(alias, abort)
+    },
+    async exportKey(name, abort = {}) {
+      const alias = aliasOf(name, 'own')
+      return gate.call({ kind: 'export-ipns-key', alias: fullName(alias) }, abort, () =>
+        publishing.exportKey(alias, abort)
+      )
+    },
+    ipnsRecord: (name) => publishing.record(name),
     async startRun(name, abort = {}) {
       gate.authorize(ACTIONS['set-alias'], 'start-run')
       return { run: formatRun(await aliases.start(aliasOf(name, 'write'), abort)) }

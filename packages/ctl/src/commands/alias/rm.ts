@@ -19,7 +19,7 @@ version. With NAME, moves the whole alias there, after a confirmation.
 
 The content is unpinned after a grace period, unless it has another owner.
 Until the trash has purged it, "trash restore" brings the version back, or the
-alias with its history. Shares do not return.
+alias with its history and its IPNS name. Shares do not return.
 `
   static override args = {
     alias: arg({

@@ -8,6 +8,8 @@ import {
   AliasSettings,
   ClusterError,
   getStoredText,
+  IpnsKey,
+  IpnsSettings,
   NewAliasVersion,
   quote
 } from '@ipfs-cluster/api'
@@ -242,6 +244,56 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     errors: { ...errors, 404: 'The alias or the user does not exist' },
     handle: async ({ aliases }, { name, user }, { signal }) =>
       document(Alias.toText(await aliases.unshare(name, user, { signal })))
+  }),
+  clusterRoute({
+    name: 'aliasPublish',
+    method: 'PUT',
+    path: '/aliases/{name}/ipns',
+    access: ACTIONS['publish-alias'],
+    isExtension: true,
+    summary: 'Publishes an alias under an IPNS name, which then follows its current version',
+    params,
+    body: { contentType: 'application/json', doc: 'The key to import, if any', type: IpnsSettings },
+    responses,
+    errors: {
+      ...errors,
+      400: 'The name is invalid, or the key is malformed or not an Ed25519 key',
+      409: 'Another alias is published with the key, or this one with another key'
+    },
+    async handle({ aliases }, { name }, request) {
+      checkQuery(request)
+      const { key } = await readStrict(request, IpnsSettings)
+      return document(Alias.toText(await aliases.publish(name, { key, signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasUnpublish',
+    method: 'DELETE',
+    path: '/aliases/{name}/ipns',
+    access: ACTIONS['unpublish-alias'],
+    isExtension: true,
+    summary: 'Stops publishing an alias, and keeps its key. The last record stays valid until it expires',
+    params,
+    responses,
+    errors,
+    async handle({ aliases }, { name }, request) {
+      checkQuery(request)
+      return document(Alias.toText(await aliases.unpublish(name, { signal: request.signal })))
+    }
+  }),
+  clusterRoute({
+    name: 'aliasExportKey',
+    method: 'POST',
+    path: '/aliases/{name}/ipns/export',
+    access: ACTIONS['export-ipns-key'],
+    isExtension: true,
+    headers: ['Cache-Control', 'no-store'],
+    summary: 'Returns the private IPNS key of an alias',
+    params,
+    responses: [{ status: 200, doc: 'The name and its key', type: IpnsKey }],
+    errors: { ...errors, 404: 'The alias does not exist, or has no key' },
+    handle: async ({ aliases }, { name }, { signal }) =>
+      document(IpnsKey.toText(await aliases.exportKey(name, { signal })))
   }),
   clusterRoute({
     name: 'aliasRemove',

@@ -2,6 +2,10 @@ import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { parseCid } from '@ipfs-cluster/api'
 import { KuboError } from '../../errors.ts'
+import { canonicalName } from '../../names/ipns.ts'
+import { MAX_IPNS_RECORD } from '../../network/defaults.ts'
+import type { IpnsRecords } from '../../network/ipns-records.ts'
+import { BufferPool } from '../buffer-pool.ts'
 import type { Command, RpcContext } from '../context.ts'
 import { reportProgress } from '../progress.ts'
 import { importCars } from './dag.ts'
@@ -90,6 +94,36 @@ export const clusterSend: Command = {
     }
     await transfersOf(context).send(canonicalId(receiver), id, car(), signal)
   }
+}
+
+/** `cluster/ipns-get`, like Kubo's `routing/get`: responds with the best record of `/ipns/NAME` as `Extra`, in Base64. */
+export const clusterIpnsGet: Command = {
+  args: { name: 'key', min: 1, max: 1 },
+  async run(context) {
+    const record = await ipnsOf(context).get(nameOf(context), context.signal)
+    await context.reply.once({ Extra: record && Buffer.from(record).toString('base64') })
+  }
+}
+
+/** `cluster/ipns-put`, like Kubo's `routing/put`: sends a signed record of `/ipns/NAME` to the DHT and the routers. */
+export const clusterIpnsPut: Command = {
+  args: { name: 'key', min: 1, max: 1 },
+  file: 'value-file',
+  async run(context) {
+    const pool = new BufferPool(MAX_IPNS_RECORD, () => new KuboError('the IPNS record is too large'))
+    for await (const { body } of context.files())
+      await ipnsOf(context).put(nameOf(context), (await pool.read(body)).bytes, context.signal)
+  }
+}
+
+function ipnsOf({ node }: RpcContext): IpnsRecords {
+  const ipns = node.swarm?.publicNetwork?.ipns
+  if (ipns === undefined) throw new KuboError('the node is not on the public network')
+  return ipns
+}
+
+function nameOf({ args: [key = ''] }: RpcContext): string {
+  return canonicalName(key.replace(/^\/ipns\//, ''))
 }
 
 function transfersOf({ node }: RpcContext): Transfers {

@@ -3,6 +3,8 @@ import { add } from './add.ts'
 import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
 import {
   clusterCompare,
+  clusterIpnsGet,
+  clusterIpnsPut,
   clusterMembers,
   clusterMissing,
   clusterNetwork,
@@ -39,6 +41,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'block/stat': withNames(withDenied(blockStat)),
   cat: withNames(cat),
   'cluster/compare': clusterCompare,
+  'cluster/ipns-get': clusterIpnsGet,
+  'cluster/ipns-put': clusterIpnsPut,
   'cluster/members': clusterMembers,
   'cluster/missing': clusterMissing,
   'cluster/network': clusterNetwork,

@@ -3,6 +3,7 @@ import { resolve as resolvePath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { base36 } from 'multiformats/bases/base36'
 import { DeniedError, KuboError } from '../../errors.ts'
+import { NOT_ONLINE } from '../../names/errors.ts'
 import type { Names } from '../../names/names.ts'
 import { parseTimeout } from '../context.ts'
 import type { Command, ReadContext, RpcContext } from '../context.ts'
@@ -102,9 +103,7 @@ function namePath(path: string): string {
 function namesOf({ node: { names }, read }: RpcContext): Names {
   if (read.offline === true) throw new KuboError('could not resolve name: this needs the network. Omit --offline')
   if (names !== undefined) return names
-  throw new KuboError(
-    'could not resolve name: only nodes with the profile "online" resolve names. Set ipfs_node.profile in service.json, or use a CID'
-  )
+  throw new KuboError(NOT_ONLINE)
 }
 
 /** Encodes a CID with the version and base of the first CID of the path, if possible. */

@@ -1,0 +1,226 @@
+import { ClusterError, Time } from '@ipfs-cluster/api'
+import type { IpnsKey, PeerId, SignedName } from '@ipfs-cluster/api'
+import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { IPNS_KEYS } from '../../../consensus/records/index.ts'
+import type { Records } from '../../../consensus/records/index.ts'
+import type { IpfsConnector } from '../../../ipfs/index.ts'
+import type { AliasTable } from '../alias-table.ts'
+import type { Aliases } from '../aliases.ts'
+import { fullName } from '../names.ts'
+import type { AliasName } from '../names.ts'
+import {
+  DEFAULT_IPNS_LIFETIME,
+  isActive,
+  isChange,
+  nextSequence,
+  sequenceAgainst,
+  signingTime,
+  SUPERSEDED,
+  targetOf
+} from './rules.ts'
+import type { Target } from './rules.ts'
+
+const MAX_ERROR_LENGTH = 500
+
+export interface PublishingComponents {
+  records: Records
+  table: AliasTable
+  aliases: Pick<Aliases, 'exclusively'>
+  ipfs: Pick<IpfsConnector, 'ipns'>
+  /** The peers whose IPFS nodes may send records to their network. None in a private cluster. */
+  publishers: () => PeerId[]
+}
+
+/**
+ * Publishes aliases under IPNS names (docs/dev/decisions/0070-aliases.md#ipns-names). A `name` is an IPNS name. Several
+ * peers can sign and announce at the same time. Does not check permissions.
+ */
+export class Publishing {
+  readonly publishers: () => PeerId[]
+  readonly #components: PublishingComponents
+  readonly #lifetime: number
+  /** By name. */
+  readonly #writes = new KeyedQueue<string>()
+
+  /** @param lifetime - of a record, in milliseconds */
+  constructor(components: PublishingComponents, lifetime: number = DEFAULT_IPNS_LIFETIME) {
+    this.publishers = components.publishers
+    this.#components = components
+    this.#lifetime = lifetime
+  }
+
+  /**
+   * Turns publishing on, and signs the first record. Repeating it makes the current version replace any record.
+   *
+   * @param file - see `IpnsSettings.key`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`
+   */
+  async publish(alias: AliasName, file: string | undefined, abort: AbortOptions): Promise<void> {
+    const { aliases } = this.#components
+    const { generateKey, importKey } = await import('./signing.ts')
+    const imported = file === undefined ? undefined : await importKey(file)
+    await aliases.exclusively(alias, abort, async () => {
+      const key = imported ?? (await this.#keyOf(alias)) ?? (await generateKey())
+      await this.#writes.run(key.name, () => this.#assign(key, fullName(alias)))
+      await this.sign(key.name)
+    })
+  }
+
+  /** Keeps the key, because a name cannot be recovered without it. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  cancel(alias: AliasName, abort: AbortOptions): Promise<void> {
+    const { aliases, table } = this.#components
+    return aliases.exclusively(alias, abort, () => table.ipns.cancel(fullName(alias)))
+  }
+
+  /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
+  async exportKey(alias: AliasName, abort: AbortOptions): Promise<IpnsKey> {
+    const stored = await this.#components.aliases.exclusively(alias, abort, () => this.#keyOf(alias))
+    if (stored !== undefined) return { name: stored.name, key: stored.key }
+    throw new ClusterError(
+      'ERR_UNKNOWN_ALIAS',
+      `the alias has no IPNS key. Create one with "ipfs-cluster-ctl alias publish ${fullName(alias)}"`
+    )
+  }
+
+  /** The valid record of a published alias, from memory. */
+  async record(name: string): Promise<Uint8Array | undefined> {
+    const { table } = this.#components
+    await table.loaded()
+    const [key, signed] = [table.ipns.key(name), table.ipns.signed(name)]
+    if (key === undefined || !isActive(key) || table.history(key.alias).current === undefined) return undefined
+    return signed?.alias === key.alias && isValid(signed) ? Buffer.from(signed.record, 'base64') : undefined
+  }
+
+  /** When {@link sign} has work, in Unix milliseconds; undefined if it has none. */
+  signingTime(name: string): number | undefined {
+    const target = this.#target(name)
+    return target && signingTime(target, this.#components.table.ipns.signed(name))
+  }
+
+  /** Signs a record for a change, or renews the last one with its number, if either is due. */
+  sign(name: string): Promise<void> {
+    return this.#writes.run(name, async () => {
+      const [target, previous] = [this.#target(name), this.#components.table.ipns.signed(name)]
+      if (target === undefined || (signingTime(target, previous) ?? Infinity) > Date.now()) return
+      if (previous !== undefined && !isChange(target, previous)) return this.#sign(previous)
+      const state = { publishedUntil: Time.ZERO, isLocal: false, isFinal: false, error: '' }
+      await this.#sign({ ...target, ...state, sequence: nextSequence(target, previous), expires: Time.ZERO })
+    })
+  }
+
+  /** The record that {@link announce} has to publish. */
+  unannounced(name: string): SignedName | undefined {
+    const [target, signed] = [this.#target(name), this.#components.table.ipns.signed(name)]
+    if (target === undefined || signed === undefined || !target.cid.equals(signed.cid) || !isValid(signed))
+      return undefined
+    return isPublished(signed) ? undefined : signed
+  }
+
+  /** Sends a record to the network, unless that has a later one. Stores the outcome, so that every peer can report it. */
+  async announce(signed: SignedName, { signal }: AbortOptions): Promise<void> {
+    const published = { publishedUntil: signed.expires, error: '' }
+    if (this.publishers().length === 0) return this.#update(signed, { ...published, isLocal: true })
+    try {
+      const outcome = await this.#send(signed, { signal })
+      if (outcome === 'sent') await this.#update(signed, { ...published, isLocal: false, isFinal: true })
+      if (outcome === 'superseded') await this.#update(signed, { error: SUPERSEDED })
+    } catch (err) {
+      signal?.throwIfAborted()
+      // It is written once, however long the failure lasts.
+      if (signed.error === '') await this.#update(signed, { error: messageOf(err).slice(0, MAX_ERROR_LENGTH) })
+      throw err
+    }
+  }
+
+  /** @returns `raised` if it has signed a record with a higher number instead, which has to be announced next */
+  async #send(signed: SignedName, abort: AbortOptions): Promise<'sent' | 'superseded' | 'raised'> {
+    const { ipfs, table } = this.#components
+    if (ipfs.ipns === undefined) throw new Error('the IPFS connector cannot publish IPNS records')
+    const { pathOf, verifyRecord } = await import('./signing.ts')
+    const bytes = await ipfs.ipns.get(signed.name, abort)
+    const found = bytes && (await verifyRecord(await this.#key(signed.name), bytes))
+    const isSame = found?.sequence === signed.sequence && found.path === pathOf(signed)
+    const sequence = found && !isSame ? sequenceAgainst(signed, found.sequence, Date.now()) : signed.sequence
+    if (sequence === undefined) return 'superseded'
+    if (sequence > signed.sequence) {
+      await this.#writes.run(signed.name, async () => {
+        if (table.ipns.signed(signed.name)?.sequence === signed.sequence) await this.#sign({ ...signed, sequence })
+      })
+      return 'raised'
+    }
+    // DHT servers refuse a record that expires before theirs, which a restored copy of this cluster may have renewed.
+    const isRenewed = isSame && found.expires > signed.expires.toMilliseconds()
+    await ipfs.ipns.put(signed.name, isRenewed ? found.bytes : Buffer.from(signed.record, 'base64'), abort)
+    return 'sent'
+  }
+
+  /** Undefined unless the name is published, and its content has had its replicas in this cluster. */
+  #target(name: string): Target | undefined {
+    const { table } = this.#components
+    const key = table.ipns.key(name)
+    if (key === undefined || !isActive(key)) return undefined
+    const { current } = table.history(key.alias)
+    return current === undefined || current.alias.isRestored ? undefined : targetOf(key, current)
+  }
+
+  async #assign({ name, key }: IpnsKey, alias: string): Promise<void> {
+    const { records, table } = this.#components
+    const [held, others] = [table.ipns.key(name), table.ipns.keysOf(alias).filter((each) => each.name !== name)]
+    const isInUse = held !== undefined && isActive(held)
+    if (isInUse && held.alias !== alias) throw keyConflict('another alias is published with this key', 'NAME')
+    if (!isInUse && others.some(isActive)) throw keyConflict('the alias is published with another key', alias)
+    await records.change([
+      IPNS_KEYS.put(name, { name, key, alias, since: Time.now(), isCanceled: false, removedAt: Time.ZERO }),
+      ...others.filter((each) => !isActive(each)).flatMap((each) => table.ipns.delete(each.name))
+    ])
+  }
+
+  /** @param previous - the record to renew. A shorter lifetime must not make the new one lose against it */
+  async #sign(previous: Omit<SignedName, 'record' | 'signedAt'>): Promise<void> {
+    const { records, table } = this.#components
+    const { signRecord } = await import('./signing.ts')
+    const expires = Time.fromDate(new Date(Math.max(Date.now() + this.#lifetime, previous.expires.toMilliseconds())))
+    const signed = { ...previous, signedAt: Time.now(), expires }
+    const record = await signRecord(await this.#key(signed.name), signed)
+    await records.change(table.ipns.put({ ...signed, record }))
+  }
+
+  /** Changes the state of a record, unless one with another number has replaced it. */
+  #update({ name, sequence }: SignedName, changes: Partial<SignedName>): Promise<void> {
+    const { records, table } = this.#components
+    return this.#writes.run(name, async () => {
+      const latest = table.ipns.signed(name)
+      if (latest?.sequence !== sequence) return
+      // Another peer may have succeeded meanwhile.
+      if (changes.error && (changes.error === latest.error || isPublished(latest))) return
+      await records.change(table.ipns.put({ ...latest, ...changes }))
+    })
+  }
+
+  async #key(name: string): Promise<IpnsKey> {
+    const key = await this.#components.records.get(IPNS_KEYS, name)
+    if (key === undefined) throw new Error('the IPNS key was deleted')
+    return key
+  }
+
+  async #keyOf(alias: AliasName): Promise<IpnsKey | undefined> {
+    const [key] = this.#components.table.ipns.keysOf(fullName(alias))
+    return key && this.#key(key.name)
+  }
+}
+
+function isValid({ expires }: SignedName): boolean {
+  return expires.toMilliseconds() > Date.now()
+}
+
+function isPublished({ publishedUntil, expires }: SignedName): boolean {
+  return publishedUntil.toMilliseconds() >= expires.toMilliseconds()
+}
+
+function keyConflict(problem: string, alias: string): ClusterError {
+  return new ClusterError(
+    'ERR_ALIAS_CONFLICT',
+    `cannot import the IPNS key: ${problem}. First run "ipfs-cluster-ctl alias publish ${alias} --cancel"`
+  )
+}

@@ -1,0 +1,61 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { ExitError, bool, string } from '@ipfs-cluster/cli-kit'
+import { aliasArg, readAliasName } from '../../alias/arguments.ts'
+import { ipnsPrinter } from '../../alias/printers.ts'
+import { refuseTogether } from '../../arguments/flags.ts'
+import { CtlCommand } from '../../command.ts'
+import { explainSystemError } from '../../system-error.ts'
+
+export class AliasPublishCommand extends CtlCommand {
+  static override summary = 'Publish an alias under an IPNS name'
+  static override description = `
+Prints an IPNS name that follows the current version of the alias. The cluster
+stores its key, and any peer can renew its record. "alias show" prints whether
+the record is published. A private cluster resolves the name only on its own
+gateways. Administrators can export the key, and their backups contain it.
+
+To keep a name from Kubo, pass its Ed25519 key from "ipfs key export" to
+--import, and stop publishing it there.
+
+After --cancel, the last record stays valid until it expires. The alias keeps
+its key, until you import another one.
+`
+  static override args = { alias: aliasArg }
+  static override flags = {
+    import: string({ summary: 'use the key in this file instead of a new one' }),
+    export: string({ summary: 'only write the private key to this new file, for "ipfs key import"' }),
+    cancel: bool({ summary: 'stop publishing the alias' })
+  }
+
+  async run(): Promise<number> {
+    const { args, flags, given } = this.input(AliasPublishCommand)
+    const name = readAliasName(args.alias)
+    refuseTogether(given, 'cancel', ['import', 'export'])
+    refuseTogether(given, 'export', ['import'])
+    if (given.has('export')) return this.#export(name, flags.export)
+    const key = given.has('import')
+      ? await readFile(flags.import, 'base64').catch(failure('reading', flags.import))
+      : undefined
+    return this.ask(async (client, output) =>
+      output.print(
+        ipnsPrinter,
+        await (flags.cancel ? client.aliases.unpublish(name) : client.aliases.publish(name, { key }))
+      )
+    )
+  }
+
+  #export(name: string, file: string): Promise<number> {
+    if (file === '-') throw new ExitError('error : the key is binary and secret. Pass a file to --export')
+    return this.ask(async (client) => {
+      const { key } = await client.aliases.exportKey(name)
+      // An existing file can be the only copy of another key.
+      await writeFile(file, key, { encoding: 'base64', mode: 0o600, flag: 'wx' }).catch(failure('writing', file))
+    })
+  }
+}
+
+function failure(action: string, file: string): (error: unknown) => never {
+  return (error) => {
+    throw ExitError.during(`${action} key file`, explainSystemError(error, 'open', file))
+  }
+}
