@@ -5,9 +5,9 @@ export const USE_SERVICE_JSON =
   'its settings are in service.json. List them with "ipfs-cluster-service config show", edit the file, and restart the peer'
 
 const NO_MFS =
-  'it has no mutable file system (MFS). Upload a directory with "ipfs add -r", and read it with "ipfs ls" and "ipfs cat"'
-const NO_PUBLISHING =
-  'it does not publish IPNS names. For a name whose content can change, use "ipfs-cluster-ctl alias set"'
+  'it has no mutable file system (MFS). To change NAME/PATH in an alias, use "ipfs-cluster-ctl alias put", ' +
+  '"ipfs-cluster-ctl alias mv" and "ipfs-cluster-ctl alias rm"'
+const NO_PUBLISHING = 'the cluster keeps the IPNS keys and publishes their names. Use "ipfs-cluster-ctl alias publish"'
 const ANNOUNCES_ITSELF =
   'it announces its pins on its own schedule. Set ipfs_node.announce_strategy in service.json, and run ' +
   '"ipfs-cluster-ctl health checks" to see failures'
