@@ -14,6 +14,8 @@ const FORM_TIMEOUT = 10_000
  */
 export async function importFormToken(request: BodySource): Promise<void> {
   const read = (signal: AbortSignal): Promise<string> => abortable(readText(request, MAX_FORM), { signal })
-  const token = new URLSearchParams(await withDeadline(FORM_TIMEOUT, undefined, read).catch(() => '')).get('access_token')
+  const token = new URLSearchParams(await withDeadline(FORM_TIMEOUT, undefined, read).catch(() => '')).get(
+    'access_token'
+  )
   if (token !== null) request.raw.headers.authorization = `Bearer ${token}`
 }
