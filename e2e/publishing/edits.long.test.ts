@@ -17,6 +17,7 @@ import { DirectoryWriter } from '../../packages/ctl/src/encryption/write-directo
 import { shell } from '../cli/encryption.shared.ts'
 import { clientOf } from '../harness/client.ts'
 import { TestCluster } from '../harness/cluster.ts'
+import { discardUnpinned } from '../harness/garbage.ts'
 import { Link } from '../harness/link.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -136,6 +137,23 @@ it.each(['crdt', 'raft'])(
     await until(async () => (await clientOf(first).aliases.get('home')).version?.startsWith('30-') === true)
     const contents = await shell(first, '$CTL get -o out @home; cat out/*/*')
     expect(contents.split('\n').sort()).toEqual([0, 1, 2].flatMap(pathsOf).sort())
+  },
+  TIMEOUT
+)
+
+it.each(['', '--encrypt'])(
+  'edits an erasure-coded version that was added with "%s"',
+  async (flag) => {
+    await using cluster = new TestCluster()
+    for (let i = 0; i < 4; i++) await cluster.add(OUR_BINS, { ipfsPort: undefined })
+    await cluster.settled()
+    const peer = cluster.at(0)
+    await shell(peer, '$CTL key add; mkdir tree; head -c 5000000 /dev/urandom > tree/big')
+    const root = await shell(peer, `$CTL add -r -Q --wait --rmin 2 --rmax 2 ${flag} --alias home tree`)
+    await shell(peer, `$CTL ec convert --redundancy standard ${root}`)
+    await discardUnpinned(cluster.peers)
+    await shell(peer, 'echo new | $CTL alias put --wait home/new -')
+    expect(await shell(peer, '$CTL get -o out @home; cmp tree/big out/big; cat out/new')).toBe('new')
   },
   TIMEOUT
 )

@@ -20,15 +20,24 @@ export const AliasEdit = struct('AliasEdit', {
   ifCid: optional('if_cid', absentable(cid))
 })
 
+/** Bytes of a name that common file systems can restore. */
+const MAX_NAME = 255
+
 /**
- * Splits the path of an edit into its names. Ignores repeated, leading and trailing slashes.
+ * Splits the path of an edit into its names.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` if it is empty, too long or not UTF-8, or has `.`, `..` or a NUL character
+ * @throws ClusterError `ERR_BAD_REQUEST` if it is empty, too long or not UTF-8, or has an empty name, `.`, `..` or a NUL character
  */
 export function splitEditPath(path: string): string[] {
-  const names = path.split('/').filter((name) => name !== '')
+  const names = path.split('/')
   const problems: [isFound: boolean, text: string][] = [
-    [names.length === 0, 'is empty. Name a file or directory in the alias'],
+    [/^\/*$/.test(path), 'is empty. Name a file or directory in the alias'],
+    // An unset variable in a script would otherwise select the parent.
+    [names.includes(''), 'has an empty name. Remove the extra slash'],
+    [
+      names.some((name) => new TextEncoder().encode(name).length > MAX_NAME),
+      `has a name of more than ${MAX_NAME} bytes. Shorten it`
+    ],
     [path.length > MAX_PATH.length, `has more than ${MAX_PATH.length} characters. Shorten it`],
     [names.length > MAX_PATH.names, `has more than ${MAX_PATH.names} names. Shorten it`],
     [names.includes('..') || names.includes('.'), 'contains "." or "..". Write it from the root of the alias'],

@@ -16,6 +16,7 @@ import type { Globals } from '../globals.ts'
 import type { Output } from '../output/output.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { ifFlag, readIf, switchFlags } from './arguments.ts'
+import { checkNotEmpty } from './empty-version.ts'
 import { encryptsByDefault } from './encryption-default.ts'
 import { findAlias } from './find.ts'
 import type { Edit, EditContext, LocalSource } from './interface.ts'
@@ -27,7 +28,7 @@ export const editFlags = {
   if: ifFlag,
   encrypt: bool({ summary: 'require an encrypted alias, or create one, whatever the peer reports' }),
   to: strings({ summary: 'user or public key that can also decrypt the alias (repeatable)' }),
-  force: bool({ summary: 'edit an encrypted alias that was rolled back or removed' }),
+  force: bool({ summary: 'accept an empty source, and an encrypted alias that was rolled back or removed' }),
   ...switchFlags
 }
 
@@ -62,7 +63,10 @@ export async function editAlias(client: ClusterClient, io: Context, request: Edi
     warn
   }
   const { edit } = request
-  const checked = edit.action === 'put' ? { ...edit, source: await openSource(io, edit.source, snapshot) } : edit
+  const checked =
+    edit.action === 'put'
+      ? { ...edit, source: await openSource(io, edit.source, { snapshot, needsContent: !flags.force }) }
+      : edit
   const alias = await apply(client, checked, context, { ...request, io })
     .catch((error: unknown) => {
       snapshot.check()
@@ -81,6 +85,8 @@ async function apply(
   { io, name, flags, given }: EditRequest & { io: Context }
 ): Promise<Alias> {
   await requireExtended(client, 'edit an alias')
+  // Only `put` creates an alias.
+  if (edit.action === 'move' || edit.action === 'remove') await client.aliases.get(name)
   const caller = client.hasUserToken ? await client.access.whoami() : undefined
   const isEncrypted = given.has('encrypt')
     ? flags.encrypt
@@ -111,10 +117,14 @@ async function editPlain(client: ClusterClient, edit: Edit, { local, ifCid, onPr
 }
 
 /** Reads an argument like `add --archive`. The options of a plain alias decide whether it stores the modes and times. */
-async function openSource(io: Context, argument: string, snapshot: Snapshot): Promise<LocalSource> {
+async function openSource(
+  io: Context,
+  argument: string,
+  checks: Pick<EntryOptions, 'snapshot' | 'needsContent'>
+): Promise<LocalSource> {
   const walk: EntryOptions = {
+    ...checks,
     io,
-    snapshot,
     recursive: true,
     hidden: true,
     preserveMode: true,
@@ -125,5 +135,6 @@ async function openSource(io: Context, argument: string, snapshot: Snapshot): Pr
   if (isStream(argument)) return { path: argument, walk, isDirectory: false }
   const path = resolve(await followedPath(argument))
   await collectEntries([path], walk)
+  if (walk.needsContent === true) checkNotEmpty([path], walk)
   return { path, walk, isDirectory: await isDirectoryPath(path) }
 }

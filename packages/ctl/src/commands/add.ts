@@ -30,6 +30,7 @@ import { encryptsByDefault } from '../alias/encryption-default.ts'
 import { findAlias } from '../alias/find.ts'
 import { LocalAlias } from '../alias/local-alias.ts'
 import { recordSeen, seenVersion } from '../alias/seen.ts'
+import type { Copy } from '../alias/seen.ts'
 import { waitForAlias } from '../alias/wait.ts'
 import { cacheDirectory } from '../cache/location.ts'
 import { CtlCommand } from '../command.ts'
@@ -197,7 +198,7 @@ name and metadata of the pin are not encrypted.
       const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn })
       if (local === undefined) return flags.wait ? waitUntilPinned(client, root, flags, line) : undefined
       if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
-      await recordSeen(client, this.context, local, String(root?.cid))
+      await recordSeen(client, this.context, { local, paths: argv }, String(root?.cid))
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
       if (flags.wait) await waitForAlias(client, local.name, root?.cid, wait)
     })
@@ -219,7 +220,8 @@ name and metadata of the pin are not encrypted.
     const paths = isSnapshot ? await Promise.all(argv.map(followedPath)) : argv
     const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
     if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-    const run = local && params.alias && (await this.#startRun(client, params.alias, { flags, given, local }))
+    const run =
+      local && params.alias && (await this.#startRun(client, params.alias, { flags, given, local, paths: argv }))
     if (run !== undefined) params.alias = run.target
     const walk = {
       ...params,
@@ -303,7 +305,7 @@ name and metadata of the pin are not encrypted.
   async #startRun(
     client: ClusterClient,
     target: AliasTarget,
-    { flags, given, local }: { flags: Flags; given: ReadonlySet<string>; local: LocalAlias }
+    { flags, given, local, paths }: { flags: Flags; given: ReadonlySet<string> } & Copy
   ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
     await requireExtended(client, 'deploy to an alias')
     const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
@@ -312,7 +314,11 @@ name and metadata of the pin are not encrypted.
       throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
     const isExplicit = flags.force || target.ifCid !== undefined
     return {
-      target: { ...target, run, ifSeen: isExplicit ? undefined : await seenVersion(this.context, local, described) },
+      target: {
+        ...target,
+        run,
+        ifSeen: isExplicit ? undefined : await seenVersion(this.context, { local, paths }, described)
+      },
       described
     }
   }

@@ -57,13 +57,16 @@ download.
         const options = { ...flags, hosts, keyFile, signal: stop.signal }
         const location = await locate(client, this.context, path, options)
         const { download, steps, alias } = location
-        await save(this.context, location, {
+        const saved = await save(this.context, location, {
           ...options,
           name: steps.at(-1) ?? rootName(path)
         })
         // Neither a part of a version nor its ciphertext is a basis for the next one.
-        if (alias !== undefined && steps.length === 0 && keyFile !== undefined)
-          await recordSeen(client, this.context, alias, cidToText(download.root))
+        if (alias === undefined || steps.length > 0 || keyFile === undefined) return
+        const copy = { local: alias, paths: [saved] }
+        const { checkLeftovers } = await import('../alias/leftovers.ts')
+        if (await checkLeftovers(client, this.context, copy, { ...options, downloaded: location }))
+          await recordSeen(client, this.context, copy, cidToText(download.root))
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes.
         stop.signal.throwIfAborted()

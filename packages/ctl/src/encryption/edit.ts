@@ -117,6 +117,7 @@ class EncryptedEdit {
     }
     const base = root && (await this.#open(root))
     const isOwn = base === undefined || (base.directory.isAuthentic && base.index.alias === local.name)
+    if (!isOwn && !force && base?.directory.isAuthentic === true) checkSpelling(local.name, base.index.alias)
     if (isOwn && !force && (base?.index.counter ?? 0) < record.counter) throw rollbackError(local.name)
     if (!isOwn && !this.#hasWarned)
       warn('your key has not authenticated the newest version of this alias, so it does not authenticate this edit')
@@ -232,6 +233,14 @@ function checkRecipients(stored: readonly Recipient[], wanted: readonly Recipien
   })
 }
 
+/** The index authenticates the name as it was typed. @throws ExitError if the names differ only in `OWNER:` */
+function checkSpelling(typed: string, authenticated: string): void {
+  if (!typed.endsWith(`:${authenticated}`) && !authenticated.endsWith(`:${typed}`)) return
+  throw new ExitError(`error : your key has authenticated this alias as ${authenticated}, but not as ${typed}`, 1, {
+    hints: [`Write ${authenticated} if that is the same alias. Otherwise, add --force for an unauthenticated edit.`]
+  })
+}
+
 function paramsOf(query: string): AddParams {
   return addParamsFromQuery(parseQuery(query))
 }
@@ -239,8 +248,6 @@ function paramsOf(query: string): AddParams {
 function explainMissingBlocks(error: unknown): never {
   if (!(error instanceof ApiError) || error.status !== ERRORS.ERR_BLOCKS_MISSING.status) throw error
   throw new ExitError(`error : the alias is unchanged: ${escapeControls(error.message)}`, EXIT.refused, {
-    hints: [
-      'An edit needs a peer with all blocks of the newest version. If that is erasure-coded or damaged, add the whole directory.'
-    ]
+    hints: ['An edit needs a peer with all blocks of the newest version. If that is damaged, add the whole directory.']
   })
 }

@@ -45,8 +45,11 @@ interface Content {
   restore(sink: Sink, target?: Target): Promise<void>
 }
 
-/** @throws ExitError with the status `EXIT.incomplete` if only some entries have failed, and the error that ends a download */
-export async function save(io: Io, location: Location, options: SaveOptions): Promise<void> {
+/**
+ * @returns the path of the content
+ * @throws ExitError with the status `EXIT.incomplete` if only some entries have failed, and the error that ends a download
+ */
+export async function save(io: Io, location: Location, options: SaveOptions): Promise<string> {
   const name = options.tar ? `${options.name}.tar` : options.name
   const content = await contentOf(io, location, options)
   const line = new LiveLine(io.stderr)
@@ -59,7 +62,10 @@ export async function save(io: Io, location: Location, options: SaveOptions): Pr
   const onBytes = (path: string, bytes: number): void => transfer.show({ name: path || name, bytes: (total += bytes) })
   try {
     const root = await findRoot(options.output, name, content.type)
-    if (root.isStream) return await content.restore(streamSink(io, root.path, onBytes))
+    if (root.isStream) {
+      await content.restore(streamSink(io, root.path, onBytes))
+      return root.path
+    }
     using journal = content.needsJournal === true ? await openJournal(io, root.path) : undefined
     const failures = new Failures(print, options.signal)
     const onKept = (path: string): void =>
@@ -71,6 +77,7 @@ export async function save(io: Io, location: Location, options: SaveOptions): Pr
     })
     target.finish()
     failures.check()
+    return root.path
   } finally {
     line.clear()
   }

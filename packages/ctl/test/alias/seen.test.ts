@@ -21,7 +21,7 @@ function aliasWith(version: string): Alias {
 
 it('keeps two clusters apart, and recognizes a cluster at another address', async () => {
   const io = { env: { HOME: home } } as unknown as Io
-  const at = (host: string): LocalAlias => new LocalAlias(io, [host], 'www')
+  const at = (host: string) => ({ local: new LocalAlias(io, [host], 'www'), paths: [home] })
   for (const [host, version] of [
     ['one', '3-aaaaaa'],
     ['two', '9-bbbbbb']

@@ -99,6 +99,11 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
       ['mv NAME/a ../a', 1, '".."'],
       ['rm --force NAME/', 1, 'the path is empty'],
       ['rm --force @NAME//', 1, 'the path is empty'],
+      ['rm NAME/d/', 1, 'an empty name'],
+      ['rm NAME//a', 1, 'an empty name'],
+      ['rm missing/a', 2, 'alias'],
+      ['put NAME/a -', 4, 'standard input is empty'],
+      [`put NAME/${'é'.repeat(128)} ~/tree/a`, 1, 'more than 255 bytes'],
       ['rm --force NAME/.', 1, '"."'],
       ['rm --force --wait NAME', 1, 'needs a path'],
       ['rm NAME@1/a', 1, 'Omit @VERSION'],
@@ -133,14 +138,26 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
     write('tree', { a: 'a' })
     await succeed(upload)
     await succeed('alias put --wait NAME/b ~/tree/a')
-    for (const partial of ['get -o - @NAME/b', 'get --no-decrypt -o ~/raw @NAME']) await succeed(partial)
+    for (const partial of ['get -o - @NAME/b', 'get --no-decrypt -o ~/raw @NAME', 'get -o ~/elsewhere @NAME'])
+      await succeed(partial)
     const refusal = { status: 2, stdout: expect.stringContaining('has edited a path') }
     expect(await run(upload)).toMatchObject(refusal)
     await succeed('get -o ~/tree @NAME')
     await succeed(upload)
-    await succeed('alias rm NAME/b')
+    await succeed('alias rm --wait NAME/b')
+    expect(await run('get -o ~/tree @NAME')).toMatchObject(outcome(0, `an edit has removed ${at('tree/b')}`))
     expect(await run(upload)).toMatchObject(refusal)
     await succeed(`${upload} --force`)
+  })
+
+  it('refuses a stale upload after an edit, whichever version has followed it', async () => {
+    write('tree', { a: 'a' })
+    await succeed(upload)
+    await succeed('alias put --wait NAME/b ~/tree/a', machine('other'))
+    await succeed('get -o ~/second @NAME', machine('other'))
+    writeFileSync(at('second/c'), 'c')
+    await succeed(upload.replace('~/tree', '~/second'), machine('other'))
+    expect(await run(upload)).toMatchObject({ status: 2, stdout: expect.stringContaining('has edited a path') })
   })
 
   it('loses no concurrent edit', async () => {
@@ -222,8 +239,8 @@ describe('an encrypted alias', () => {
       ['rm --force', 4]
     ] as const) {
       await succeed(`alias ${change} NAME`)
-      expect(await run('alias put NAME/c -')).toMatchObject(outcome(1, 'returned to an older version'))
-      await succeed('alias put --force NAME/c -')
+      expect(await run('alias put NAME/c -', {}, 'c')).toMatchObject(outcome(1, 'returned to an older version'))
+      await succeed('alias put --force NAME/c -', {}, 'c')
       expect(await newestIndex()).toMatchObject({ isAuthentic: true, index: { counter } })
     }
   })

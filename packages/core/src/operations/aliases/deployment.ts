@@ -177,14 +177,17 @@ export function checkSeen(
 ): void {
   if (ifSeen === undefined) return
   const isForeign = (version: Version): boolean => isShared && version.alias.author !== author
-  const isLatestEdit = (version: Version): boolean => version.alias.isEdit && version === history.intended
-  const other = unseenVersions(history, ifSeen).find((version) => isLatestEdit(version) || isForeign(version))
+  // A rollback can bring the content of an edit back, or undo all edits.
+  const isUndone = history.named(ifSeen).some(({ cid }) => cid.equals(history.intended?.cid))
+  const isEdit = ({ cid }: Version): boolean =>
+    !isUndone && history.versions.some((each) => each.alias.isEdit && each.cid.equals(cid))
+  const other = unseenVersions(history, ifSeen).find((version) => isEdit(version) || isForeign(version))
   if (other === undefined) return
-  const change = other.alias.isEdit ? 'edited a path in' : 'added'
+  const change = isEdit(other) ? 'edited a path in' : 'added'
   throw new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `${other.alias.author || 'an operator'} has ${change} version ${versionId(other)} since this machine last ${other.alias.isEdit ? 'downloaded or uploaded' : 'read or wrote'} the alias. ` +
-      `Download it with "ipfs-cluster-ctl get @${fullName(alias)}" and merge your changes, or replace it with --force`
+    `${other.alias.author || 'an operator'} has ${change} version ${versionId(other)} since this machine last ${isEdit(other) ? 'downloaded or uploaded' : 'read or wrote'} the alias at this path. ` +
+      `Download it there with "ipfs-cluster-ctl get --output PATH @${fullName(alias)}" and merge your changes, or replace it with --force`
   )
 }
 

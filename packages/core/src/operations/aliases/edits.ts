@@ -138,6 +138,15 @@ export class AliasEdits {
     }
   }
 
+  /** Rebuilds an erasure-coded version on the holders of an upload, so that a client can edit it like any other. */
+  async gather(root: CID | undefined, params: AddParams, { signal }: AbortOptions): Promise<void> {
+    const { adder, state } = this.#components
+    const pin = root && (await state.get(root, { signal }))
+    if (pin === undefined || pin.type === 'pin') return
+    const blocks = blocksOf(this.reader(pin.cid, [], { signal }), pin.cid, { signal })
+    await Array.fromAsync(adder.add(carOf(pin.cid, blocks), { ...params, noPin: true }, { signal }))
+  }
+
   /** @returns undefined if the edit was not sent */
   async #forward(owner: PeerId, edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply | undefined> {
     const { peers } = this.#components

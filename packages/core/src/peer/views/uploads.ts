@@ -36,6 +36,8 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
     const { alias, deployment, placed } = await prepareUpload(useCases, gate, target, params, options)
     const reuse = params.format === 'blocks' ? await reuseFor(useCases, gate, alias, options) : undefined
     const checked = await checkEncryption(alias, entries, params)
+    const base = aliasTable.history(fullName(alias)).intended?.cid
+    if (target.isEdit === true && params.format === 'blocks') await edits.gather(base, placed, options)
     try {
       yield* uploadRequested(useCases, checked.entries, placed, {
         ...options,
@@ -45,7 +47,7 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
         },
         user: alias.owner === CLUSTER_OWNER ? undefined : alias.owner,
         token: gate.caller.token,
-        base: aliasTable.history(fullName(alias)).intended?.cid,
+        base,
         credit: await aliases.creditFor(alias, deployment),
         async request(root, put, roots) {
           if (roots > 1)

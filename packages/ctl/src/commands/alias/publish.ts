@@ -17,8 +17,8 @@ gateways. Administrators can export the key, and their backups contain it.
 To keep a name from Kubo, pass its Ed25519 key from "ipfs key export" to
 --import, and stop publishing it there.
 
-After --cancel, the last record stays valid until it expires. The alias keeps
-its key, until you import another one.
+After --cancel, other networks keep the last record until it expires. The
+alias keeps its key, until you import another one.
 `
   static override args = { alias: aliasArg }
   static override flags = {
@@ -36,12 +36,12 @@ its key, until you import another one.
     const key = given.has('import')
       ? await readFile(flags.import, 'base64').catch(failure('reading', flags.import))
       : undefined
-    return this.ask(async (client, output) =>
-      output.print(
-        ipnsPrinter,
-        await (flags.cancel ? client.aliases.unpublish(name) : client.aliases.publish(name, { key }))
-      )
-    )
+    return this.ask(async (client, output) => {
+      const alias = await (flags.cancel ? client.aliases.unpublish(name) : client.aliases.publish(name, { key }))
+      if (!flags.cancel && alias.cid === undefined)
+        this.context.stderr.write('warning: the name resolves only once the alias has a current version\n')
+      return output.print(ipnsPrinter, alias)
+    })
   }
 
   #export(name: string, file: string): Promise<number> {

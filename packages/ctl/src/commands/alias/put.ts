@@ -11,10 +11,11 @@ export class AliasPutCommand extends CtlCommand {
 Adds a version that differs in one path, without a copy of the other files.
 Creates the alias and the parents of the path if necessary. A directory replaces
 the whole directory at the path, and includes its dot files. If a file is
-unreadable, the command changes nothing, and exits with status 4.
+unreadable or the source is empty, the command changes nothing, and exits with
+status 4.
 
 Concurrent edits are applied one after the other. Afterwards, "add --alias"
-needs --force on each machine that has not downloaded the edited version.
+needs --force unless the edited version was downloaded to its path.
 
 This machine edits an encrypted alias, which needs your key, and keeps its
 recipients. The edit is authenticated only if your key has authenticated the
@@ -32,10 +33,10 @@ version before it.
 
   async run(): Promise<number> {
     const { args, flags, given } = this.input(AliasPutCommand)
-    const { name, path } = readAliasPath(args.path)
     // As in cp, the slash could mean that the source keeps its name.
     if (args.path?.endsWith('/') === true)
       throw new ExitError('error : the path ends with a slash. Remove it, or append the name that the source gets.')
+    const { name, path } = readAliasPath(args.path)
     // An empty argument would be the current directory.
     const { source = '' } = args
     if (given.has('cid') ? args.source !== undefined : source === '')
