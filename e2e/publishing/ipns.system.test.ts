@@ -100,6 +100,23 @@ needs('kubo', 'nftables', 'openssl').describe('the IPNS name of an alias', () =>
     600_000
   )
 
+  it('does not count as published while the only public peer is down', async () => {
+    const online = await network.addPeer('public')
+    const { peer } = await network.addPeer('public', { env: { CLUSTER_IPFSNODE_PROFILE: 'private' }, joins: online })
+    await until(async () => (await peer.ctl('health', 'ready')).code === 0)
+    await until(
+      async () => (await peer.ctl('alias', 'set', 'www', 'bafkqaaa', '--rmin', '1', '--rmax', '1')).code === 0
+    )
+    await online.peer.killWithNode()
+    await until(async () => 'peers' in (await failingChecks(peer)))
+    const cid = await add(peer, 'waits', '--alias www --rmin 1 --rmax 1')
+    const path = await ctl(peer, 'alias publish www')
+    await until(async () => (await fetch(peer.gateway + path)).ok)
+    expect(await ctl(peer, 'alias show www')).toContain('is not published yet')
+    await online.peer.start('ready')
+    await expectTarget(path, cid)
+  }, 300_000)
+
   it('does not go back after a restore from an older backup, and follows the next deployment', async () => {
     const lost = (await network.addPeer('public')).peer
     const old = await add(lost, 'old')

@@ -53,7 +53,8 @@ export function ipnsSigningController({ records, table, publishing, removalGate 
       // The time for a takeover starts when the work is due.
       age(after > 0 ? 'idle' : 'due')
       if (after > 0) return { after }
-      if (!owns(CID.parse(name), publishing.publishers())) return 'wait'
+      const publishers = publishing.publishers()
+      if (!owns(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
       if (deadline === undefined) await publishing.sign(name)
       else if ((await removalGate.allows({ deadline, signal })) && deletionTime(name) === deadline)
         await records.change(table.ipns.delete(name))
@@ -75,7 +76,8 @@ export function ipnsPublishingController({ peerId, table, publishing }: IpnsComp
       const signed = publishing.unannounced(name)
       if (signed === undefined) return
       const publishers = publishing.publishers()
-      if (!owns(CID.parse(name), publishers) || (publishers.length > 0 && !publishers.includes(peerId))) return 'wait'
+      if (publishers !== 'none' && !publishers.includes(peerId)) return 'wait'
+      if (!owns(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
       await publishing.announce(signed, { signal })
       return publishing.unannounced(name) && { after: RECHECK_INTERVAL }
     }

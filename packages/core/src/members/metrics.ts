@@ -22,8 +22,11 @@ export type NodeNetwork = (typeof NODE_NETWORKS)[number]
 export type PeerRole = (typeof ROLES)[number]
 const ROLES = ['writer', 'follower', 'go', 'unknown'] as const
 
-/** The features of a writer. With `safe-release`, a peer keeps moved content until the new replicas are confirmed. */
-export const FEATURES = ['rebuild-shards', 'safe-release', 'trash', 'webhooks'] as const
+/**
+ * The features of a writer. With `safe-release`, a peer keeps moved content until the new replicas are confirmed. With
+ * `public-ipns`, its IPFS node may send IPNS records to a network.
+ */
+export const FEATURES = ['public-ipns', 'rebuild-shards', 'safe-release', 'trash', 'webhooks'] as const
 export type Feature = (typeof FEATURES)[number]
 
 /** What a peer declares of itself. */

@@ -10,7 +10,6 @@ import type { IpfsConnector } from '../ipfs/index.ts'
 import type { MembersParts } from '../members/create.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { ClusterEvents } from '../members/events.ts'
-import { pingOf } from '../members/metrics.ts'
 import type { PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { LedgerStore } from '../state/index.ts'
@@ -183,10 +182,11 @@ export function createOperations(
     confirmations,
     removalGate
   })
-  // Kubo reports no network.
-  const mayBePublic = (peer: PeerId): boolean => (pingOf(metrics, peer).ipfsNetwork ?? 'public') === 'public'
-  const publishers = (): PeerId[] =>
-    dependencies.facts.current.isPrivate ? [] : ownership.writers().filter(mayBePublic)
+  const publishers = (): PeerId[] | 'none' => {
+    const all = peerTable.members().flatMap(({ id, features }) => (features.includes('public-ipns') ? id : []))
+    if (dependencies.facts.current.isPrivate || all.length === 0) return 'none'
+    return ownership.writers().filter((peer) => all.includes(peer))
+  }
   const owners = new Owners({ state, records, requests })
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
   const { unpinAfter = DEFAULT_GRACE_PERIOD } = init

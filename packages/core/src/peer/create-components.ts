@@ -250,9 +250,11 @@ export function createMonitoring(
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
   }
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
+  // Kubo reports no network.
+  const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
   const declaration: Declaration = followerMode
     ? { role: 'follower', features: [] }
-    : { role: 'writer', features: FEATURES }
+    : { role: 'writer', features: FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic) }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,

@@ -216,6 +216,27 @@ describe('the name', () => {
     expect((await show()).ipns).toBeUndefined()
   })
 
+  it('is not given to an unpublished alias of the same name by a restore', async () => {
+    const { name, alias, cid } = await published()
+    const namesake = aliasOf(rebuilt.root, alias)
+    await namesake.deploy()
+    const backup = (await backUp()).split('\n')
+    const own = backup.filter((line, i) => i === 0 || line.includes(name) || line.startsWith('{"sha256"'))
+    expect(await restore(rebuilt, own.join('\n'))).toContainEqual(
+      expect.objectContaining({ subject: `ipns-key:${name}`, reason: expect.stringContaining('unpublished alias') })
+    )
+    expect([(await namesake.show()).ipns, recordOf(name)?.value]).toEqual([undefined, `/ipfs/${cid}`])
+    expect(await namesake.publish()).toBe(name)
+  })
+
+  it('keeps its key in a restore after its user was removed', async () => {
+    const user = await served.user()
+    const { alias, key } = await published(user)
+    await served.root.rest(`DELETE /users/${user.name}`)
+    await restore(rebuilt, await backUp(), [user.name])
+    expect((await aliasOf(rebuilt.root, `${user.name}:${alias}`).export()).lines[0].key).toBe(key)
+  })
+
   it('does not go back after a restore, and follows the next deployment', async () => {
     const user = await served.user()
     const { name, alias, deploy } = await published(user)

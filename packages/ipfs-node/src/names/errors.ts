@@ -1,8 +1,8 @@
 import { KuboError } from '../errors.ts'
 
 export const NOT_ONLINE =
-  'could not resolve name: only nodes with the profile "online" resolve names from outside the cluster. ' +
-  'Set ipfs_node.profile in service.json, or use a CID'
+  'could not resolve name: no alias is published under it, and only nodes with the profile "online" resolve names from ' +
+  'outside the cluster. Check "ipfs-cluster-ctl alias ls", or use a CID'
 
 /** A name cannot be resolved. */
 export class NameError extends KuboError {

@@ -42,7 +42,7 @@ import {
 import type { RecordKind } from '../../consensus/records/index.ts'
 import { checkMaxAge, checkRetention } from '../aliases/deployment.ts'
 import { fullName, parseAliasName } from '../aliases/index.ts'
-import { BACKUP_KINDS } from './record-kinds.ts'
+import { BACKUP_KINDS, IPNS_KINDS } from './record-kinds.ts'
 import type { AnyKind } from './record-kinds.ts'
 import { ContentRestore } from './restore-content.ts'
 import type { ContentRestoreComponents, Outcome } from './restore-content.ts'
@@ -56,6 +56,9 @@ const ALWAYS: readonly AnyKind[] = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMIL
 const UNKNOWN_CHANGES =
   'this cluster lacks the history of the backup, so later token revocations, role changes, user removals and denials ' +
   'are unknown. Repeat them'
+
+const NOT_PUBLISHED =
+  'the cluster already has an unpublished alias of that name. To publish it with this key, run "ipfs-cluster-ctl alias publish"'
 
 type CreatedKind = Pick<RecordKind<Creator>, 'prefix' | 'idOf' | 'decode' | 'put'>
 
@@ -214,14 +217,23 @@ export class Restore {
     const refusal =
       this.#newerIpnsState(key, value) ?? (await this.#refusalOf(key, value, kind === USERS ? undefined : user))
     if (refusal !== undefined) return refusal
-    const put = asUnpublished(key, value) ?? this.#withRestorer(key, value)
+    const unused = this.#asUnused(key, value)
+    const put = unused ?? asUnpublished(key, value) ?? this.#withRestorer(key, value)
     const resolve = (current: Uint8Array | undefined): Put | undefined =>
       current === undefined || revives(current) ? put : undefined
     if (this.#options.dryRun !== true)
       await records.change([{ type: 'conditional', key, size: put.value.length, resolve }])
     if (kind === REMOVED_USERS) return { outcome: 'restored', reason: 'the user stays removed' }
+    if (unused !== undefined) return { outcome: 'restored', reason: NOT_PUBLISHED }
     const denied = DENIALS.decode(key, value)?.cid
     return { outcome: 'restored', reason: denied === undefined ? '' : `${cidToText(denied)} is denied` }
+  }
+
+  /** An alias of the same name can have other content, which must neither become public nor take over the name. */
+  #asUnused(key: string, value: Uint8Array): Put | undefined {
+    const stored = IPNS_KEYS.decode(key, value)
+    if (stored === undefined || this.#components.table.history(stored.alias).newest === undefined) return undefined
+    return IPNS_KEYS.put(stored.name, { ...stored, isCanceled: true })
   }
 
   #withRestorer(key: string, value: Uint8Array): Put {
@@ -262,6 +274,8 @@ export class Restore {
     if (WEBHOOKS.idOf(key) !== undefined && this.#options.webhooks !== true)
       return skip('webhooks are restored only with --webhooks')
     if (this.#recreated.has(user ?? REMOVED_USERS.idOf(key) ?? '')) return skip('a new user has this name')
+    // The aliases of a removed user can stay, and their names with them.
+    if (IPNS_KINDS.some((kind) => kind.idOf(key) !== undefined)) return undefined
     if (
       user !== undefined &&
       (this.#withdrawn.has(REMOVED_USERS.prefix + user) || (await records.has(REMOVED_USERS, user)))

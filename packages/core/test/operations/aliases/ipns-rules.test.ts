@@ -51,3 +51,12 @@ it('reports a name that no peer publishes, long before its record expires', () =
   expect([errorAt(23, expires), errorAt(25, expires)]).toEqual(['', 'no peer has renewed the record'])
   expect([errorAt(0.1, Time.ZERO), errorAt(1, Time.ZERO)]).toEqual(['', 'no peer has published the current version'])
 })
+
+it('reports a published name whose alias has lost its current version', () => {
+  expect(describeName('k', undefined, undefined, NOW).error).toBe('')
+  expect(describeName('k', undefined, signed, NOW).error).toBe('the alias has no current version')
+})
+
+it('renews a record with a distant expiry before the DHT drops it', () => {
+  expect(signingTime(target, { ...signed, expires: at(NOW + 720 * HOUR) })).toBe(NOW + 4 * HOUR)
+})

@@ -1,8 +1,9 @@
-import { ClusterError, Time } from '@ipfs-cluster/api'
+import { ClusterError, StoredIpnsKey, Time } from '@ipfs-cluster/api'
 import type { IpnsKey, PeerId, SignedName } from '@ipfs-cluster/api'
+import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { IPNS_KEYS } from '../../../consensus/records/index.ts'
+import { CLUSTER_OWNER, IPNS_KEYS } from '../../../consensus/records/index.ts'
 import type { Records } from '../../../consensus/records/index.ts'
 import type { IpfsConnector } from '../../../ipfs/index.ts'
 import type { AliasTable } from '../alias-table.ts'
@@ -23,13 +24,16 @@ import type { Target } from './rules.ts'
 
 const MAX_ERROR_LENGTH = 500
 
+/** Includes the keys of removed aliases, which no quota covers. */
+const MAX_KEYS_OF_USER = 1000
+
 export interface PublishingComponents {
   records: Records
   table: AliasTable
   aliases: Pick<Aliases, 'exclusively'>
   ipfs: Pick<IpfsConnector, 'ipns'>
-  /** The peers whose IPFS nodes may send records to their network. None in a private cluster. */
-  publishers: () => PeerId[]
+  /** The peers whose IPFS nodes can send records to their network now. `none` if no member may, not even one that is down. */
+  publishers: () => PeerId[] | 'none'
 }
 
 /**
@@ -37,7 +41,7 @@ export interface PublishingComponents {
  * peers can sign and announce at the same time. Does not check permissions.
  */
 export class Publishing {
-  readonly publishers: () => PeerId[]
+  readonly publishers: PublishingComponents['publishers']
   readonly #components: PublishingComponents
   readonly #lifetime: number
   /** By name. */
@@ -54,16 +58,22 @@ export class Publishing {
    * Turns publishing on, and signs the first record. Repeating it makes the current version replace any record.
    *
    * @param file - see `IpnsSettings.key`
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_RATE_LIMIT`
    */
   async publish(alias: AliasName, file: string | undefined, abort: AbortOptions): Promise<void> {
-    const { aliases } = this.#components
+    const { aliases, table } = this.#components
     const { generateKey, importKey } = await import('./signing.ts')
     const imported = file === undefined ? undefined : await importKey(file)
     await aliases.exclusively(alias, abort, async () => {
-      const key = imported ?? (await this.#keyOf(alias)) ?? (await generateKey())
-      await this.#writes.run(key.name, () => this.#assign(key, fullName(alias)))
-      await this.sign(key.name)
+      // Concurrent requests to several peers can have given out several names, and each must stay alive.
+      const stored = table.ipns.keysOf(fullName(alias))
+      if (imported === undefined && stored.length > 0) {
+        for (const { name } of stored) await this.#writes.run(name, () => this.#resume(name))
+      } else {
+        const key = imported ?? (await generateKey())
+        await this.#writes.run(key.name, () => this.#assign(key, alias))
+      }
+      for (const { name } of table.ipns.keysOf(fullName(alias))) await this.sign(name)
     })
   }
 
@@ -114,13 +124,13 @@ export class Publishing {
     const [target, signed] = [this.#target(name), this.#components.table.ipns.signed(name)]
     if (target === undefined || signed === undefined || !target.cid.equals(signed.cid) || !isValid(signed))
       return undefined
-    return isPublished(signed) ? undefined : signed
+    return this.#isPublished(signed) ? undefined : signed
   }
 
   /** Sends a record to the network, unless that has a later one. Stores the outcome, so that every peer can report it. */
   async announce(signed: SignedName, { signal }: AbortOptions): Promise<void> {
     const published = { publishedUntil: signed.expires, error: '' }
-    if (this.publishers().length === 0) return this.#update(signed, { ...published, isLocal: true })
+    if (this.publishers() === 'none') return this.#update(signed, { ...published, isLocal: true })
     try {
       const outcome = await this.#send(signed, { signal })
       if (outcome === 'sent') await this.#update(signed, { ...published, isLocal: false, isFinal: true })
@@ -164,23 +174,49 @@ export class Publishing {
     return current === undefined || current.alias.isRestored ? undefined : targetOf(key, current)
   }
 
-  async #assign({ name, key }: IpnsKey, alias: string): Promise<void> {
+  async #resume(name: string): Promise<void> {
+    await this.#components.records.change([this.#activation(await this.#key(name))])
+  }
+
+  /** Gives an alias a key in place of its unused ones. */
+  async #assign({ name, key }: IpnsKey, target: AliasName): Promise<void> {
     const { records, table } = this.#components
+    const [alias, { owner }] = [fullName(target), target]
     const [held, others] = [table.ipns.key(name), table.ipns.keysOf(alias).filter((each) => each.name !== name)]
     const isInUse = held !== undefined && isActive(held)
     if (isInUse && held.alias !== alias) throw keyConflict('another alias is published with this key', 'NAME')
     if (!isInUse && others.some(isActive)) throw keyConflict('the alias is published with another key', alias)
+    if (owner !== CLUSTER_OWNER && others.length === 0 && !isInUse && table.ipns.countOf(owner) >= MAX_KEYS_OF_USER)
+      throw new ClusterError(
+        'ERR_RATE_LIMIT',
+        `a user can have ${MAX_KEYS_OF_USER} IPNS keys, including those of the aliases that were removed within 30 days. ` +
+          'Remove aliases that you do not need, and retry after that time'
+      )
     await records.change([
-      IPNS_KEYS.put(name, { name, key, alias, since: Time.now(), isCanceled: false, removedAt: Time.ZERO }),
+      this.#activation({ ...StoredIpnsKey.zero(), name, key, alias }),
       ...others.filter((each) => !isActive(each)).flatMap((each) => table.ipns.delete(each.name))
     ])
+  }
+
+  /** Counts as a later change than the last record, even if a clock was ahead when that was signed. */
+  #activation(key: StoredIpnsKey): Change {
+    const lastChange = this.#components.table.ipns.signed(key.name)?.changedAt ?? 0
+    const since = Time.fromDate(new Date(Math.max(Date.now(), lastChange + 1)))
+    return IPNS_KEYS.put(key.name, { ...key, since, isCanceled: false, removedAt: Time.ZERO })
+  }
+
+  /** A record that no network has received is sent once a member has a public node. */
+  #isPublished({ publishedUntil, expires, isLocal }: SignedName): boolean {
+    return publishedUntil.toMilliseconds() >= expires.toMilliseconds() && (!isLocal || this.publishers() === 'none')
   }
 
   /** @param previous - the record to renew. A shorter lifetime must not make the new one lose against it */
   async #sign(previous: Omit<SignedName, 'record' | 'signedAt'>): Promise<void> {
     const { records, table } = this.#components
     const { signRecord } = await import('./signing.ts')
-    const expires = Time.fromDate(new Date(Math.max(Date.now() + this.#lifetime, previous.expires.toMilliseconds())))
+    const expires = Time.fromDate(
+      new Date(Math.max(Date.now() + this.#lifetime, previous.expires.toMilliseconds() + 1))
+    )
     const signed = { ...previous, signedAt: Time.now(), expires }
     const record = await signRecord(await this.#key(signed.name), signed)
     await records.change(table.ipns.put({ ...signed, record }))
@@ -193,12 +229,12 @@ export class Publishing {
       const latest = table.ipns.signed(name)
       if (latest?.sequence !== sequence) return
       // Another peer may have succeeded meanwhile.
-      if (changes.error && (changes.error === latest.error || isPublished(latest))) return
+      if (changes.error && (changes.error === latest.error || this.#isPublished(latest))) return
       await records.change(table.ipns.put({ ...latest, ...changes }))
     })
   }
 
-  async #key(name: string): Promise<IpnsKey> {
+  async #key(name: string): Promise<StoredIpnsKey> {
     const key = await this.#components.records.get(IPNS_KEYS, name)
     if (key === undefined) throw new Error('the IPNS key was deleted')
     return key
@@ -212,10 +248,6 @@ export class Publishing {
 
 function isValid({ expires }: SignedName): boolean {
   return expires.toMilliseconds() > Date.now()
-}
-
-function isPublished({ publishedUntil, expires }: SignedName): boolean {
-  return publishedUntil.toMilliseconds() >= expires.toMilliseconds()
 }
 
 function keyConflict(problem: string, alias: string): ClusterError {

@@ -42,7 +42,9 @@ export function isChange(target: Target, signed: SignedName | undefined): boolea
 /** When to sign the next record; undefined if the last one is for a later version, which the alias has lost. */
 export function signingTime(target: Target, signed: SignedName | undefined): number | undefined {
   if (signed === undefined || isChange(target, signed)) return 0
-  return target.cid.equals(signed.cid) ? signed.signedAt.toMilliseconds() + lifetimeOf(signed) / RENEWALS : undefined
+  if (!target.cid.equals(signed.cid)) return undefined
+  // DHT servers keep a record for the default lifetime at most.
+  return signed.signedAt.toMilliseconds() + Math.min(lifetimeOf(signed), DEFAULT_IPNS_LIFETIME) / RENEWALS
 }
 
 /** The number for a change. It has the time of that change, so a peer that signs it late cannot overtake a later one. */
@@ -70,7 +72,8 @@ export function describeName(
   now: number
 ): IpnsName {
   const unpublished = { name, expires: Time.ZERO, isLocal: false, error: '' }
-  if (target === undefined) return unpublished
+  if (target === undefined)
+    return { ...unpublished, error: signed === undefined ? '' : 'the alias has no current version' }
   if (signingTime(target, signed) === undefined) return { ...unpublished, error: SUPERSEDED }
   const own = isChange(target, signed) ? undefined : signed
   if (own === undefined || own.publishedUntil.isZero) {

@@ -48,6 +48,11 @@ export class IpnsTable {
     return keys.sort((a, b) => Number(isActive(b)) - Number(isActive(a)) || compareText(a.name, b.name))
   }
 
+  /** Number of the keys of a user, including unused ones. */
+  countOf(owner: string): number {
+    return this.#keys.values().reduce((count, { alias }) => count + Number(alias.startsWith(`${owner}:`)), 0)
+  }
+
   /** The record with the highest sequence number. */
   signed(name: string): SignedName | undefined {
     return this.#signed.get(name)?.[0]
@@ -115,9 +120,18 @@ export class IpnsTable {
 
   #storeSigned(name: string, id: string, signed: SignedName | undefined): void {
     const others = (this.#signed.get(name) ?? []).filter((each) => signedNameKey(each) !== id)
-    const all = signed === undefined ? others : [signed, ...others].sort((a, b) => Number(b.sequence - a.sequence))
-    setList(this.#signed, name, all)
+    const all = signed === undefined ? others : [notInFuture(signed), ...others]
+    setList(
+      this.#signed,
+      name,
+      all.sort((a, b) => Number(b.sequence - a.sequence))
+    )
   }
+}
+
+/** A clock that was ahead must not postpone the next renewal. */
+function notInFuture(signed: SignedName): SignedName {
+  return signed.signedAt.toMilliseconds() > Date.now() ? { ...signed, signedAt: Time.now() } : signed
 }
 
 function deletionOf(signed: SignedName): Change {
