@@ -139,7 +139,7 @@ export class AliasEdits {
   }
 
   /** Rebuilds an erasure-coded version on the holders of an upload, so that a client can edit it like any other. */
-  async gather(root: CID | undefined, params: AddParams, { signal }: AbortOptions): Promise<void> {
+  async rebuild(root: CID | undefined, params: AddParams, { signal }: AbortOptions): Promise<void> {
     const { adder, state } = this.#components
     const pin = root && (await state.get(root, { signal }))
     if (pin === undefined || pin.type === 'pin') return

@@ -37,7 +37,7 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
     const reuse = params.format === 'blocks' ? await reuseFor(useCases, gate, alias, options) : undefined
     const checked = await checkEncryption(alias, entries, params)
     const base = aliasTable.history(fullName(alias)).intended?.cid
-    if (target.isEdit === true && params.format === 'blocks') await edits.gather(base, placed, options)
+    if (target.isEdit === true && params.format === 'blocks') await edits.rebuild(base, placed, options)
     try {
       yield* uploadRequested(useCases, checked.entries, placed, {
         ...options,
