@@ -19,7 +19,7 @@ const words = (text: string): string[] => text.trim().split(/\s+/)
 /** The last word of our commands in a group. Add one only if none of the first five has its meaning. */
 const VERBS = words(`add ls show set rm
   accept-loss compact convert cordon diff drain empty export force-new-cluster import init invite leave measure mv new-epoch
-  prune publish put release repair restore rollback serve share tail test trust use validate
+  prune publish put release repair restore rollback serve share tail test trust upgrade use validate
   checks history level maintenance ready timeline trends untracked workers`)
 
 /** Synonyms of `--dry-run`, `--cancel`, `--force`, `--metadata` and `--enc`. */

@@ -152,7 +152,11 @@ async function expectFiles({ name, files_after: recorded, argv }: Transcript): P
   const files = name.startsWith('raft-') ? [...recorded, ...kept, { path: 'leveldb/', mode: '700' }] : [...recorded]
   // A peer that has opened its datastore also has a database for users, tokens and sizes, and the stamps of both.
   if (files.some(({ path }) => /^(pebble|leveldb)\/$/.test(path)))
-    files.push({ path: 'records/', mode: '700' }, { path: 'stores.json', mode: '600' })
+    files.push(
+      { path: 'records/', mode: '700' },
+      { path: 'stores.json', mode: '600' },
+      { path: 'format.json', mode: '600' }
+    )
   const directory = fillIn(argv[2]!, placeholders)
   const found = (await readdir(directory)).map(async (file) => {
     const entry = await stat(join(directory, file))

@@ -5,7 +5,7 @@
 import type { CID } from 'multiformats/cid'
 import { PinRequest } from './access/records.ts'
 import { AliasRules } from './content/alias.ts'
-import { absentable, list, text, unsigned, word } from './json/codec.ts'
+import { absentable, list, record, text, unsigned, word } from './json/codec.ts'
 import { cid, peerId, time } from './json/kinds.ts'
 import { field, optional, struct } from './json/struct.ts'
 import type { Infer } from './json/struct.ts'
@@ -19,6 +19,10 @@ export interface BackupHeader extends Infer<typeof BackupHeader> {}
 export const BackupHeader = struct('BackupHeader', {
   /** Version of the format. */
   backup: field('backup', unsigned),
+  /** Version of the program that created the backup. */
+  version: field('version', text),
+  /** Features that a restore needs, each with the version that has required it. */
+  requiredFeatures: optional('required_features', record(text)),
   /** Time when the backup began. */
   created: field('created', time),
   /** The peer that created the backup. */

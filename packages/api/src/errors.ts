@@ -317,8 +317,12 @@ export const ERRORS = {
     status: 409,
     next: 'Start the peers that are down, add eligible peers, or change the policy. See `ipfs-cluster-ctl policy ls`.'
   },
-  /** The peer refuses changes, because the cluster does not trust it or because its IPFS node would publish private content. */
+  /** The peer refuses changes, because the cluster does not trust it, it lacks a required feature, or its IPFS node would publish private content. */
   ERR_PEER_EXCLUDED: { status: 503, next: 'Use another peer, and run `ipfs-cluster-ctl health checks` there.' },
+  /** A peer directory or a backup has a format or a feature of a newer version. */
+  ERR_NEWER_FORMAT: { status: 400, next: 'Use the version in the error message, or a later one.' },
+  /** A peer lacks a feature that `peers upgrade` would require. */
+  ERR_UPGRADE_BLOCKED: { status: 409, next: 'Upgrade and start the peers in the error message, or remove them.' },
   /** An invitation is malformed, expired, already used or unknown. */
   ERR_BAD_INVITATION: { status: 400, next: 'Create a new invitation with `ipfs-cluster-ctl peers invite`.' },
   /** A new peer cannot connect to the peer that has invited it. */

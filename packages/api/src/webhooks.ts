@@ -1,7 +1,7 @@
 import { CREATOR_FIELDS } from './access/users.ts'
 import { absentable, boolean, list, text, unsigned, word } from './json/codec.ts'
 import { peerId, time } from './json/kinds.ts'
-import { field, optional, struct } from './json/struct.ts'
+import { field, optional, storedStruct, struct } from './json/struct.ts'
 import type { Infer } from './json/struct.ts'
 
 /** Types of the events that a webhook can receive. */
@@ -37,7 +37,7 @@ const identity = {
 
 /** A webhook with its secret. */
 export interface Webhook extends Infer<typeof Webhook> {}
-export const Webhook = struct('Webhook', {
+export const Webhook = storedStruct('Webhook', {
   ...identity,
   /** Signing secret in the format of Standard Webhooks: `whsec_` and a key in base64. */
   secret: field('secret', text)

@@ -6,6 +6,7 @@ import {
   BlockQuery,
   carSelectionToQuery,
   cidToText,
+  ClusterUpgrade,
   CodedPinInfo,
   CodedStatusInfo,
   ConnectGraph,
@@ -257,6 +258,19 @@ export class ClusterClient {
   async peerInvite(settings: Partial<InvitationSettings> = {}, options: AbortOptions = {}): Promise<Invitation> {
     const content = InvitationSettings.toJSON({ ...InvitationSettings.zero(), ...settings })
     return this.#requester.document('POST', '/peers/invitations', Invitation, { ...options, content })
+  }
+
+  /**
+   * Requires the features and the format of the version of the peer of all peers. That ends the option of a rollback.
+   *
+   * @param options - `dryRun` only checks the peers
+   * @throws ApiError with status 409 if a peer lacks a feature
+   */
+  async peersUpgrade({
+    dryRun = false,
+    ...options
+  }: AbortOptions & { dryRun?: boolean } = {}): Promise<ClusterUpgrade> {
+    return this.#requester.document('POST', `/peers/upgrade?dry-run=${dryRun}`, ClusterUpgrade, options)
   }
 
   /** Sets tags of a peer, or trusts it, on all peers. */

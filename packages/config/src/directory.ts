@@ -13,6 +13,8 @@ export interface PeerDirectory {
   readonly peerstore: string
   /** The cluster facts: trusted and revoked peers, tags, and access requirements. */
   readonly facts: string
+  /** The format number of the directory. */
+  readonly format: string
   /** Directory for the socket of the REST API, which only the account of the peer can enter. */
   readonly run: string
   readonly lock: string
@@ -50,6 +52,7 @@ export function peerDirectory(directory: string): PeerDirectory {
     identity: join(path, 'identity.json'),
     peerstore: join(path, 'peerstore'),
     facts: join(path, 'facts.json'),
+    format: join(path, 'format.json'),
     run: join(path, 'run'),
     lock: join(path, 'cluster.lock')
   }

@@ -47,6 +47,7 @@ export {
   formatSource,
   parseServiceConfig
 } from './service-config.ts'
+export { checkFormat, raiseFormat } from './format.ts'
 export { loadFacts, saveFacts, withTrustedPeers } from './facts.ts'
 export { defaultAccess } from './sections/access.ts'
 export { sharedConfig } from './shared.ts'

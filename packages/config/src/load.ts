@@ -8,6 +8,7 @@ import { environmentNotices } from './env-notices.ts'
 import { ConfigError, withFile } from './errors.ts'
 import { requireOwnPaths } from './own-paths.ts'
 import { fileFailure } from './files.ts'
+import { checkFormat } from './format.ts'
 import type { PeerDirectory } from './directory.ts'
 import { identityFromJson, loadIdentity, overrideIdentity, saveIdentity } from './identity.ts'
 import type { Identity } from './identity.ts'
@@ -30,7 +31,7 @@ export interface PeerConfig {
 /**
  * Reads service.json and identity.json of a directory and applies the environment, by the rules of the Go release.
  *
- * @throws ConfigError
+ * @throws ConfigError; ClusterError `ERR_NEWER_FORMAT`
  */
 export async function loadPeerConfig(
   directory: PeerDirectory,
@@ -38,6 +39,7 @@ export async function loadPeerConfig(
   options: AbortOptions = {}
 ): Promise<PeerConfig> {
   const text = await readServiceFile(directory.service)
+  await checkFormat(directory)
   const source = withFile(directory.service, () => sourceOf(text))
   const document =
     source === undefined

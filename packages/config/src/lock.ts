@@ -5,6 +5,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { isDiskFullMessage, isLockedError, lockFile, messageOf, processName } from '@ipfs-cluster/runtime'
 import type { LockingDatabase } from '@ipfs-cluster/runtime'
 import { fileFailure, isDenied, makeDirectory } from './files.ts'
+import { checkFormat } from './format.ts'
 import type { PeerDirectory } from './directory.ts'
 
 /** LevelDB's smallest write buffer: the store only holds the lock. */
@@ -23,9 +24,14 @@ export interface DirectoryLock extends AsyncDisposable {
  * process, and closing any descriptor of the file releases it.
  *
  * @throws ClusterError `ERR_DIRECTORY_LOCKED`, with Go's message and, if known, the process that holds the lock;
- *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock
+ *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock;
+ *   `ERR_NEWER_FORMAT`
  */
 export async function lockDirectory(directory: PeerDirectory, program: string): Promise<DirectoryLock> {
+  // A directory that the user cannot read gets the message of the Go release below.
+  await checkFormat(directory).catch((err: unknown) =>
+    isDenied((err as Error).cause) ? undefined : Promise.reject(err)
+  )
   const store = await openStore(directory, program)
   const release = async (): Promise<void> => {
     // As in the Go release, delete the file first, so that no other process waits for a lock on a deleted file.

@@ -58,7 +58,8 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           name: 'maintenance',
           load: async () => (await import('./commands/peers/maintenance.ts')).PeersMaintenanceCommand
         }),
-        ours({ name: 'release', load: async () => (await import('./commands/peers/release.ts')).PeersReleaseCommand })
+        ours({ name: 'release', load: async () => (await import('./commands/peers/release.ts')).PeersReleaseCommand }),
+        ours({ name: 'upgrade', load: async () => (await import('./commands/peers/upgrade.ts')).PeersUpgradeCommand })
       ]
     },
     ours({ name: 'overview', load: async () => (await import('./commands/overview.ts')).OverviewCommand }),

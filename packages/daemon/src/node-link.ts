@@ -10,7 +10,10 @@ import { settledPins } from './settled-pins.ts'
 
 export interface NodeLinkComponents {
   node: Pick<IpfsNodeProcess, 'serve' | 'call'>
-  cluster: Pick<Cluster, 'state' | 'local' | 'content' | 'aliases' | 'events' | 'members' | 'trash' | 'waitingFor'>
+  cluster: Pick<
+    Cluster,
+    'state' | 'local' | 'content' | 'aliases' | 'events' | 'facts' | 'members' | 'trash' | 'waitingFor'
+  >
   log: Logger
 }
 
@@ -36,6 +39,7 @@ export class NodeLink implements Startable {
     const { node, cluster, log } = this.#components
     const changes = ['pin:put', 'pin:delete', 'alias:changed'] as const
     this.#subscriptions = changes.map((event) => cluster.events.on(event, () => this.#invalidate()))
+    this.#subscriptions.push(cluster.facts.events.on('change', () => this.#invalidate()))
     node.serve({
       rebuildBlock: (block) =>
         cluster.content.rebuildBlock(block, this.#stopping).catch((err: unknown) => {
@@ -73,24 +77,31 @@ export class NodeLink implements Startable {
   }
 
   async #pinScopes(cids: readonly string[]): Promise<PinScope[]> {
-    this.#isCached = true
+    this.#beginAnswer()
     const pins = await Promise.all(cids.map((cid) => this.#components.cluster.state.get(parseCid(cid))))
     if (pins.every((pin) => pin === undefined)) this.#requireCaughtUp()
     return pins.map(scopeOf)
   }
 
   async #resolveAlias(name: string): Promise<string | undefined> {
-    this.#isCached = true
+    this.#beginAnswer()
     const cid = await this.#components.cluster.aliases.resolve(name)
     if (cid === undefined) this.#requireCaughtUp()
     return cid?.toString()
   }
 
   async #ipnsRecord(name: string): Promise<Uint8Array | undefined> {
-    this.#isCached = true
+    this.#beginAnswer()
     const record = await this.#components.cluster.aliases.ipnsRecord(name)
     if (record === undefined) this.#requireCaughtUp()
     return record
+  }
+
+  /** Precedes each answer that the node caches. A restriction that this version lacks can also apply to the gateway. */
+  #beginAnswer(): void {
+    const { unsupported } = this.#components.cluster.facts
+    if (unsupported?.concernsAccess === true) throw new Error(unsupported.reason)
+    this.#isCached = true
   }
 
   /** A peer that is still syncing cannot rule out that something exists. */

@@ -58,6 +58,7 @@ const REQUESTS: Record<Api, Row[]> = {
     ['POST /erasure/repair', 'repair-shards'],
     [`POST /erasure/${OLD}/repair`, 'repair-shards'],
     ['POST /peers', 'add-peer', { peer_id: PEER }],
+    ['POST /peers/upgrade', 'upgrade-cluster'],
     ['POST /peers/invitations', 'invite-peer', {}],
     [`PATCH /peers/${PEER}/membership`, 'tag-peer', { tags: { region: 'eu' } }],
     [`PATCH /peers/${PEER}/membership`, 'trust-peer', { trust: true }],

@@ -98,6 +98,7 @@ export class FakeCluster implements Cluster {
   declare aliases: Cluster['aliases']
   declare backup: Cluster['backup']
   declare trash: Cluster['trash']
+  readonly upgrade: Cluster['upgrade'] = async () => ({ version: '', added: [] })
   readonly invite: Cluster['invite'] = async () => ({
     id: '0',
     addresses: [],

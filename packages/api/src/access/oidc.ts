@@ -1,6 +1,6 @@
 import { isLoopback } from '../identifiers/multiaddr.ts'
 import { integer, list, text } from '../json/codec.ts'
-import { field, struct } from '../json/struct.ts'
+import { field, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** An OpenID Connect provider that people can log in with. */
@@ -71,7 +71,7 @@ export const OidcDeviceLogin = struct('OidcDeviceLogin', {
 
 /** The personal account of an OpenID Connect identity. */
 export interface IdentityRecord extends Infer<typeof IdentityRecord> {}
-export const IdentityRecord = struct('IdentityRecord', {
+export const IdentityRecord = storedStruct('IdentityRecord', {
   /** The claim `iss`. */
   issuer: field('issuer', text),
   /** The claim `sub`. */

@@ -1,7 +1,7 @@
 import { AliasRules, AliasTag } from '../content/alias.ts'
 import { absentable, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, multiaddr, time } from '../json/kinds.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import type { PinOptions } from '../pins/pin.ts'
 import { Placement } from '../policies/placement.ts'
@@ -11,7 +11,7 @@ const LABEL_OVERHEAD = 64
 
 /** The request of a user to keep a CID pinned. The content stays pinned until its last request is removed. */
 export interface PinRequest extends Infer<typeof PinRequest> {}
-export const PinRequest = struct('PinRequest', {
+export const PinRequest = storedStruct('PinRequest', {
   /** Identifier, which is the `requestid` of the Pinning Service API. */
   id: field('id', text),
   /** Name of the user, or `_cluster` for a version of an alias that belongs to no user. */
@@ -40,14 +40,14 @@ export const PinRequest = struct('PinRequest', {
 
 /** A record of an event, such as the revocation of a token. */
 export interface EventRecord extends Infer<typeof EventRecord> {}
-export const EventRecord = struct('EventRecord', {
+export const EventRecord = storedStruct('EventRecord', {
   /** Time of the event. */
   at: field('at', time)
 })
 
 /** A record of the removal of the last owners of a CID. */
 export interface ReleaseRecord extends Infer<typeof ReleaseRecord> {}
-export const ReleaseRecord = struct('ReleaseRecord', {
+export const ReleaseRecord = storedStruct('ReleaseRecord', {
   ...EventRecord.fields,
   /** The requests that a restore brings back. Those with a `failure` were ended by an operator, and omit their labels. */
   requests: optional('requests', absentable(list(PinRequest))),
@@ -57,7 +57,7 @@ export const ReleaseRecord = struct('ReleaseRecord', {
 
 /** A version that its owner has removed, as the trash keeps it. */
 export interface RemovedVersion extends Infer<typeof RemovedVersion> {}
-export const RemovedVersion = struct('RemovedVersion', {
+export const RemovedVersion = storedStruct('RemovedVersion', {
   /** Time of the removal, which all versions of a removed alias share. */
   at: field('at', time),
   version: field('version', PinRequest),
@@ -67,14 +67,14 @@ export const RemovedVersion = struct('RemovedVersion', {
 
 /** A record with one number. */
 export interface NumberRecord extends Infer<typeof NumberRecord> {}
-export const NumberRecord = struct('NumberRecord', {
+export const NumberRecord = storedStruct('NumberRecord', {
   /** The number. */
   value: field('value', unsigned)
 })
 
 /** The size of pinned content. */
 export interface SizeRecord extends Infer<typeof SizeRecord> {}
-export const SizeRecord = struct('SizeRecord', {
+export const SizeRecord = storedStruct('SizeRecord', {
   /** Total size of the distinct blocks, in bytes. */
   bytes: field('bytes', unsigned),
   /** Bytes by which the size can be wrong, because it was derived from that of an earlier version. Omitted if it is exact. */

@@ -1,6 +1,6 @@
 import { absentable, boolean, choice, integer, list, text, unsigned, word } from '../json/codec.ts'
 import { time } from '../json/kinds.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { ROLES, SCOPES, TOKEN_SCOPES } from './permissions.ts'
 
@@ -40,7 +40,7 @@ export const Creation = struct('Creation', {
 
 /** The record of the administrator who has invited or trusted a peer. */
 export interface PeerCreator extends Infer<typeof PeerCreator> {}
-export const PeerCreator = struct('PeerCreator', {
+export const PeerCreator = storedStruct('PeerCreator', {
   /** Time when the peer became trusted. */
   at: field('at', time),
   ...CREATOR_FIELDS
@@ -48,7 +48,7 @@ export const PeerCreator = struct('PeerCreator', {
 
 /** A user. The quotas apply to the role `user`, and 0 means unlimited. */
 export interface User extends Infer<typeof User> {}
-export const User = struct('User', {
+export const User = storedStruct('User', {
   /** Unique name. */
   name: field('name', text),
   /** Role of the user. */
@@ -72,9 +72,9 @@ export const User = struct('User', {
 
 /** The latest role that was assigned to an existing user. */
 export interface RoleRecord extends Infer<typeof RoleRecord> {}
-export const RoleRecord = struct('RoleRecord', {
-  /** Role of the user. */
-  role: field('role', role),
+export const RoleRecord = storedStruct('RoleRecord', {
+  /** Role of the user. With one of a newer version, the user cannot log in. */
+  role: field('role', word(...ROLES)),
   ...CREATOR_FIELDS
 })
 
@@ -139,7 +139,7 @@ export const PublicKeys = struct('PublicKeys', {
 
 /** Public keys as peers store them. */
 export interface StoredKeys extends Infer<typeof StoredKeys> {}
-export const StoredKeys = struct('StoredKeys', { ...PublicKeys.fields, ...CREATOR_FIELDS })
+export const StoredKeys = storedStruct('StoredKeys', { ...PublicKeys.fields, ...CREATOR_FIELDS })
 
 /** Settings of a new token. */
 export interface TokenSettings extends Infer<typeof TokenSettings> {}
@@ -196,7 +196,7 @@ export const CreatedToken = struct('CreatedToken', {
 
 /** A token as peers store it. */
 export interface StoredToken extends Infer<typeof StoredToken> {}
-export const StoredToken = struct('StoredToken', {
+export const StoredToken = storedStruct('StoredToken', {
   ...TOKEN_FIELDS,
   /** SHA-256 of the token, in hex. */
   hash: field('hash', text)

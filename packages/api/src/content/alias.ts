@@ -1,6 +1,6 @@
 import { absentable, boolean, choice, integer, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, peerId, time } from '../json/kinds.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** Name of an alias without its user. The full name of a user's alias is `USER:NAME`. */
@@ -42,7 +42,7 @@ export const RETENTION_OPTIONS = {
 
 /** Changes of retention rules. An omitted rule stays as it is. */
 export interface RetentionChanges extends Infer<typeof RetentionChanges> {}
-export const RetentionChanges = struct('RetentionChanges', {
+export const RetentionChanges = storedStruct('RetentionChanges', {
   /** Number of newest versions to keep, from 1 to 400. The default is the existing rule, or 5 for a new alias. */
   keep: optional('keep', absentable(unsigned)),
   /** Number of days whose newest version is kept, up to 400, or 0 for none. The default is the existing rule. */
@@ -57,7 +57,7 @@ export const RetentionChanges = struct('RetentionChanges', {
 
 /** The stored rules of an alias. */
 export interface AliasRules extends Infer<typeof AliasRules> {}
-export const AliasRules = struct('AliasRules', {
+export const AliasRules = storedStruct('AliasRules', {
   ...RetentionRules.fields,
   /** True if the alias refuses plaintext versions. An encrypted version turns it on. */
   encrypt: optional('encrypt', boolean),
@@ -106,7 +106,7 @@ export function retentionText(rules: RetentionRules): string {
 
 /** A name that an alias follows. */
 export interface FollowedName extends Infer<typeof FollowedName> {}
-export const FollowedName = struct('FollowedName', {
+export const FollowedName = storedStruct('FollowedName', {
   /** IPNS or DNSLink path, such as `/ipns/docs.example.org`. */
   path: field('path', text),
   /** Seconds between two lookups. */
@@ -115,7 +115,7 @@ export const FollowedName = struct('FollowedName', {
 
 /** The earlier version with which a version shares blocks. While it is kept, only the added bytes count toward the quota. */
 export interface VersionBase extends Infer<typeof VersionBase> {}
-export const VersionBase = struct('VersionBase', {
+export const VersionBase = storedStruct('VersionBase', {
   /** ID of the pin request of the earlier version. */
   id: field('id', text),
   /** Bytes of the blocks that both versions have. */
@@ -126,7 +126,7 @@ export const VersionBase = struct('VersionBase', {
 
 /** The place of a run in the history of an alias. The higher epoch wins, and then the later start. */
 export interface RunOrder extends Infer<typeof RunOrder> {}
-export const RunOrder = struct('RunOrder', {
+export const RunOrder = storedStruct('RunOrder', {
   /** Increases when the clock of a peer is not ahead of the newest version, so that a run still beats that version. */
   epoch: field('epoch', unsigned),
   /** Start of the run on the clock of the peer, in Unix milliseconds. */
@@ -135,7 +135,7 @@ export const RunOrder = struct('RunOrder', {
 
 /** Makes a pin request a version of an alias. */
 export interface AliasTag extends Infer<typeof AliasTag> {}
-export const AliasTag = struct('AliasTag', {
+export const AliasTag = storedStruct('AliasTag', {
   /** Name of the alias, without its user. */
   name: field('name', text),
   /** One more than the highest number that the creating peer had seen. */
@@ -182,7 +182,7 @@ export const AliasTag = struct('AliasTag', {
 
 /** The reason why an alias cannot follow its name. */
 export interface FollowFailure extends Infer<typeof FollowFailure> {}
-export const FollowFailure = struct('FollowFailure', {
+export const FollowFailure = storedStruct('FollowFailure', {
   /** Version that was the newest at the time. */
   version: field('version', text),
   /** Error message of the first failed attempt. */
@@ -234,7 +234,7 @@ export const AliasAccess = struct('AliasAccess', {
 
 /** The record that shares an alias with a user, or ends that. */
 export interface ShareRecord extends Infer<typeof ShareRecord> {}
-export const ShareRecord = struct('ShareRecord', {
+export const ShareRecord = storedStruct('ShareRecord', {
   ...AliasAccess.fields,
   /** A share is in force if its generation is higher than that of the last revocation. */
   generation: field('generation', unsigned)

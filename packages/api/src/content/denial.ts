@@ -1,11 +1,11 @@
 import { list, text } from '../json/codec.ts'
 import { cid, time } from '../json/kinds.ts'
-import { field, struct } from '../json/struct.ts'
+import { field, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** An entry of the cluster's denylist. It applies to all CIDs with the same multihash. */
 export interface Denial extends Infer<typeof Denial> {}
-export const Denial = struct('Denial', {
+export const Denial = storedStruct('Denial', {
   /** The CID as it was first denied. */
   cid: field('cid', cid),
   /** Note for operators. Users and exported lists do not get it. */

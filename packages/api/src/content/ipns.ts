@@ -1,6 +1,6 @@
 import { absentable, boolean, parsed, text, unsigned } from '../json/codec.ts'
 import { cid, time } from '../json/kinds.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { RunOrder } from './alias.ts'
 
@@ -22,7 +22,7 @@ export const IpnsKey = struct('IpnsKey', {
 
 /** The record that gives an IPNS key to an alias. */
 export interface StoredIpnsKey extends Infer<typeof StoredIpnsKey> {}
-export const StoredIpnsKey = struct('StoredIpnsKey', {
+export const StoredIpnsKey = storedStruct('StoredIpnsKey', {
   ...IpnsKey.fields,
   /** Full name of the alias. */
   alias: field('alias', text),
@@ -36,7 +36,7 @@ export const StoredIpnsKey = struct('StoredIpnsKey', {
 
 /** A signed IPNS record, with the version for which it stands and the state of its publication. */
 export interface SignedName extends Infer<typeof SignedName> {}
-export const SignedName = struct('SignedName', {
+export const SignedName = storedStruct('SignedName', {
   /** The name without `/ipns/`. */
   name: field('name', text),
   /** Full name of the alias. */

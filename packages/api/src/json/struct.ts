@@ -1,6 +1,6 @@
 import { asObject, join } from './codec.ts'
 import type { DefineSchema, JsonCodec } from './codec.ts'
-import { quote } from './value.ts'
+import { quote, stringify } from './value.ts'
 import type { JsonObject, JsonValue } from './value.ts'
 
 /** One member of an object. */
@@ -81,6 +81,46 @@ export function struct<F extends JsonFields>(schemaName: string, fields: F, keyw
   const schema = (define: DefineSchema): JsonObject =>
     define(schemaName, { ...objectSchema(fields, define), ...keywords })
   return { ...document({ ...objectCodec<ObjectOf<F>>(fields), schema }), schemaName, fields }
+}
+
+/** A symbol, so that spreading a value keeps it, and no other codec writes it. */
+const UNKNOWN = Symbol.for('ipfs-cluster.unknown-fields')
+
+type WithUnknown = { readonly [UNKNOWN]?: JsonObject }
+
+/**
+ * Like {@link struct}, for a type that peers store: it writes the members again that a newer version has added
+ * (docs/dev/spec/formats.md). To edit a value, spread it.
+ */
+export function storedStruct<F extends JsonFields>(schemaName: string, fields: F): JsonStruct<F> {
+  const known = struct(schemaName, fields)
+  let keys: ReadonlySet<string> | undefined
+  const isUnknown = (key: string): boolean => {
+    keys ??= new Set(Object.values(fields).map((member) => fold(member.key)))
+    return !keys.has(key) && !keys.has(fold(key))
+  }
+  const toJSON = (value: ObjectOf<F>): JsonObject => ({ ...known.toJSON(value), ...unknownFieldsOf(value) })
+  const codec = document<ObjectOf<F>>({
+    ...known,
+    toJSON,
+    toText: (value) => (UNKNOWN in value ? stringify(toJSON(value)) : known.toText(value)),
+    fromJSON(json, path) {
+      const unknown = Object.entries(asObject(json, path)).filter(([key]) => isUnknown(key))
+      const value = known.fromJSON(json, path)
+      return unknown.length === 0 ? value : withUnknownFields(value, Object.fromEntries(unknown))
+    }
+  })
+  return { ...known, ...codec }
+}
+
+/** The members of a {@link storedStruct} that this version lacks, as JSON. Empty for an absent value. */
+export function unknownFieldsOf(value: object | undefined): JsonObject {
+  return (value as WithUnknown | undefined)?.[UNKNOWN] ?? {}
+}
+
+/** Gives a new value of a {@link storedStruct} the unknown members of the one that it replaces. */
+export function withUnknownFields<T extends object>(value: T, unknown: JsonObject): T {
+  return Object.keys(unknown).length === 0 ? value : { ...value, [UNKNOWN]: unknown }
 }
 
 /** Schema of an object with exactly these members. */

@@ -1,6 +1,6 @@
-import { absentable, boolean, choice, list, record, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, list, record, text, unsigned, word } from '../json/codec.ts'
 import { multiaddr, peerId, time } from '../json/kinds.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** Start of every invitation token, which secret scanners can search for. */
@@ -9,7 +9,7 @@ export const INVITATION_PREFIX = 'icj_'
 /** The tags that operators have set for a peer. They override those in its configuration. */
 export interface AssignedTags extends Infer<typeof AssignedTags> {}
 
-export const AssignedTags = struct('AssignedTags', {
+export const AssignedTags = storedStruct('AssignedTags', {
   /** Number of changes. The highest version wins. */
   version: field('version', unsigned),
   /** Values by the name of the tag. */
@@ -30,11 +30,11 @@ const SCHEDULING_KINDS = ['none', 'maintenance', 'cordon', 'drain', 'left', 'los
 /** The scheduling state of a peer, as the peers share it. */
 export interface SchedulingFact extends Infer<typeof SchedulingFact> {}
 
-export const SchedulingFact = struct('SchedulingFact', {
+export const SchedulingFact = storedStruct('SchedulingFact', {
   /** The highest version wins. */
   version: field('version', unsigned),
-  /** Kind of the state. */
-  kind: field('kind', choice('a scheduling state', SCHEDULING_KINDS)),
+  /** Kind of the state. A newer version can have further ones. */
+  kind: field('kind', word(...SCHEDULING_KINDS)),
   /** Unix milliseconds at which it was set, by the clock of the peer that set it. */
   at: field('at', unsigned),
   /** Unix milliseconds at which it ends; 0 if it does not. */
@@ -45,10 +45,15 @@ export const SchedulingFact = struct('SchedulingFact', {
   pins: optional('pins', absentable(unsigned))
 })
 
+/** The effect of a scheduling state. An unknown one keeps the pins on the peer, and gives it no new ones. */
+export function schedulingKindOf({ kind }: Pick<SchedulingFact, 'kind'>): SchedulingKind {
+  return SCHEDULING_KINDS.find((each) => each === kind) ?? 'cordon'
+}
+
 /** The settings that all peers of a cluster share. Apart from tags and scheduling states, they can only be added. */
 export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
 
-export const ClusterFacts = struct('ClusterFacts', {
+export const ClusterFacts = storedStruct('ClusterFacts', {
   /** Number of the last `access new-epoch`. If it is not 0, only the peers in `trusted` are trusted. */
   epoch: optional('epoch', unsigned),
   /** Peers that were invited or trusted, in addition to those in the configuration. */
@@ -63,6 +68,8 @@ export const ClusterFacts = struct('ClusterFacts', {
   requiresCredentials: optional('requires_credentials', boolean),
   /** True if peers with a public embedded IPFS node get no content. */
   isPrivate: optional('private', boolean),
+  /** Features that `peers upgrade` has required of all peers, each with the version that has required it. */
+  requiredFeatures: optional('required_features', record(text)),
   /** Tags by peer ID. */
   tags: optional('tags', record(AssignedTags)),
   /** Scheduling states by peer ID. */

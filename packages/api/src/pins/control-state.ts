@@ -54,6 +54,8 @@ export interface ControlState {
   readonly converted?: readonly CID[] | undefined
   /** Of an erasure-coded shard: the number of peers that its content may lose. */
   readonly tolerance?: number | undefined
+  /** The entries of a newer version, by their metadata keys. */
+  readonly unknown?: Readonly<Record<string, string>> | undefined
 }
 
 /** A pending replacement, with the facts that reveal a re-pin which has not removed it. */
@@ -81,7 +83,9 @@ const flag: Codec<boolean> = { read: (value) => value === 'true' || undefined, w
 const count: Codec<number> = { read: (value) => (/^\d{1,12}$/.test(value) ? Number(value) : undefined), write: String }
 const peers: Codec<readonly PeerId[]> = { read: (value) => value.split(' '), write: (list) => list.join(' ') }
 
-const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<NonNullable<ControlState[F]>> } = {
+type Field = Exclude<keyof ControlState, 'unknown'>
+
+const FIELDS: { readonly [F in Field]-?: { key: string } & Codec<NonNullable<ControlState[F]>> } = {
   isRequested: { key: 'requested', ...flag },
   isImported: { key: 'imported', ...flag },
   claimedUntil: { key: 'claimed-until', ...count },
@@ -137,14 +141,21 @@ const FIELDS: { readonly [F in keyof ControlState]-?: { key: string } & Codec<No
   tolerance: { key: 'tolerance', ...count }
 }
 
-const ENTRIES = (Object.keys(FIELDS) as (keyof ControlState)[]).map((field) => ({
+const ENTRIES = (Object.keys(FIELDS) as Field[]).map((field) => ({
   field,
   key: controlKey(field),
   codec: FIELDS[field] as Codec<unknown>
 }))
 
+/** The metadata keys of this version. */
+export const CONTROL_KEYS: ReadonlySet<string> = new Set([
+  CONTROL_CID_KEY,
+  SOURCE_KEY,
+  ...ENTRIES.map(({ key }) => key)
+])
+
 /** The metadata key of a field, for scans that skip pins without decoding them. */
-export function controlKey(field: keyof ControlState): string {
+export function controlKey(field: Field): string {
   return CONTROL_PREFIX + FIELDS[field].key
 }
 
@@ -159,13 +170,14 @@ export function controlOf(pin: ControlledPin | undefined): ControlState {
     state[field] = codec.read(metadata[key])
     if (state[field] === undefined) return {}
   }
-  return state
+  const unknown = Object.entries(metadata).filter(([key]) => key.startsWith(CONTROL_PREFIX) && !CONTROL_KEYS.has(key))
+  return unknown.length === 0 ? state : { ...state, unknown: Object.fromEntries(unknown) }
 }
 
 /** Changes fields of the control state; `undefined` removes one. Drops state that {@link controlOf} ignores. */
 export function withControl<T extends ControlledPin>(pin: T, changes: ControlState): T {
   const state = { ...controlOf(pin), ...changes }
-  const entries: Record<string, string> = {}
+  const entries: Record<string, string> = { ...state.unknown }
   for (const { field, key, codec } of ENTRIES) {
     const value = state[field] === undefined ? '' : codec.write(state[field])
     if (value !== '') entries[key] = value

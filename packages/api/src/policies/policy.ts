@@ -1,6 +1,6 @@
 import { formatGoDuration, parseDuration } from '../duration.ts'
 import { absentable, boolean, choice, integer, list, parsed, record, text } from '../json/codec.ts'
-import { field, optional, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { RebalancePlanInfo } from '../peers/operator.ts'
 
@@ -56,7 +56,7 @@ export const Policy = struct('Policy', {
 
 /** A policy as peers store it. */
 export interface StoredPolicy extends Infer<typeof StoredPolicy> {}
-export const StoredPolicy = struct('StoredPolicy', {
+export const StoredPolicy = storedStruct('StoredPolicy', {
   policy: field('policy', Policy),
   /** True if the policy was removed. It still applies to pins that were created during the removal. */
   removed: optional('removed', boolean)
@@ -64,7 +64,7 @@ export const StoredPolicy = struct('StoredPolicy', {
 
 /** The policy of pins that specify neither a policy nor replication options. */
 export interface DefaultPolicy extends Infer<typeof DefaultPolicy> {}
-export const DefaultPolicy = struct('DefaultPolicy', {
+export const DefaultPolicy = storedStruct('DefaultPolicy', {
   /** Name of the policy. Empty if the replication factors in `service.json` apply. */
   name: field('name', text)
 })

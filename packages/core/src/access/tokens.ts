@@ -1,5 +1,15 @@
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
-import { ClusterError, creatorsOf, quote, StoredToken, Time, TOKEN_PREFIX, UPLOAD_SCOPES } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  creatorsOf,
+  quote,
+  StoredToken,
+  Time,
+  TOKEN_PREFIX,
+  unknownRestrictionsOf,
+  UPLOAD_SCOPES,
+  VERSION
+} from '@ipfs-cluster/api'
 import type { CreatedToken, Creator, Role, TokenInfo, TokenSettings } from '@ipfs-cluster/api'
 import { KeyedQueue, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -176,8 +186,10 @@ export class Tokens {
     const stored = await this.#records.get(TOKENS, id)
     const token = stored && (await this.#describe(stored))
     if (token === undefined || token.revoked) return 'the invitation was revoked'
-    const isAuthorized = token.user === NO_USER || (await this.#users.find(token.user))?.role === 'admin'
-    return isAuthorized ? token : 'the administrator who created the invitation was removed, or has lost that role'
+    const account = token.user === NO_USER ? undefined : await this.#users.findAccount(token.user)
+    const isAuthorized = token.user === NO_USER || account?.user.role === 'admin'
+    if (isAuthorized) return whyUnenforceable(token, account) ?? token
+    return 'the administrator who created the invitation was removed, or has lost that role'
   }
 
   /** Takes a used invitation off the list, because revoking it would have no effect. */
@@ -232,18 +244,19 @@ export class Tokens {
   }
 
   async #login(stored: StoredToken): Promise<Login> {
-    const [token, user] = await Promise.all([this.#describe(stored), this.#users.find(stored.user)])
+    const [token, account] = await Promise.all([this.#describe(stored), this.#users.findAccount(stored.user)])
     const refusal = (cause: string): Login => ({
       reason: `${cause}. Log in again, or ask an administrator for a new token`,
       isGuess: false
     })
-    if (user === undefined) return refusal('the user of the token was removed')
+    if (account === undefined) return refusal('the user of the token was removed')
     if (token.revoked) return refusal('the token was revoked')
     if (hasExpired(token))
       return refusal(
         `the token expired at ${token.expires.truncate().toString()}, and the clock of this peer shows ${Time.now().truncate().toString()}`
       )
-    return { token, role: user.role }
+    const reason = whyUnenforceable(stored, account)
+    return reason === undefined ? { token, role: account.user.role } : { reason, isGuess: false }
   }
 
   async #describe({ hash: _hash, ...token }: StoredToken): Promise<TokenInfo> {
@@ -280,6 +293,14 @@ export class Tokens {
       'cannot verify the token: this peer has not merged the latest changes to users and tokens. Retry, or use another peer'
     )
   }
+}
+
+/** Fails closed if a token or its user has a restriction of a newer version. */
+function whyUnenforceable(token: object, account: { unknown: readonly string[] } | undefined): string | undefined {
+  const [name] = [...unknownRestrictionsOf(token), ...(account?.unknown ?? [])]
+  return name === undefined
+    ? undefined
+    : `the restriction ${quote(name)} needs a newer version than ${VERSION}. Use another peer, or upgrade this one`
 }
 
 function isInvitation({ scope }: Pick<TokenInfo, 'scope'>): boolean {

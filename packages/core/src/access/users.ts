@@ -1,4 +1,13 @@
-import { ClusterError, creatorsOf, quote, Time } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  creatorsOf,
+  quote,
+  ROLES,
+  Time,
+  unknownFieldsOf,
+  unknownRestrictionsOf,
+  withUnknownFields
+} from '@ipfs-cluster/api'
 import type { Creator, User, UserInfo, UserSettings } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
@@ -37,12 +46,21 @@ export class Users {
 
   /** Returns undefined if the user does not exist, or was removed. */
   async find(name: string): Promise<User | undefined> {
+    return (await this.findAccount(name))?.user
+  }
+
+  /** Like {@link find}. `unknown` names the restrictions and roles of a newer version, with which the user must get no access. */
+  async findAccount(name: string): Promise<{ user: User; unknown: string[] } | undefined> {
     const [user, assigned, isRemoved] = await Promise.all([
       this.#records.get(USERS, name),
       this.#records.get(ASSIGNED_ROLES, name),
       this.#records.has(REMOVED_USERS, name)
     ])
-    return isRemoved || user === undefined ? undefined : { ...user, role: (assigned ?? user).role }
+    if (isRemoved || user === undefined) return undefined
+    const { role: text } = assigned ?? user
+    const role = ROLES.find((each) => each === text)
+    const unknown = [...unknownRestrictionsOf(user), ...unknownRestrictionsOf(assigned), ...(role ? [] : [text])]
+    return { user: { ...user, role: role ?? user.role }, unknown }
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */
@@ -78,10 +96,11 @@ export class Users {
   change(name: string, settings: UserSettings, creator: Creator = {}): Promise<UserInfo> {
     return this.#changes.run(name, async () => {
       const { role } = settings
+      const unknown = unknownFieldsOf(await this.#records.get(ASSIGNED_ROLES, name))
       return this.#put(
         await this.get(name),
         settings,
-        role === undefined ? [] : [ASSIGNED_ROLES.put(name, { role, ...creator })]
+        role === undefined ? [] : [ASSIGNED_ROLES.put(name, withUnknownFields({ role, ...creator }, unknown))]
       )
     })
   }
@@ -114,7 +133,9 @@ export class Users {
         `invalid public keys: send up to ${MAX_PUBLIC_KEYS} keys that start with "age1"`
       )
     }
-    await this.#records.change([PUBLIC_KEYS.put(name, { keys: [...new Set(keys)], ...creator })])
+    const unknown = unknownFieldsOf(await this.#records.get(PUBLIC_KEYS, name))
+    const stored = withUnknownFields({ keys: [...new Set(keys)], ...creator }, unknown)
+    await this.#records.change([PUBLIC_KEYS.put(name, stored)])
   }
 
   async #nameProblem(name: string): Promise<string | undefined> {

@@ -4,7 +4,7 @@ import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
 import type { CID } from 'multiformats/cid'
 import { isSamePin } from '../state/codec/pin.ts'
 import { checkStorable, whyUnstorable } from '../state/codec/storable.ts'
-import { restamped } from '../state/index.ts'
+import { restamped, withUnknownControl } from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
 /** Each conflict means that another change has succeeded, so only a fault or a very busy pin reaches this. */
@@ -25,13 +25,20 @@ export interface Outcome<P extends Pin | undefined> {
  */
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
+  readonly #checkWritable: () => void
 
-  constructor(consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>) {
+  /** @param checkWritable - throws if this peer must not change the pinset */
+  constructor(
+    consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>,
+    checkWritable: () => void = () => {}
+  ) {
+    this.#checkWritable = checkWritable
     this.#consensus = consensus
   }
 
   /** Adds a pin for a client, in place of any other for its CID. */
   async put(pin: Pin, options?: PutOptions): Promise<void> {
+    this.#checkWritable()
     checkStorable(pin)
     return this.#consensus.logPin(pin, options)
   }
@@ -41,7 +48,8 @@ export class PinWriter {
    *
    * @returns false if that condition was not met
    */
-  removePin(pin: Pin, options?: UnpinOptions): Promise<boolean> {
+  async removePin(pin: Pin, options?: UnpinOptions): Promise<boolean> {
+    this.#checkWritable()
     return this.#consensus.logUnpin(pin, options)
   }
 
@@ -61,10 +69,12 @@ export class PinWriter {
   ): Promise<Outcome<P>> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const before = await this.#consensus.state.get(cid, options)
-      const pin = await edit(before)
-      if (pin === undefined) return { pin, isWritten: false }
+      const edited = await edit(before)
+      if (edited === undefined) return { pin: edited, isWritten: false }
+      const pin = withUnknownControl(edited, before) as P & Pin
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
+      this.#checkWritable()
       // A Go peer can have written such a pin, which must still be repaired and moved.
       if (before === undefined || whyUnstorable(before) === undefined) checkStorable(pin)
       if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted }))

@@ -80,7 +80,7 @@ export function createControllers(
   const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
   const [{ peerId }, { state }, log] = [peers, consensus, logger.forComponent('cluster')]
 
-  const runtime = new ControllerRuntime({ log, state, events, freshness, ownership }, { interval, isFollower })
+  const runtime = new ControllerRuntime({ log, state, events, freshness, facts, ownership }, { interval, isFollower })
   const sizes = new Sizes(
     { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, ownership },
     init

@@ -10,6 +10,7 @@ import type { MembersParts } from '../members/create.ts'
 import type { Disk } from '../members/disk-usage.ts'
 import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
 import type { ClusterNetwork } from '../members/member.ts'
+import type { Facts } from '../members/trust/facts.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import { deadlinesCheck } from './deadlines.ts'
 import * as checks from './peer-checks.ts'
@@ -27,13 +28,14 @@ export interface HealthDependencies {
   network: Pick<ClusterNetwork, 'isIsolated' | 'duplicates'>
   consensus: Consensus
   records: Records
+  facts: Pick<Facts, 'unsupported'>
   tracker: PinTracker
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
 }
 
 /** Registers the checks that a peer makes of itself. Those of the whole cluster are listed in `cluster-checks.ts`. */
 export function createHealth(
-  { peerId, disk, network, consensus, records, tracker, swarm }: HealthDependencies,
+  { peerId, disk, network, consensus, records, facts, tracker, swarm }: HealthDependencies,
   parts: { access: AccessParts; content: ContentParts; members: MembersParts; controllers: ControllersParts }
 ): HealthRegistry {
   const { access, content, controllers } = parts
@@ -48,6 +50,7 @@ export function createHealth(
     isFailing: ({ diskFree = Infinity }) =>
       diskFree < FULL_DISK || consensus.cannotMerge === true || consensus.fault !== undefined
   })
+  health.register({ ...checks.features, isFailing: () => facts.unsupported !== undefined })
   health.register({ ...checks.loss, isFailing: async () => (await consensus.hasLoss?.()) === true })
   health.register({ ...checks.checksums, isFailing: () => disk.hasUnverifiedTables() })
   health.register({ ...checks.datastore, isFailing: () => disk.isDamaged() })

@@ -48,6 +48,14 @@ export const commits: CheckTexts = {
   advice: (names) => `check the disk space and the log of ${names}. Until then, send changes to another peer`
 }
 
+export const features: CheckTexts = {
+  name: 'features',
+  severity: 'critical',
+  ok: 'all peers have the features that the cluster requires',
+  text: (names) => `the version on ${names} lacks a feature that the cluster requires, so changes are refused there`,
+  advice: (names) => `upgrade ${names}. Until then, use another peer`
+}
+
 export const loss: CheckTexts = {
   name: 'loss',
   severity: 'critical',

@@ -1,4 +1,4 @@
-import { isPeerId } from '@ipfs-cluster/api'
+import { isPeerId, UPGRADE_FEATURES } from '@ipfs-cluster/api'
 import type { Alert, ClusterFacts, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
 import { clip } from './member-claims.ts'
@@ -32,14 +32,15 @@ export type Feature = (typeof FEATURES)[number]
 /** What a peer declares of itself. */
 export interface Declaration {
   readonly role: PeerRole
-  readonly features: readonly Feature[]
+  /** Also has those of `UPGRADE_FEATURES` that it supports. */
+  readonly features: readonly string[]
 }
 
 /** Reads a declaration from JSON. A role from a later version is `unknown`, and unknown features are dropped. */
 export function readDeclaration({ role = 'go', features }: Record<string, unknown>): Declaration {
   return {
     role: ROLES.find((each) => each === role) ?? 'unknown',
-    features: FEATURES.filter((each) => Array.isArray(features) && features.includes(each))
+    features: [...FEATURES, ...UPGRADE_FEATURES].filter((each) => Array.isArray(features) && features.includes(each))
   }
 }
 

@@ -3,7 +3,7 @@
  * (docs/dev/decisions/0078-peer-table.md). A peer declares its role and its features, but a declaration never grants trust.
  */
 import type { PeerId, SchedulingKind } from '@ipfs-cluster/api'
-import type { Declaration, Feature, PeerRole } from './metrics.ts'
+import type { Declaration, PeerRole } from './metrics.ts'
 
 /** See `PeerOverview.trust`. */
 export type PeerTrust = 'trusted' | 'follower' | 'untrusted' | 'revoked'
@@ -39,7 +39,7 @@ export interface Evidence {
 export interface PeerStatus {
   readonly role: PeerRole
   /** Empty unless it is trusted. */
-  readonly features: readonly Feature[]
+  readonly features: readonly string[]
   readonly trust: PeerTrust
   /** `drain` for a revoked peer, whose pins have to move. */
   readonly scheduling: SchedulingKind

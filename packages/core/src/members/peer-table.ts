@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { parsePeerId } from '@ipfs-cluster/api'
+import { parsePeerId, supportedFeatures } from '@ipfs-cluster/api'
 import type { PeerId, Time } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
@@ -153,10 +153,12 @@ export class PeerTable implements Startable {
     return others.filter(({ id, features }) => features.includes(feature) && this.#components.isConnected(id))
   }
 
-  /** The trusted writers that are up and connected, and this peer. Sorted. */
+  /** The trusted writers that are up, connected and have the required features, and this peer. Sorted. */
   writers(): PeerId[] {
-    const { peerId, isConnected, isTrusted } = this.#components
-    const rows = this.up().slice(1).map(this.#reader())
+    const { peerId, isConnected, isTrusted, facts } = this.#components
+    const required = Object.keys(supportedFeatures(facts.current.requiredFeatures))
+    const isAble = ({ features }: PeerRow): boolean => required.every((name) => features.includes(name))
+    const rows = this.up().slice(1).map(this.#reader()).filter(isAble)
     const others = rows.filter(({ id, role }) => role === 'writer' && isTrusted(id) && isConnected(id))
     return [peerId, ...others.map(({ id }) => id)].sort()
   }
@@ -299,7 +301,7 @@ export class PeerTable implements Startable {
         tags: this.#tagsToRemember(ping.peer, lastSeen, published.get(ping.peer)),
         declaration: declarationIn(ping) ?? before?.declaration
       }
-      this.#known.set(member.id, { ...member, lastSeen })
+      this.#known.set(member.id, { ...before, ...member, lastSeen, absentFor: 0 })
       hasChanged ||= !isDeepStrictEqual({ ...before, ...member }, before)
     }
     if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) this.#written = this.#write()
@@ -361,13 +363,14 @@ function declarationIn(ping: ReceivedMetric): Declaration | undefined {
 }
 
 function readMember(value: unknown): KnownMember {
-  const { id, peername, lastSeen, tags, declaration, absentFor } = (value ?? {}) as Record<string, unknown>
+  const { id, peername, lastSeen, tags, declaration, absentFor, ...unknown } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')
   }
   const hasTags =
     typeof tags === 'object' && tags !== null && Object.values(tags).every((tag) => typeof tag === 'string')
   return {
+    ...unknown,
     id: parsePeerId(id),
     peername,
     lastSeen: Number(lastSeen),

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, schedulingKindOf } from '@ipfs-cluster/api'
 import type { PeerId, SchedulingFact, SchedulingKind } from '@ipfs-cluster/api'
 import { MAX_CLOCK_LEAD } from './defaults.ts'
 import type { Facts } from './trust/facts.ts'
@@ -6,6 +6,7 @@ import { hasEnded } from './trust/merge-facts.ts'
 
 /** Scheduling state of a peer. Times are Unix milliseconds. */
 export interface SchedulingState extends Omit<SchedulingFact, 'version'> {
+  readonly kind: SchedulingKind
   readonly peer: PeerId
 }
 
@@ -29,7 +30,9 @@ export class SchedulingStates {
 
   get(peer: PeerId): SchedulingState | undefined {
     const fact = this.#facts.current.scheduling[peer]
-    return fact === undefined || hasEnded(fact, Date.now()) ? undefined : { ...fact, peer }
+    return fact === undefined || hasEnded(fact, Date.now())
+      ? undefined
+      : { ...fact, kind: schedulingKindOf(fact), peer }
   }
 
   /** True if a peer is revoked, or has been removed since a time in Unix milliseconds. */
@@ -54,7 +57,7 @@ export class SchedulingStates {
       )
     }
     await this.#facts.add({ scheduling: { [peer]: fact } })
-    return { ...fact, peer }
+    return { ...fact, kind: state.kind, peer }
   }
 }
 

@@ -151,6 +151,7 @@ export class Invitations {
     const { log, facts, tokens, creations, removalGate } = this.#components
     const { id, usedBy = caller, expires, epoch, follower, tags } = stored
     if (facts.isRevoked(caller)) return 'this identity was revoked. Delete the peer directory to get a new one'
+    if (facts.unsupported !== undefined) return `the inviting peer refuses changes: ${facts.unsupported.reason}`
     if (usedBy !== caller) return 'another peer has already used the invitation'
     if (Date.now() > expires) return `the invitation expired at ${new Date(expires).toISOString()}`
     if (epoch !== facts.current.epoch) return 'the invitation is from an earlier epoch of the cluster'

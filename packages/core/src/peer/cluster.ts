@@ -7,6 +7,7 @@ import type { Caller } from '../access/admission/index.ts'
 import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
 import { explainStatuses } from '../members/status/explain.ts'
+import { upgradeCluster } from '../members/trust/upgrade.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
 import { preferenceWarning } from '../operations/pin/pin-checks.ts'
 import { changesPlacement, updatedPin } from '../operations/pin/pinning.ts'
@@ -68,6 +69,11 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
         },
         ({ id }) => id
       ),
+    upgrade: (options) =>
+      gate.call({ kind: 'upgrade-cluster' }, options, () => {
+        useCases.pinning.checkWritable()
+        return upgradeCluster(useCases, options)
+      }),
     repair: repairView(useCases, gate),
     erasure: erasureView(useCases, gate),
     backup: backupView(useCases, gate),
@@ -222,6 +228,9 @@ function factsView({ facts, records }: UseCases): Cluster['facts'] {
   return {
     get requiresCredentials() {
       return facts.requiresCredentials
+    },
+    get unsupported() {
+      return facts.unsupported
     },
     events: facts.events,
     // Without users, an API that is open for a moment longer cannot hand out their tokens.

@@ -1,6 +1,6 @@
 /** The first step of `createPeer`: the components that `PeerInit.overrides` can replace, in three groups. */
 import { readFile } from 'node:fs/promises'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, UPGRADE_FEATURES } from '@ipfs-cluster/api'
 import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -134,7 +134,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     traces,
     network: connections?.members ?? NO_NETWORK,
     extensionRpc: connections?.extensions.rpc,
-    writer: new PinWriter(traces?.ofChanges(consensus) ?? consensus),
+    writer: new PinWriter(traces?.ofChanges(consensus) ?? consensus, facts.checkSupported),
     freshness: new Freshness({ consensus, records }),
     disk: {
       usage: async () => files && diskUsageOf(datastore, files.location, init.raft?.dataFolder),
@@ -252,9 +252,8 @@ export function createMonitoring(
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
   // Kubo reports no network.
   const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
-  const declaration: Declaration = followerMode
-    ? { role: 'follower', features: [] }
-    : { role: 'writer', features: FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic) }
+  const features = [...FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic), ...UPGRADE_FEATURES]
+  const declaration: Declaration = followerMode ? { role: 'follower', features: [] } : { role: 'writer', features }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,

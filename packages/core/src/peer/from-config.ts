@@ -1,6 +1,6 @@
 import { formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
 import type { ClusterFacts, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { formatServiceConfig, peerDirectory, sharedConfig } from '@ipfs-cluster/config'
+import { formatServiceConfig, peerDirectory, raiseFormat, sharedConfig } from '@ipfs-cluster/config'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
 import { clusterDenylistPath, denylistDirectories } from '@ipfs-cluster/denylist'
 import { resolve } from 'node:path'
@@ -60,7 +60,11 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
         hasSwarmKey: place.ipfsNetwork === 'swarm-key'
       }
     },
-    facts: { path: peerDirectory(place.directory).facts, configured: factsOf(config, place.identity.id) },
+    facts: {
+      path: peerDirectory(place.directory).facts,
+      configured: factsOf(config, place.identity.id),
+      raiseFormat: (format) => raiseFormat(peerDirectory(place.directory), format)
+    },
     ipfsNetwork: place.ipfsNetwork,
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     recordsHistory: config.consensus.raft?.recordsHistory,

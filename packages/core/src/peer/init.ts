@@ -39,7 +39,7 @@ export interface PeerInit {
    */
   recordsHistory?: number | undefined
   /** The file for the cluster facts, and those that the configuration adds. @default none, stored in the datastore */
-  facts?: Pick<FactsInit, 'path' | 'configured'>
+  facts?: Pick<FactsInit, 'path' | 'configured' | 'raiseFormat'>
   /** Network of the embedded IPFS node. Absent: it is unknown, as for Kubo. */
   ipfsNetwork?: NodeNetwork | undefined
   /** The channel to the embedded IPFS node. Absent: all calls use HTTP. */

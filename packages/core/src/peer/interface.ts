@@ -6,6 +6,7 @@ import type {
   EmptiedTrash,
   GlobalPinInfo,
   Histories,
+  ClusterUpgrade,
   Invitation,
   InvitationSettings,
   MissingBlocks,
@@ -57,6 +58,7 @@ import type { ListPinsOptions } from '../tracker/interface.ts'
 import type { StatusEntry } from '../tracker/listing/status-entry.ts'
 import type { ClusterMembers, LocalPeer } from './members/interface.ts'
 import type { Facts } from '../members/trust/facts.ts'
+import type { UpgradeOptions } from '../members/trust/upgrade.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
@@ -72,7 +74,7 @@ export interface Cluster {
   readonly local: LocalPeer
   readonly members: ClusterMembers
   /** The settings that all peers share. */
-  readonly facts: Pick<Facts, 'requiresCredentials' | 'untilCurrent'> & {
+  readonly facts: Pick<Facts, 'requiresCredentials' | 'unsupported' | 'untilCurrent'> & {
     readonly events: EventSource<{ change: ClusterFacts }>
   }
   readonly metrics: ClusterMetrics
@@ -222,6 +224,13 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_SUPPORTED` without a cluster secret, and for a follower that could change pins
    */
   invite(settings: Partial<InvitationSettings>, options?: AbortOptions): Promise<Invitation>
+
+  /**
+   * Requires the features and the format of this version of all peers.
+   *
+   * @throws ClusterError `ERR_UPGRADE_BLOCKED` while a trusted peer lacks one
+   */
+  upgrade(options?: UpgradeOptions): Promise<ClusterUpgrade>
 
   /** Resolves when the peer is READY: its consensus and its IPFS node are available. */
   ready(options?: AbortOptions): Promise<void>

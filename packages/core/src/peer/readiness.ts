@@ -5,6 +5,7 @@ import type { AbortOptions, EventBus, Logger } from '@ipfs-cluster/runtime'
 import type { Consensus } from '../consensus/interface.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { ClusterEvents } from '../members/events.ts'
+import type { Facts } from '../members/trust/facts.ts'
 import type { Records } from '../consensus/records/index.ts'
 
 export interface ReadinessComponents {
@@ -13,6 +14,7 @@ export interface ReadinessComponents {
   consensus: Pick<Consensus, 'ready' | 'caughtUp' | 'peers' | 'outage' | 'fault'>
   ipfs: Pick<IpfsConnector, 'ready' | 'id'>
   records: Pick<Records, 'pollFault'>
+  facts: Pick<Facts, 'unsupported'>
   events: Pick<EventBus<ClusterEvents>, 'emit'>
 }
 
@@ -40,6 +42,8 @@ export class Readiness {
    * other members are offline can serve: otherwise, an orchestrator that restarts peers one by one would wait forever.
    */
   get waitingFor(): string | undefined {
+    const { unsupported } = this.#components.facts
+    if (unsupported !== undefined) return `an upgrade: ${unsupported.reason}`
     const { fault } = this.#components.consensus
     if (fault !== undefined) return `the consensus: ${fault}`
     const recordsFault = this.#components.records.pollFault()

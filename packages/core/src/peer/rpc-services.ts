@@ -79,7 +79,13 @@ export function extensionServices({
       Facts: (epoch, { caller }) => facts.answer(epoch, caller),
       AddFacts: (text, { caller }) => emptyReply(facts.receive(parseFacts(text), caller)),
       Join: (code, { caller }) => invitations.redeem(code, caller),
-      EditAlias: (edit, { signal }) => edits.answer(edit, { signal }),
+      EditAlias: async (edit, { signal }) =>
+        facts.unsupported === undefined
+          ? edits.answer(edit, { signal })
+          : {
+              code: 'ERR_PEER_EXCLUDED',
+              message: `the owner of the alias refuses changes: ${facts.unsupported.reason}`
+            },
       CollectGarbage: (_, { signal }) => local.repoGc({ signal }),
       Logs: (_, { signal }) => local.logs({ signal })
     }),

@@ -3,6 +3,7 @@ import { EXTENSION_PROTOCOL, rpcServer } from '@ipfs-cluster/gorpc'
 import type { ServedService } from '@ipfs-cluster/gorpc'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { Monitor } from '../allocation/monitor/index.ts'
+import { PinWriter } from '../consensus/index.ts'
 import { trashService } from '../members/rpc/trash-calls.ts'
 import { measuredServices } from '../network/rpc/measured-calls.ts'
 import { SERVICES } from '../network/rpc/services.ts'
@@ -38,12 +39,14 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const forWriters = [SERVICES.Cluster.RepoGCLocal, EXTENSIONS.Cluster.CollectGarbage, EXTENSIONS.Cluster.Sync]
   const closed = init.followerMode === true ? forWriters : []
+  // A Raft leader that lacks a required feature still commits the changes that other peers have admitted.
+  const forwarded = new PinWriter(consensus)
   const server = rpcServer({ closed })({
     logger,
     tracer,
     network: rpcNetwork,
     isTrusted,
-    services: measuredServices(rpcServices(useCases), registry)
+    services: measuredServices(rpcServices({ ...useCases, writer: forwarded }), registry)
   })
   const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL, closed })({
     logger,

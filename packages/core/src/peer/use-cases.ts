@@ -44,7 +44,16 @@ export interface UseCases
   extends
     Pick<
       PeerComponents,
-      'peerId' | 'events' | 'consensus' | 'writer' | 'freshness' | 'metrics' | 'records' | 'facts' | 'localTrash'
+      | 'peerId'
+      | 'events'
+      | 'consensus'
+      | 'writer'
+      | 'freshness'
+      | 'metrics'
+      | 'records'
+      | 'facts'
+      | 'peerTable'
+      | 'localTrash'
     >,
     AllocationParts,
     AccessParts,
@@ -104,6 +113,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     freshness,
     records,
     facts: components.facts,
+    peerTable: components.peerTable,
     localTrash: components.localTrash,
     peers,
     local,
@@ -136,7 +146,7 @@ function createReports(
   },
   init: ClusterInit
 ): Pick<UseCases, 'readiness' | 'local' | 'deadlines' | 'policySurvey' | 'members'> {
-  const { peerId, logger, events, consensus, ipfs, records } = components
+  const { peerId, logger, events, consensus, ipfs, records, facts } = components
   const {
     peers,
     allocation: { policies },
@@ -149,7 +159,7 @@ function createReports(
   const { peername, openApis = [], followerMode: isFollower = false, clusterName = '', disableRepinning = true } = init
   const { member, nameOf } = peers
   const log = logger.forComponent('cluster')
-  const readiness = new Readiness({ log, peerId, consensus, ipfs, records, events })
+  const readiness = new Readiness({ log, peerId, consensus, ipfs, records, facts, events })
   const apiUrl = (): string | undefined =>
     isFollower || readiness.waitingFor !== undefined ? undefined : init.advertiseUrl
   const deadlines = new Deadlines({ tokens: parts.access.tokens, aliases })

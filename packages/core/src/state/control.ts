@@ -49,10 +49,17 @@ export function movedTo(pin: Pin, peers: readonly PeerId[], former: readonly Pee
 /** Gives a pin the name, metadata, expiry and origins of another version. It keeps its move and its replacement. */
 export function withLabels(pin: Pin, version: Pin): Pin {
   const { name, metadata, expireAt, origins } = version
+  const [{ replacedBy, unknown }, other] = [controlOf(pin), controlOf(version)]
   return withControl(
     { ...pin, name, metadata: clientMetadata(metadata), expireAt, origins },
-    { ...controlOf(version), ...moveOf(pin), replacedBy: controlOf(pin).replacedBy }
+    { ...other, ...moveOf(pin), replacedBy, unknown: { ...unknown, ...other.unknown } }
   )
+}
+
+/** Gives the new version of a pin the control state that a newer release has added to the old one. */
+export function withUnknownControl(pin: Pin, earlier: Pin | undefined): Pin {
+  const { unknown } = controlOf(earlier)
+  return unknown === undefined ? pin : withControl(pin, { unknown })
 }
 
 /** Keeps the replacement of a pin valid when a peer changes the timestamp of its earlier version. */
@@ -70,7 +77,8 @@ export function isRequested(pin: Pin): boolean {
 /** The pin as pin requests keep it: with its placement and a policy, and without a name, other metadata or an expiry. */
 export function asRequested(pin: Pin, policy?: string): Pin {
   const bare = withPolicyName<Pin>({ ...pin, name: '', metadata: null, expireAt: Time.ZERO }, policy)
-  return withControl(bare, { ...moveOf(pin), raised: controlOf(pin).raised, isRequested: true })
+  const { raised, unknown } = controlOf(pin)
+  return withControl(bare, { ...moveOf(pin), raised, unknown, isRequested: true })
 }
 
 /**

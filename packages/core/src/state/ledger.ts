@@ -42,13 +42,16 @@ const LEDGERS = {
  * - `watched`: pins whose completion a webhook awaits, and the last published states;
  * - `webhooks`: the outbox of each webhook.
  */
-type BatchedLedger = 'status' | 'trash' | 'volunteer' | 'watched' | 'webhooks'
+const BATCHED_LEDGERS = ['status', 'trash', 'volunteer', 'watched', 'webhooks'] as const
+
+/** All of them. A released name never changes (docs/dev/spec/formats.md). */
+export const LEDGER_NAMES = [...(Object.keys(LEDGERS) as (keyof typeof LEDGERS)[]), ...BATCHED_LEDGERS]
 
 /** Key in the ledger `members` that exists once the datastore has been in sync with the configured peers. */
 export const JOINED = 'joined'
 
 /** The prefix of the keys of a ledger, with its trailing slash. */
-export function ledgerPrefix(name: keyof typeof LEDGERS | BatchedLedger): string {
+export function ledgerPrefix(name: (typeof LEDGER_NAMES)[number]): string {
   return `${OWN_PREFIX}/${name}/`
 }
 

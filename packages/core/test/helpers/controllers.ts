@@ -41,7 +41,7 @@ export class TestRuntime extends ControllerRuntime {
   constructor(components: Partial<ControllerRuntimeComponents> = {}, init: Partial<ControllerRuntimeInit> = {}) {
     const defaults = { log: nullLogger.forComponent(''), freshness: testFreshness(), ownership: testOwnership() }
     super(
-      { ...defaults, state: new FakeState(), events: new EventBus(), ...components },
+      { ...defaults, facts: { unsupported: undefined }, state: new FakeState(), events: new EventBus(), ...components },
       { interval: 3_600_000, ...init }
     )
   }

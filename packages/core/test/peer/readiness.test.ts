@@ -20,6 +20,7 @@ let readiness: Readiness
 beforeEach(() => {
   const made = (stages = new Stages())
   readiness = new Readiness({
+    facts: { unsupported: undefined },
     log: memoryLogger().logger.forComponent('cluster'),
     peerId: PEER,
     consensus: {

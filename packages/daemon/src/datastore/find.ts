@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
-import { consensusOf, datastoreOf } from '@ipfs-cluster/config'
+import { checkFormat, consensusOf, datastoreOf } from '@ipfs-cluster/config'
 import type { PeerConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { hasDatabase, isOwnDatabase, isVolume } from '@ipfs-cluster/datastore'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
@@ -47,6 +47,7 @@ export async function findDatastore({
   config,
   directory
 }: Pick<PeerConfig, 'config' | 'directory'>): Promise<FoundDatastore> {
+  await checkFormat(directory)
   const at = (path: string): string => resolve(directory.path, path)
   // Go peers with Raft have no datastore section.
   const isRaft = consensusOf(config) === 'raft'

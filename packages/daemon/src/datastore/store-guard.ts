@@ -34,7 +34,7 @@ type Consensus = ServiceConfigInit['consensus']
 /** Content of stores.json. It keeps the stamps of the consensus that is not in use. */
 interface Stamps extends Partial<Record<StoreName, Stamp | undefined>> {
   /** The consensus of the last run. */
-  consensus?: Consensus
+  consensus?: Consensus | undefined
   /** The consensus that the operator has chosen since. */
   chosen?: Consensus | undefined
 }
@@ -136,8 +136,8 @@ export class StoreGuard {
 
   /** Accepts any state of the pinset, after it was deleted or replaced on purpose. */
   async forgetPinset(): Promise<void> {
-    const { records } = this.#stamps
-    if (Object.keys(this.#stamps).length > 0) await this.#save({ records })
+    const forgotten = { pinset: undefined, cache: undefined, raft: undefined, consensus: undefined, chosen: undefined }
+    if (Object.keys(this.#stamps).length > 0) await this.#save({ ...this.#stamps, ...forgotten })
     for (const [name, location] of this.#stores())
       if (name !== 'records') await rm(join(location, STAMP_FILE), { force: true })
     // Go's scripts expect no Raft directory after a cleanup, and only the stamp has kept it.

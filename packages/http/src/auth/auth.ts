@@ -89,6 +89,8 @@ export class Auth {
     const { name: operation = 'unknown', access = 'identity' } = route ?? {}
     const anonymous = this.#anonymous(request.raw)
     if (access === 'public') return anonymous
+    const unsupported = this.#unsupported()
+    if (unsupported !== undefined) return unsupported
     if (this.isOpen && userTokenOf(request.raw) === undefined) {
       // A peer that has just joined can get the users before the requirement of credentials.
       await this.#init.cluster.facts.untilCurrent()
@@ -166,6 +168,8 @@ export class Auth {
   }
 
   async #authenticate(request: IncomingMessage): Promise<AuthResult> {
+    const unsupported = this.#unsupported()
+    if (unsupported !== undefined) return { refusal: unsupported, isGuess: false }
     const header = request.headers.authorization ?? ''
     const anonymous = this.#anonymous(request)
     const basic = readBasic(header)
@@ -207,6 +211,13 @@ export class Auth {
         : 'cannot verify the token: this peer cannot read its records. Use another peer'
       return { refusal: { status: 503, message, headers: [] }, isGuess: false }
     }
+  }
+
+  /** Refuses everyone but the account of the peer, if the cluster restricts access in a way that this version lacks. */
+  #unsupported(): Refusal | undefined {
+    const { unsupported } = this.#init.cluster.facts
+    if (unsupported?.concernsAccess !== true || this.#init.isLocalSocket === true) return undefined
+    return { status: 503, message: `this peer refuses clients: ${unsupported.reason}`, headers: [] }
   }
 
   #anonymous({ socket }: IncomingMessage): Caller {

@@ -79,7 +79,7 @@ export type Change =
   | { readonly kind: 'revoke-user-tokens'; readonly user: string }
   /** `token` is the ID. */
   | { readonly kind: 'revoke-token'; readonly token: string }
-  | { readonly kind: 'add-webhook' | 'invite-peer' }
+  | { readonly kind: 'add-webhook' | 'invite-peer' | 'upgrade-cluster' }
   /** `webhook` is the ID or the name. */
   | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
   | { readonly kind: 'restore-backup' }

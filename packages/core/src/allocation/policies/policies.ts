@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { badPolicy, checkPolicy, ClusterError, compareText, Policy, quote } from '@ipfs-cluster/api'
+import { badPolicy, checkPolicy, ClusterError, compareText, Policy, quote, VERSION } from '@ipfs-cluster/api'
 import type { AddParams, ControlledPin, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -24,6 +24,8 @@ export class Policies {
   readonly peers: () => PeerProfiles
   readonly #records: Records
   readonly #stored = new Map<string, StoredPolicy>()
+  /** The names of malformed records, such as those with a rule of a newer version. */
+  readonly #unreadable = new Set<string>()
   readonly #changes = new KeyedQueue<string>()
   #defaultName: string | undefined
   #generation = 0
@@ -38,6 +40,8 @@ export class Policies {
       const stored = POLICIES.decode(key, after)
       if (stored === undefined) this.#stored.delete(name)
       else this.#stored.set(name, stored)
+      if (stored === undefined && after !== undefined) this.#unreadable.add(name)
+      else this.#unreadable.delete(name)
       this.#generation++
     })
   }
@@ -46,13 +50,15 @@ export class Policies {
   async start(): Promise<void> {
     for await (const batch of this.#records.list(POLICIES))
       for (const [name, stored] of batch) if (!this.#stored.has(name)) this.#stored.set(name, stored)
+    for await (const names of this.#records.ids(POLICIES))
+      for (const name of names) if (!this.#stored.has(name)) this.#unreadable.add(name)
     const stored = await this.#records.get(DEFAULT_POLICIES, CLUSTER)
     this.#defaultName ??= stored?.name
   }
 
   /** True once a policy was created. Until then, `policy` is ordinary metadata, as in the Go release. */
   get isEnabled(): boolean {
-    return this.#stored.size > 0
+    return this.#stored.size + this.#unreadable.size > 0
   }
 
   /** Increases with each change of a policy. */
@@ -77,6 +83,7 @@ export class Policies {
   /** A policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
   get(name: string): Policy {
     const stored = this.#stored.get(name)
+    this.#checkReadable(name)
     if (stored === undefined || stored.removed) throw unknownPolicy(name)
     return stored.policy
   }
@@ -95,6 +102,7 @@ export class Policies {
     const name = policyNameOf(pin)
     if (name === undefined) return undefined
     if (!this.#stored.has(name)) await this.#records.caughtUp(options)
+    this.#checkReadable(name)
     const policy = 'cid' in pin ? this.findFor(pin) : this.find(name)
     if (policy === undefined && (this.isEnabled || this.#records.isStalled || this.#records.isJoining))
       throw unknownPolicy(name)
@@ -110,7 +118,7 @@ export class Policies {
    */
   async select<T extends PlacementOptions>(request: T, existing?: Pin, options?: AbortOptions): Promise<T> {
     const implied =
-      this.find(policyNameOf(existing))?.name ?? (findConflict(request) === undefined ? this.defaultName : undefined)
+      this.#knownName(policyNameOf(existing)) ?? (findConflict(request) === undefined ? this.defaultName : undefined)
     const named = withPolicyName(request, policyNameOf(request) ?? implied)
     const policy = await this.of(named, options)
     if (policy === undefined) return request
@@ -159,6 +167,7 @@ export class Policies {
   /** Throws the errors of {@link set}. */
   check(policy: Policy, options: ChangePolicyOptions = {}): void {
     checkPolicy(policy)
+    this.#checkReadable(policy.name)
     this.#checkVersion(policy.name, options)
     if (this.#stored.size >= MAX_POLICIES && !this.#stored.has(policy.name))
       throw badPolicy(`name: the cluster has used the maximum of ${MAX_POLICIES} names. Reuse a name`)
@@ -170,7 +179,9 @@ export class Policies {
   set(policy: Policy, options?: ChangePolicyOptions): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
       this.check(policy, options)
-      await this.#records.change([POLICIES.put(policy.name, { policy, removed: false })])
+      await this.#records.change([
+        POLICIES.put(policy.name, { ...this.#stored.get(policy.name), policy, removed: false })
+      ])
     })
   }
 
@@ -187,7 +198,9 @@ export class Policies {
       if (use !== undefined)
         throw new ClusterError('ERR_POLICY_IN_USE', `cannot remove the policy ${quote(name)}: ${use}`)
       this.#checkVersion(name, options)
-      await this.#records.change([POLICIES.put(name, { policy: this.get(name), removed: true })])
+      await this.#records.change([
+        POLICIES.put(name, { ...this.#stored.get(name), policy: this.get(name), removed: true })
+      ])
     })
   }
 
@@ -197,6 +210,18 @@ export class Policies {
       if (name !== '') this.get(name)
       await this.#records.change([DEFAULT_POLICIES.put(CLUSTER, { name })])
     })
+  }
+
+  #knownName(name: string | undefined): string | undefined {
+    return name !== undefined && (this.#stored.has(name) || this.#unreadable.has(name)) ? name : undefined
+  }
+
+  #checkReadable(name: string): void {
+    if (this.#unreadable.has(name))
+      throw new ClusterError(
+        'ERR_UNKNOWN_POLICY',
+        `the policy ${quote(name)} needs a newer version than ${VERSION}. Use another peer, or upgrade this one`
+      )
   }
 
   #findReference(name: string): string | undefined {

@@ -4,11 +4,11 @@ import {
   DefaultPolicy,
   Denial,
   EventRecord,
-  findPolicyError,
   FollowFailure,
   IdentityRecord,
   isDefined,
   NumberRecord,
+  parsePolicy,
   PeerCreator,
   PinRequest,
   ReleaseRecord,
@@ -21,10 +21,11 @@ import {
   StoredKeys,
   StoredPolicy,
   StoredToken,
+  unknownRestrictionsOf,
   User,
   Webhook
 } from '@ipfs-cluster/api'
-import type { JsonDocument } from '@ipfs-cluster/api'
+import type { JsonDocument, JsonObject } from '@ipfs-cluster/api'
 import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../../ipfs/dag-size.ts'
 import { findWebhookError } from './check-webhook.ts'
@@ -35,12 +36,16 @@ const KEY = /^[a-z-]+:[\w.@+:-]{0,4096}$/
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
   readonly prefix: string
-  readonly #codec: JsonDocument<T>
-  readonly #isValid: (value: T, id: string) => boolean
+  readonly codec: JsonDocument<T>
+  readonly #isValid: (value: T, id: string, json: JsonObject) => boolean
 
-  constructor(name: string, codec: JsonDocument<T>, isValid: (value: T, id: string) => boolean = () => true) {
+  constructor(
+    name: string,
+    codec: JsonDocument<T>,
+    isValid: (value: T, id: string, json: JsonObject) => boolean = () => true
+  ) {
     this.prefix = `${name}:`
-    this.#codec = codec
+    this.codec = codec
     this.#isValid = isValid
   }
 
@@ -51,9 +56,9 @@ export class RecordKind<T> {
 
   /** @throws ClusterError `ERR_BAD_REQUEST` if the record would be read back as malformed, or with another value */
   put(id: string, value: T): Put {
-    const [key, bytes] = [this.prefix + id, Buffer.from(this.#codec.toText(value))]
+    const [key, bytes] = [this.prefix + id, Buffer.from(this.codec.toText(value))]
     const stored = this.decode(key, bytes)
-    if (stored !== undefined && bytes.equals(Buffer.from(this.#codec.toText(stored))))
+    if (stored !== undefined && bytes.equals(Buffer.from(this.codec.toText(stored))))
       return { type: 'put', key, value: bytes }
     throw new ClusterError(
       'ERR_BAD_REQUEST',
@@ -70,8 +75,9 @@ export class RecordKind<T> {
     const id = this.idOf(key)
     if (id === undefined || bytes === undefined || !KEY.test(key)) return undefined
     try {
-      const value = this.#codec.fromJSON(JSON.parse(Buffer.from(bytes).toString()))
-      return this.#isValid(value, id) ? value : undefined
+      const json = JSON.parse(Buffer.from(bytes).toString()) as JsonObject
+      const value = this.codec.fromJSON(json)
+      return this.#isValid(value, id, json) ? value : undefined
     } catch {
       return undefined
     }
@@ -100,7 +106,8 @@ export const PUBLIC_KEYS = new RecordKind('keys', StoredKeys)
 export const WEBHOOKS = new RecordKind(
   'webhook',
   Webhook,
-  (webhook, id) => webhook.id === id && findWebhookError(webhook) === undefined
+  (webhook, id) =>
+    webhook.id === id && findWebhookError(webhook) === undefined && unknownRestrictionsOf(webhook).length === 0
 )
 
 /** By token ID. Immutable. */
@@ -176,12 +183,8 @@ export const RELEASES = new RecordKind('released', ReleaseRecord)
 /** By pin key. */
 export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
 
-/** By name. */
-export const POLICIES = new RecordKind(
-  'policy',
-  StoredPolicy,
-  ({ policy }, id) => policy.name === id && findPolicyError(policy) === undefined
-)
+/** By name. A policy with a rule of a newer version counts as malformed, so that nothing is placed against that rule. */
+export const POLICIES = new RecordKind('policy', StoredPolicy, (_, id, json) => parsePolicy(json['policy']).name === id)
 
 /** A single record. */
 export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)

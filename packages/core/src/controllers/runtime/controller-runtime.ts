@@ -5,6 +5,7 @@ import type { EventSource, Logger, Startable, WorkResult } from '@ipfs-cluster/r
 import type { Freshness } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { Ownership } from '../../members/ownership.ts'
+import type { Facts } from '../../members/trust/facts.ts'
 import { cidTextOfKey, isPinKey, pinKey } from '../../state/codec/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
 import type { Controller, PinSource, Queue, Resync } from './interface.ts'
@@ -15,6 +16,7 @@ export interface ControllerRuntimeComponents {
   state: Pick<PinState, 'listLines'>
   events: EventSource<ClusterEvents>
   freshness: Pick<Freshness, 'whyStale'>
+  facts: Pick<Facts, 'unsupported'>
   ownership: Pick<Ownership, 'rank'>
 }
 
@@ -64,9 +66,11 @@ export class ControllerRuntime implements Startable {
 
   /** Registers a controller. Call it before the start. @throws Error if the name is taken */
   add(controller: Controller): Queue {
-    const { log, freshness, ownership } = this.#components
+    const { log, freshness, facts, ownership } = this.#components
     const { name, concurrency, capacity, backoff, needs = [], takeoverAfter = Infinity } = controller
     if (this.#controllers.has(name)) throw new Error(`two controllers have the name ${quote(name)}`)
+    const whyUnsupported = (): string | undefined =>
+      controller.isLocal === true ? undefined : facts.unsupported?.reason
     const queue = new WorkQueue({
       name,
       concurrency,
@@ -79,7 +83,7 @@ export class ControllerRuntime implements Startable {
           age,
           owns: (cid, preferred) => ownership.rank(cid, preferred) <= age() / takeoverAfter
         }),
-      whyPaused: () => this.#whyPaused ?? freshness.whyStale(...needs),
+      whyPaused: () => this.#whyPaused ?? whyUnsupported() ?? freshness.whyStale(...needs),
       label: (key) => (isPinKey(key) ? cidTextOfKey(key) : key),
       requestResync: (delay) => this.#resyncs.add(name, delay)
     })

@@ -50,6 +50,15 @@ const versionJson: msgpack.MsgpackCodec<NewAliasVersion> = {
   read: (reader) => NewAliasVersion.fromJSON(parseJSON(text.read(reader)))
 }
 
+/** An error of a newer version still has its message. */
+const errorCode: msgpack.MsgpackCodec<ErrorCode> = {
+  ...oneOf(Object.keys(ERRORS) as ErrorCode[]),
+  read(reader) {
+    const code = text.read(reader)
+    return Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : 'ERR_RPC_REMOTE'
+  }
+}
+
 export const forwardedEditMsgpack: msgpack.MsgpackCodec<ForwardedEdit> = struct<ForwardedEdit>({
   alias: field('n', text),
   action: field('a', oneOf(['put', 'move', 'remove', 'replace'])),
@@ -61,6 +70,6 @@ export const forwardedEditMsgpack: msgpack.MsgpackCodec<ForwardedEdit> = struct<
 
 export const editReplyMsgpack: msgpack.MsgpackCodec<EditReply> = struct<EditReply>({
   cid: optional('c', absentable(cid)),
-  code: optional('e', absentable(oneOf(Object.keys(ERRORS) as ErrorCode[]))),
+  code: optional('e', absentable(errorCode)),
   message: optional('m', text)
 })

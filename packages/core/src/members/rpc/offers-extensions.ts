@@ -1,3 +1,4 @@
+import { ClusterError, VERSION } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
@@ -6,6 +7,9 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { Network } from '../../network/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
+
+/** Start of every version of the protocol. */
+const ANY_EXTENSIONS = EXTENSION_PROTOCOL.replace(/[^/]+$/, '')
 
 interface Components {
   network: Pick<Network, 'protocolsOf' | 'supports' | 'connectionId' | 'open'>
@@ -27,6 +31,12 @@ export async function offersExtensions(
 ): Promise<boolean> {
   const protocols = await network.protocolsOf(peer, options)
   if (protocols.includes(EXTENSION_PROTOCOL)) return true
+  // The protocol of the Go release would skip the checks that only our peers make.
+  if (protocols.some((each) => each.startsWith(ANY_EXTENSIONS)))
+    throw new ClusterError(
+      'ERR_NOT_SUPPORTED',
+      `the peer no longer serves ${EXTENSION_PROTOCOL}, which version ${VERSION} needs. Upgrade this peer`
+    )
   const isConnected = network.connectionId(peer) !== undefined
   if (isConnected ? network.supports(peer, RPC_PROTOCOL) : protocols.includes(RPC_PROTOCOL))
     return network.supports(peer, EXTENSION_PROTOCOL)

@@ -5,7 +5,7 @@
  * A peer of an older epoch may still trust the attacker, and would relay its changes. So after the first epoch, a listed peer
  * is trusted only once an exchange of facts has shown that it has the same epoch, or runs the Go release.
  */
-import { ClusterFacts } from '@ipfs-cluster/api'
+import { ClusterFacts, supportedFeatures } from '@ipfs-cluster/api'
 import { isFull, mergeFacts } from './merge-facts.ts'
 
 /** The decision of an operator. */
@@ -42,6 +42,9 @@ export function epochAdvice(peer: string, epoch: number): string {
   return `stop ${peer}, and run "ipfs-cluster-service access new-epoch ${epoch}" there, with the same options as on the other peers`
 }
 
-function requirementsOf({ requiresInvitation, requiresCredentials, isPrivate }: ClusterFacts): ClusterFacts {
-  return { ...ClusterFacts.zero(), requiresInvitation, requiresCredentials, isPrivate }
+/** Omits what this version lacks, because a compromised peer could have invented it to stop the cluster. */
+function requirementsOf(facts: ClusterFacts): ClusterFacts {
+  const { requiresInvitation, requiresCredentials, isPrivate } = facts
+  const requiredFeatures = supportedFeatures(facts.requiredFeatures)
+  return { ...ClusterFacts.zero(), requiresInvitation, requiresCredentials, isPrivate, requiredFeatures }
 }

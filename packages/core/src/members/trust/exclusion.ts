@@ -12,8 +12,19 @@ const ALLOWED: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['recover',
 /** Changes that can end the exclusion of a peer that is not revoked. */
 const REMEDIES: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['trust-peer', 'remove-peer'])
 
+/** Changes for a peer that lacks a required feature. None can remove content or grant access. */
+const VERSION_INDEPENDENT: ReadonlySet<Change['kind']> = new Set<Change['kind']>([
+  'revoke-token',
+  'revoke-user-tokens',
+  'remove-user',
+  'unshare-alias',
+  'remove-peer',
+  'verify',
+  'set-log-levels'
+])
+
 export interface ExclusionComponents {
-  facts: Pick<Facts, 'isRevoked' | 'newerEpoch'>
+  facts: Pick<Facts, 'isRevoked' | 'newerEpoch' | 'unsupported' | 'checkSupported'>
   peers: Pick<PeerDirectory, 'peerId' | 'isExposed'>
   trust: Pick<TrustWatch, 'findRejection'>
 }
@@ -28,6 +39,10 @@ export class Exclusion {
 
   /** @returns why this peer refuses changes, with the next step; undefined if it accepts them */
   async reason(options?: AbortOptions): Promise<string | undefined> {
+    return this.#components.facts.unsupported?.reason ?? this.#whyExcluded(options)
+  }
+
+  async #whyExcluded(options?: AbortOptions): Promise<string | undefined> {
     const { facts, peers, trust } = this.#components
     if (facts.isRevoked(peers.peerId)) return REVOKED
     const { newerEpoch: epoch } = facts
@@ -43,8 +58,9 @@ export class Exclusion {
 
   readonly check: AdmissionCheck = async ({ kind }, _caller, options) => {
     const { facts, peers } = this.#components
+    if (!VERSION_INDEPENDENT.has(kind)) facts.checkSupported()
     const isAllowed = ALLOWED.has(kind) || (REMEDIES.has(kind) && !facts.isRevoked(peers.peerId))
-    const reason = isAllowed ? undefined : await this.reason(options)
+    const reason = isAllowed ? undefined : await this.#whyExcluded(options)
     if (reason !== undefined) throw new ClusterError('ERR_PEER_EXCLUDED', `this peer refuses changes: ${reason}`)
   }
 }

@@ -11,8 +11,15 @@
  * the consensus, so that a peer that was revoked meanwhile cannot write through this one.
  */
 import { hash } from 'node:crypto'
-import { ClusterError, ClusterFacts, parseJSON } from '@ipfs-cluster/api'
-import type { PeerId, SchedulingFact } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  ClusterFacts,
+  directoryFormatOf,
+  findUnsupported,
+  parseJSON,
+  schedulingKindOf
+} from '@ipfs-cluster/api'
+import type { PeerId, SchedulingFact, Unsupported } from '@ipfs-cluster/api'
 import { loadFacts, saveFacts } from '@ipfs-cluster/config'
 import { abortable, EventBus, KeyedQueue, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
@@ -53,6 +60,8 @@ export interface FactsComponents {
 export interface FactsInit {
   /** File for the facts. Absent: they are stored in the datastore. */
   path?: string | undefined
+  /** Records the format that the cluster requires in the peer directory. Precedes each write of the facts. Absent: there is none. */
+  raiseFormat?: ((format: number) => Promise<void>) | undefined
   /** The facts that the configuration adds. */
   configured?: Partial<ClusterFacts> | undefined
   /** `trusted_peers` of the configuration. */
@@ -80,6 +89,7 @@ export class Facts implements Startable {
   #saved = ClusterFacts.zero()
   #revoked: ReadonlySet<PeerId> = new Set()
   #trusted: ReadonlySet<PeerId> = new Set()
+  #unsupported: Unsupported | undefined
   #rounds = 0
 
   constructor(components: FactsComponents, init: FactsInit) {
@@ -104,6 +114,7 @@ export class Facts implements Startable {
     const facts = mergeCopies(stored, copy, this.#current)
     const confirmed = facts.epoch === 0 ? undefined : await this.#ledger.get(confirmedKey(facts.epoch))
     for (const peer of confirmed?.split(' ') ?? []) this.#epochs.set(peer, facts.epoch)
+    await this.#init.raiseFormat?.(directoryFormatOf(facts.requiredFeatures))
     this.#apply(facts)
     this.#warnOfIgnoredPeers()
     const hasAddress = (peer: PeerId): number => connections?.network.addressesOf([peer]).length ?? 0
@@ -139,6 +150,17 @@ export class Facts implements Startable {
   /** True if the APIs of this peer refuse anonymous clients. A follower has no users, and accepts no changes. */
   get requiresCredentials(): boolean {
     return this.#current.requiresCredentials && !this.#init.isFollower
+  }
+
+  /** A requirement of the cluster that this peer cannot meet. It then only replicates, votes and accepts revocations. */
+  get unsupported(): Unsupported | undefined {
+    return this.#unsupported
+  }
+
+  /** @throws ClusterError `ERR_PEER_EXCLUDED` while there is one that is {@link unsupported} */
+  readonly checkSupported = (): void => {
+    if (this.#unsupported !== undefined)
+      throw new ClusterError('ERR_PEER_EXCLUDED', `this peer refuses changes: ${this.#unsupported.reason}`)
   }
 
   /** The other peers that are trusted by their ID, in the configuration or the facts. */
@@ -196,7 +218,10 @@ export class Facts implements Startable {
     checkTags(Object.fromEntries(entries))
     const version = (this.#current.tags[peer]?.version ?? 0) + 1
     const tags = Object.fromEntries(entries.filter(([, value]) => value !== ''))
-    const added = { trusted: changes.trust === true ? [peer] : [], tags: hasTags ? { [peer]: { version, tags } } : {} }
+    const added = {
+      trusted: changes.trust === true ? [peer] : [],
+      tags: hasTags ? { [peer]: { ...this.#current.tags[peer], version, tags } } : {}
+    }
     const isListed = changes.isFollower === true && this.#current.requiresInvitation
     const trial = this.#merge(added)
     if ((changes.trust === true && !trial.trusted.includes(peer)) || (hasTags && trial.tags[peer] === undefined))
@@ -352,6 +377,12 @@ export class Facts implements Startable {
 
   #apply(facts: ClusterFacts): void {
     const before = this.#trusted
+    const unsupported = findUnsupported(facts)
+    if (unsupported !== undefined && unsupported.reason !== this.#unsupported?.reason)
+      this.#components.log.error(
+        `refusing ${unsupported.concernsAccess ? 'clients' : 'changes'}: ${unsupported.reason}`
+      )
+    this.#unsupported = unsupported
     this.#current = facts
     this.#merged.clear()
     this.#revoked = new Set(facts.revoked)
@@ -410,6 +441,7 @@ export class Facts implements Startable {
     return this.#writes.run('facts', async () => {
       const [facts, { path }] = [this.#current, this.#init]
       if (haveSameFacts(facts, this.#saved)) return
+      await this.#init.raiseFormat?.(directoryFormatOf(facts.requiredFeatures))
       if (path !== undefined) await saveFacts(path, facts)
       await this.#ledger.put('facts', ClusterFacts.toText(this.#copyOf(facts)))
       this.#saved = facts
@@ -448,7 +480,8 @@ function confirmedKey(epoch: number): string {
   return `epoch-${epoch}`
 }
 
-function describeScheduling({ kind, until }: SchedulingFact): string {
+function describeScheduling(fact: SchedulingFact): string {
+  const [kind, { until }] = [schedulingKindOf(fact), fact]
   const end = until === 0 ? '' : ` until ${new Date(until).toISOString()}`
   return {
     maintenance: `is under maintenance${end}: its pins are not reallocated while it is offline`,

@@ -3,7 +3,7 @@
  * (16), and the ID and the addresses of the inviting peer, separated by spaces.
  */
 import { hash } from 'node:crypto'
-import { ClusterError, INVITATION_PREFIX, parseMultiaddr } from '@ipfs-cluster/api'
+import { ClusterError, INVITATION_PREFIX, parseMultiaddr, VERSION } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { splitPeer } from '../../network/index.ts'
 
@@ -12,6 +12,8 @@ const CHECKSUM_BYTES = 4
 const SECRET_END = 1 + 32
 const CODE_END = SECRET_END + CODE_BYTES
 const FLAGS = { isFollower: 1, isPrivate: 2 } as const
+/** Any other flag is a requirement or a layout of a newer version. */
+const KNOWN_FLAGS = FLAGS.isFollower | FLAGS.isPrivate
 
 /** The content of an invitation token. */
 export interface InvitationToken {
@@ -41,8 +43,13 @@ export function parseInvitation(text: string): InvitationToken {
   const body = bytes.subarray(CHECKSUM_BYTES)
   if (body.length <= CODE_END || !checksumOf(body).equals(bytes.subarray(0, CHECKSUM_BYTES)))
     throw new ClusterError('ERR_BAD_INVITATION', 'the invitation is incomplete or mistyped. Copy all of it')
-  const [peer = '', ...addresses] = body.subarray(CODE_END).toString().split(' ')
   const flags = body.readUInt8()
+  if ((flags & ~KNOWN_FLAGS) !== 0)
+    throw new ClusterError(
+      'ERR_BAD_INVITATION',
+      `the invitation needs a newer version than ${VERSION}. Install the version that "ipfs-cluster-ctl id" shows on the inviting peer`
+    )
+  const [peer = '', ...addresses] = body.subarray(CODE_END).toString().split(' ')
   return {
     peer,
     addresses,

@@ -5,14 +5,25 @@
  * displaced. A reserve of the same size is only for the peers that this one has met. So invented IDs can neither displace
  * earlier facts, nor block the revocation or the invitation of a real peer.
  */
-import { ClusterFacts, isPeerId, SchedulingFact } from '@ipfs-cluster/api'
-import type { AssignedTags, PeerId } from '@ipfs-cluster/api'
+import {
+  ClusterFacts,
+  compareText,
+  isPeerId,
+  SchedulingFact,
+  stringify,
+  unknownFieldsOf,
+  withUnknownFields
+} from '@ipfs-cluster/api'
+import type { AssignedTags, JsonValue, PeerId } from '@ipfs-cluster/api'
 
 /**
  * Characters of JSON. An ID takes 55, and a scheduling state about 150. The reserve for revocations has room for all trusted
  * peers, whose revocations are always accepted.
  */
 const BUDGETS = { trusted: 128_000, followers: 64_000, revoked: 512_000, tags: 256_000, scheduling: 256_000 }
+
+/** Characters of JSON for the required features, and for the facts of newer versions. */
+const NAMED_BUDGET = 64_000
 
 /** Characters of the largest entry. */
 const MAX_ENTRY = 8000
@@ -57,7 +68,7 @@ export function mergeFacts(
     return Object.fromEntries(withinBudget(kind, live, { kept: new Set(Object.keys(own)), isWanted: isMet, isMet }))
   }
   const scheduling = newestOf(ours.scheduling, theirs.scheduling).filter(([, fact]) => !hasExpired(fact, now))
-  return {
+  const merged = {
     epoch: ours.epoch,
     trusted: union('trusted', isLive),
     followers: union('followers', always),
@@ -65,9 +76,21 @@ export function mergeFacts(
     requiresInvitation: ours.requiresInvitation || theirs.requiresInvitation,
     requiresCredentials: ours.requiresCredentials || theirs.requiresCredentials,
     isPrivate: ours.isPrivate || theirs.isPrivate,
+    requiredFeatures: mergeNamed(ours.requiredFeatures, theirs.requiredFeatures),
     tags: newest('tags', ours.tags, newestOf(ours.tags, theirs.tags)),
     scheduling: newest('scheduling', ours.scheduling, scheduling)
   }
+  return withUnknownFields(merged, mergeNamed(unknownFieldsOf(ours), unknownFieldsOf(theirs)))
+}
+
+/** The union of two maps, sorted by name. Of two values, the greater JSON text wins, which is `true` for a requirement. */
+function mergeNamed<T extends JsonValue>(ours: Record<string, T>, theirs: Record<string, T>): Record<string, T> {
+  const all = new Map(Object.entries(ours))
+  for (const [name, value] of Object.entries(theirs))
+    if (!all.has(name) || stringify(value) > stringify(all.get(name) ?? null)) all.set(name, value)
+  let left = NAMED_BUDGET
+  const fitting = [...all].filter(([name, value]) => (left -= name.length + stringify(value).length) >= 0)
+  return Object.fromEntries(fitting.sort(([a], [b]) => compareText(a, b)))
 }
 
 export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {

@@ -31,7 +31,9 @@ export class Pruning {
 
   /** True if {@link prune} has work, by the clock of this peer. */
   isDue(name: string): boolean {
-    const history = this.#components.table.history(name)
+    const { table } = this.#components
+    const history = table.history(name)
+    if (table.rules.hasUnknown(name)) return false
     return history.lowering.length > 0 || history.obsolete(Date.now()).length > 0
   }
 
@@ -44,7 +46,7 @@ export class Pruning {
    */
   async prune(name: string, options: AbortOptions, lowered?: RetentionChanges): Promise<boolean> {
     const { records, table, requests, costs, removalGate } = this.#components
-    if (lowered === undefined && !this.isDue(name)) return true
+    if (table.rules.hasUnknown(name) || (lowered === undefined && !this.isDue(name))) return true
     if (!(await removalGate.allows(options))) return false
     for (const { alias } of table.history(name).lowering) await this.#lower(name, alias.lowered ?? {})
     if (lowered !== undefined) await this.#lower(name, lowered)

@@ -1,3 +1,4 @@
+import { unknownRestrictionsOf } from '@ipfs-cluster/api'
 import type { Alias, AliasAccess, ShareRecord } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { REVOKED_SHARES, SHARES } from '../../consensus/records/index.ts'
@@ -39,7 +40,8 @@ export class Shares {
   /** Undefined if the alias is not shared with the user. */
   accessOf(alias: string, user: string): AliasAccess | undefined {
     const { share, revocation } = this.#states.get(alias)?.get(user) ?? {}
-    return share !== undefined && share.generation > (revocation?.generation ?? 0) ? share : undefined
+    if (share === undefined || unknownRestrictionsOf(share).length > 0) return undefined
+    return share.generation > (revocation?.generation ?? 0) ? share : undefined
   }
 
   /** The aliases that are shared with a user. */
@@ -54,7 +56,8 @@ export class Shares {
   }
 
   grant(alias: string, user: string, { write }: AliasAccess): Change {
-    return SHARES.put(`${alias}:${user}`, { write, generation: this.#generation(alias, user) })
+    const { share } = this.#states.get(alias)?.get(user) ?? {}
+    return SHARES.put(`${alias}:${user}`, { ...share, write, generation: this.#generation(alias, user) })
   }
 
   /** Also ends a share that has not reached this peer yet. */

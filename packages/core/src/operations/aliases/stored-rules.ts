@@ -18,6 +18,8 @@ export class StoredRules {
   readonly #onChange: (alias: string) => void
   /** By `ALIAS:RULE`. */
   readonly #values = new Map<string, Set<number>>()
+  /** The IDs of the records of other rules. */
+  readonly #unknown = new Set<string>()
   /** Records that have changed before the end of loading, and are newer than those that it has read. */
   #early: Set<string> | undefined = new Set()
 
@@ -42,6 +44,13 @@ export class StoredRules {
     const rules: Partial<AliasRules> = this.#value(alias, 'encrypt') > 0 ? { encrypt: true } : {}
     for (const rule of NUMERIC_RULES) if (this.#value(alias, rule) > 0) rules[rule] = this.#value(alias, rule)
     return rules
+  }
+
+  /** True if an alias has a rule of a newer version, which may keep any of its versions. */
+  hasUnknown(alias: string): boolean {
+    return this.#unknown
+      .values()
+      .some((id) => id.startsWith(`${alias}:`) && id.split(':').length === alias.split(':').length + 2)
   }
 
   /** Writes only the rules that differ, so that a job which repeats its flags cannot undo a concurrent change. */
@@ -74,6 +83,8 @@ export class StoredRules {
   #store(id: string, exists: boolean): void {
     const key = id.slice(0, id.lastIndexOf(':'))
     const [values, value] = [this.#values.get(key) ?? new Set<number>(), Number(id.slice(key.length + 1))]
+    if (exists && !RULES.some((rule) => key.endsWith(`:${rule}`))) this.#unknown.add(id)
+    else this.#unknown.delete(id)
     if (exists) values.add(value)
     else values.delete(value)
     if (values.size === 0) this.#values.delete(key)

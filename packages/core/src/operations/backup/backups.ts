@@ -7,7 +7,8 @@ import {
   cidToText,
   ClusterError,
   isReleased,
-  Time
+  Time,
+  VERSION
 } from '@ipfs-cluster/api'
 import type { BackupContent, PeerId, Pin, RestoreResult } from '@ipfs-cluster/api'
 import { inBatches, messageOf } from '@ipfs-cluster/runtime'
@@ -17,6 +18,7 @@ import type { Consensus } from '../../consensus/index.ts'
 import { SIZES } from '../../consensus/records/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
+import type { Facts } from '../../members/trust/facts.ts'
 import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { asRequested, isChildPin, isRequested, Ledger, policyNameOf } from '../../state/index.ts'
 import type { LedgerStore, PinState, StoredPin } from '../../state/index.ts'
@@ -40,6 +42,7 @@ const NO_ENTRY: BackupEntry = BackupEntry.fromJSON({})
 export interface BackupsComponents extends RestoreComponents {
   peerId: PeerId
   datastore: LedgerStore
+  facts: Pick<Facts, 'current' | 'unsupported'>
   consensus: Pick<Consensus, 'caughtUp' | 'hasLoss'>
   state: RestoreComponents['state'] & Pick<PinState, 'getStored' | 'listStored'>
   pinning: RestoreComponents['pinning'] & Pick<Pinning, 'checkWritable'>
@@ -62,7 +65,10 @@ export class Backups {
 
   /** @param options - `hasKeys` includes the IPNS keys */
   async *create({ signal, hasKeys }: AbortOptions & { hasKeys: boolean }): AsyncGenerator<string> {
-    const { peerId: peer, consensus, records, removalGate } = this.#components
+    const { peerId: peer, consensus, records, facts, removalGate } = this.#components
+    // It would lack the records that this version does not know.
+    if (facts.unsupported !== undefined)
+      throw new ClusterError('ERR_PEER_EXCLUDED', `cannot create a backup: ${facts.unsupported.reason}`)
     const hasLoss = async (): Promise<boolean> => (await records.hasLoss()) || (await consensus.hasLoss?.()) === true
     const reason = (await this.#whyOutdated({ signal })) ?? ((await hasLoss()) ? 'this peer has lost data' : undefined)
     if (reason !== undefined) throw notSynced('create', reason)
@@ -71,7 +77,8 @@ export class Backups {
       warn(run, `recent changes may be missing: ${removalGate.whyNoMajority}`)
     if (!hasKeys && this.#components.table.ipns.names().length > 0)
       warn(run, 'the IPNS keys of the aliases are missing. To include them, use a token with the scope "full"')
-    const header = BackupHeader.toLine({ backup: BACKUP_FORMAT, created: Time.now(), peer, heads: [...records.heads] })
+    const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures: facts.current.requiredFeatures }
+    const header = BackupHeader.toLine({ ...format, created: Time.now(), peer, heads: [...records.heads] })
     const hash = createHash('sha256').update(header)
     yield header
     for await (const entries of this.#entries(run, hasKeys)) {
@@ -95,7 +102,8 @@ export class Backups {
     // A record that only this peer lacks would compete with its newer value.
     const reason = (await this.#whyOutdated(options)) ?? this.#components.removalGate.whyNoMajority
     if (reason !== undefined) throw notSynced('restore', reason)
-    yield* new Restore(this.#components, options).run(lines)
+    const { requiredFeatures } = this.#components.facts.current
+    yield* new Restore(this.#components, { ...options, requiredFeatures }).run(lines)
   }
 
   async #whyOutdated(options: AbortOptions): Promise<string | undefined> {

@@ -11,9 +11,18 @@ import {
   creatorsOf,
   isDefined,
   parseJSON,
-  Time
+  quote,
+  Time,
+  VERSION
 } from '@ipfs-cluster/api'
-import type { Creator, JsonObject, PinRequest, RestoreOptions, RestoreResult } from '@ipfs-cluster/api'
+import type {
+  Creator,
+  JsonObject,
+  PinRequest,
+  RequiredFeatures,
+  RestoreOptions,
+  RestoreResult
+} from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { Put } from '@ipfs-cluster/merkle-crdt'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -90,7 +99,7 @@ interface Job {
 
 export class Restore {
   readonly #components: RestoreComponents
-  readonly #options: RestoreInit
+  readonly #options: RestoreInit & { requiredFeatures: RequiredFeatures }
   readonly #content: ContentRestore
   /** The selected CIDs and users. The value is true once the backup has had one. */
   readonly #cids: Map<string, boolean>
@@ -100,7 +109,7 @@ export class Restore {
   /** Names that belong to another account in the cluster than in the backup. */
   readonly #recreated = new Set<string>()
 
-  constructor(components: RestoreComponents, options: RestoreInit) {
+  constructor(components: RestoreComponents, options: RestoreInit & { requiredFeatures: RequiredFeatures }) {
     this.#components = components
     this.#options = options
     this.#cids = new Map(options.cids?.map((cid) => [cidToText(cid.toV1()), false]))
@@ -118,7 +127,8 @@ export class Restore {
     let [batch, size, part] = [[] as Job[], 0, 'header' as 'header' | 'entries' | 'end']
     for await (const line of lines) {
       if (part === 'header') {
-        if (!(await this.#isKnown(readHeader(line)))) yield { subject: '', outcome: 'warning', reason: UNKNOWN_CHANGES }
+        if (!(await this.#isKnown(readHeader(line, this.#options.requiredFeatures))))
+          yield { subject: '', outcome: 'warning', reason: UNKNOWN_CHANGES }
         part = 'entries'
         continue
       }
@@ -333,14 +343,35 @@ function validCidOf({ pin, requests }: Pick<BackupEntry, 'pin' | 'requests'>): C
   return cid
 }
 
-function readHeader({ text = '' }: BackupLine): BackupHeader {
+/** @param required - the features of this cluster. The records of a backup can depend on any that its own cluster had */
+function readHeader({ text = '' }: BackupLine, required: RequiredFeatures): BackupHeader {
+  const header = parseHeader(text)
+  const { backup, version, requiredFeatures } = header
+  const refuse = (problem: string, advice: string): ClusterError =>
+    new ClusterError('ERR_NEWER_FORMAT', `the backup from version ${quote(version)} ${problem}. ${advice}`)
+  if (backup > BACKUP_FORMAT)
+    throw refuse(
+      `has the format ${backup}, but version ${VERSION} reads only the format ${BACKUP_FORMAT}`,
+      'Upgrade the peers'
+    )
+  const lacking = Object.keys(requiredFeatures).find((name) => !Object.hasOwn(required, name))
+  if (lacking === undefined) return header
+  throw refuse(
+    `needs the feature ${quote(lacking)}, which this cluster does not use`,
+    `This peer runs version ${VERSION}. Upgrade the peers if necessary, and run "ipfs-cluster-ctl peers upgrade"`
+  )
+}
+
+/** Of a newer format, only the two versions are read. */
+function parseHeader(text: string): BackupHeader {
   try {
-    const header = BackupHeader.fromJSON(parseJSON(text))
-    if (header.backup === BACKUP_FORMAT) return header
+    const json = parseJSON(text) as JsonObject
+    const start = BackupHeader.fromJSON({ backup: json['backup'], version: json['version'] })
+    if (start.backup > 0) return start.backup > BACKUP_FORMAT ? start : BackupHeader.fromJSON(json)
   } catch {
     // Reported below.
   }
-  throw badBackup('the input is not a backup of this version')
+  throw badBackup('the input is not a backup')
 }
 
 function badBackup(problem: string): ClusterError {

@@ -41,7 +41,8 @@ import {
   unreadablePin,
   withLabels,
   withMove,
-  withPolicyName
+  withPolicyName,
+  withUnknownControl
 } from '../../state/index.ts'
 import { asOperatorPin, isHeldForRequests, keepsAllOf, retentionOf, sharedPin } from '../../state/retention.ts'
 import { MAX_PARALLEL_CHANGES } from './defaults.ts'
@@ -367,8 +368,9 @@ export class Pinning {
    *
    * @throws ClusterError `ERR_PIN_OWNED` for shards with too little redundancy
    */
-  async #share(desired: Pin, existing: Pin | undefined, { ignoresDefaults = false } = {}): Promise<Pin> {
+  async #share(requested: Pin, existing: Pin | undefined, { ignoresDefaults = false } = {}): Promise<Pin> {
     const { placements } = this.#components
+    const desired = withUnknownControl(requested, existing)
     if (existing === undefined || isChildPin(desired) || desired.mode === 'direct') return desired
     if (desired.type === 'meta-pin') {
       if (existing.type !== 'meta-pin' || !haveSameFactors(desired, existing)) await placements.checkSharded(desired)

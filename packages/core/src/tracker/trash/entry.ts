@@ -28,14 +28,13 @@ export function encodeEntry(entry: LocalEntry): Uint8Array {
 
 export function decodeEntry(value: Uint8Array): LocalEntry {
   try {
-    const { pin, removedAt, dueAt, isHeld, bytes, owner } = JSON.parse(Buffer.from(value).toString()) as Record<
-      string,
-      unknown
-    >
+    const { pin, removedAt, dueAt, isHeld, bytes, owner, ...unknown } = JSON.parse(
+      Buffer.from(value).toString()
+    ) as Record<string, unknown>
     const hasNumbers = isAmount(removedAt) && isAmount(dueAt) && isAmount(bytes)
     if (!hasNumbers || typeof pin !== 'string' || typeof isHeld !== 'boolean' || typeof owner !== 'string')
       return DAMAGED
-    return { pin: Buffer.from(pin, 'base64'), removedAt, dueAt, isHeld, bytes, owner }
+    return { ...unknown, pin: Buffer.from(pin, 'base64'), removedAt, dueAt, isHeld, bytes, owner }
   } catch {
     return DAMAGED
   }

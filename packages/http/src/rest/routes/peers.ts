@@ -1,6 +1,7 @@
 import {
   ACTIONS,
   ClusterError,
+  ClusterUpgrade,
   Id,
   Invitation,
   InvitationSettings,
@@ -111,6 +112,19 @@ export const peerRoutes: readonly Route<Cluster>[] = [
       const settings = await readStrict(request, InvitationSettings)
       return document(Invitation.toText(await cluster.invite(settings, { signal: request.signal })))
     }
+  }),
+  clusterRoute({
+    name: 'peersUpgrade',
+    method: 'POST',
+    path: '/peers/upgrade',
+    access: ACTIONS['upgrade-cluster'],
+    isExtension: true,
+    summary: 'Requires the features and the format of this version of all peers. Older versions then refuse changes',
+    query: { dryRun: flag('dry-run', 'Only check the peers') },
+    responses: [{ status: 200, doc: 'The features that were added', type: ClusterUpgrade }],
+    errors: { 409: 'A peer lacks one of the features', 500: FAILED },
+    handle: async (cluster, { dryRun }, { signal }) =>
+      document(ClusterUpgrade.toText(await cluster.upgrade({ dryRun, signal })))
   }),
   clusterRoute({
     name: 'peerChange',

@@ -1,0 +1,81 @@
+/**
+ * The formats and features that this version supports (docs/dev/spec/formats.md). A newer version adds to them, but uses an
+ * addition only after `peers upgrade` has made it a requirement in the cluster facts.
+ */
+import { list, text } from '../json/codec.ts'
+import { field, struct, unknownFieldsOf } from '../json/struct.ts'
+import type { Infer } from '../json/struct.ts'
+import { quote } from '../json/value.ts'
+import { VERSION } from '../version.ts'
+import type { ClusterFacts } from './membership.ts'
+
+/** The highest format of a peer directory that this version opens. */
+export const DIRECTORY_FORMAT: number = 1
+
+/** Features that all writers need once one uses them. A name that starts with `access-` concerns what clients may do. */
+const ADDED_FEATURES: readonly string[] = []
+
+/** The features that `peers upgrade` requires. `format-N` raises the format of each peer directory to N. */
+export const UPGRADE_FEATURES: readonly string[] = [
+  ...Array.from({ length: DIRECTORY_FORMAT - 1 }, (_, i) => `format-${i + 2}`),
+  ...ADDED_FEATURES
+]
+
+/** The version that has required each feature, by the name of the feature. */
+export type RequiredFeatures = ClusterFacts['requiredFeatures']
+
+/** A requirement of the cluster that this version cannot meet. */
+export interface Unsupported {
+  /** Names the requirement, both versions and the next step. */
+  readonly reason: string
+  /** True if the peer has to refuse clients too, and not only their changes. */
+  readonly concernsAccess: boolean
+}
+
+/** The result of `POST /peers/upgrade`. */
+export interface ClusterUpgrade extends Infer<typeof ClusterUpgrade> {}
+export const ClusterUpgrade = struct('ClusterUpgrade', {
+  /** Version of the peer that has handled the request. */
+  version: field('version', text),
+  /** Features that the request has made required, or would in a dry run. */
+  added: field('added', list(text))
+})
+
+/** The format of the peer directories of a cluster, as far as this version supports it. */
+export function directoryFormatOf(required: RequiredFeatures): number {
+  let format = DIRECTORY_FORMAT
+  while (format > 1 && !Object.hasOwn(required, `format-${format}`)) format--
+  return format
+}
+
+/** The required features that this version has. */
+export function supportedFeatures(required: RequiredFeatures): RequiredFeatures {
+  return Object.fromEntries(Object.entries(required).filter(([name]) => UPGRADE_FEATURES.includes(name)))
+}
+
+/** Finds a required feature that this version lacks, or a fact `requires_*` that it does not know. Those of access come first. */
+export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): Unsupported | undefined {
+  const features = Object.entries(facts.requiredFeatures)
+    .filter(([name]) => !UPGRADE_FEATURES.includes(name))
+    .map(([name, version]) => ({
+      name,
+      version: `version ${quote(version)}`,
+      concernsAccess: name.startsWith('access-')
+    }))
+  const requirements = Object.entries(unknownFieldsOf(facts))
+    .filter(([name, value]) => name.startsWith('requires_') && value !== false)
+    .map(([name]) => ({ name, version: 'a newer version', concernsAccess: true }))
+  const all = [...features, ...requirements]
+  const first = all.find(({ concernsAccess }) => concernsAccess) ?? all[0]
+  if (first === undefined) return undefined
+  const problem = `the cluster requires the feature ${quote(first.name)} of ${first.version}`
+  return {
+    reason: `${problem}, but this peer runs ${VERSION}. Upgrade this peer`,
+    concernsAccess: first.concernsAccess
+  }
+}
+
+/** The fields of a record about access that this version does not know. Any of them can restrict it, unless it starts with `info_`. */
+export function unknownRestrictionsOf(record: object | undefined): string[] {
+  return Object.keys(unknownFieldsOf(record)).filter((name) => !name.startsWith('info_'))
+}

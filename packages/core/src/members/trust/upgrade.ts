@@ -1,0 +1,50 @@
+/** The explicit step of an upgrade (docs/dev/spec/formats.md#required-features). Nothing else adds a required feature. */
+import { ClusterError, UPGRADE_FEATURES, VERSION } from '@ipfs-cluster/api'
+import type { ClusterUpgrade } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { PeerDirectory } from '../directory.ts'
+import type { PeerTable } from '../peer-table.ts'
+import type { RemovalGate } from '../removal-gate.ts'
+import type { Facts } from './facts.ts'
+
+export interface UpgradeComponents {
+  facts: Pick<Facts, 'current' | 'add'>
+  peerTable: Pick<PeerTable, 'members'>
+  peers: Pick<PeerDirectory, 'nameOf'>
+  removalGate: Pick<RemovalGate, 'whyOutdated'>
+}
+
+export interface UpgradeOptions extends AbortOptions {
+  /** Only checks the peers. @default false */
+  dryRun?: boolean | undefined
+}
+
+/**
+ * Requires the features of this version of all peers. A peer that is down counts with what it has declared last.
+ *
+ * @throws ClusterError `ERR_UPGRADE_BLOCKED` if a trusted peer that is neither a Go peer nor a follower lacks one
+ */
+export async function upgradeCluster(
+  { facts, peerTable, peers, removalGate }: UpgradeComponents,
+  { dryRun = false, signal }: UpgradeOptions = {}
+): Promise<ClusterUpgrade> {
+  const added = UPGRADE_FEATURES.filter((name) => !Object.hasOwn(facts.current.requiredFeatures, name))
+  if (added.length === 0) return { version: VERSION, added }
+  const outdated = await removalGate.whyOutdated({ signal })
+  if (outdated !== undefined) throw blocked(`${outdated}. Use another peer`)
+  const writers = peerTable.members().filter(({ trust, role }) => trust === 'trusted' && role !== 'go')
+  const lacking = writers.filter(({ features }) => !added.every((name) => features.includes(name)))
+  if (lacking.length > 0) {
+    const names = lacking.map(({ id }) => peers.nameOf(id)).join(', ')
+    throw blocked(
+      `${names} must first run version ${VERSION} or later. Upgrade and start each, or remove it. ` +
+        '"ipfs-cluster-ctl overview" shows the versions'
+    )
+  }
+  if (!dryRun) await facts.add({ requiredFeatures: Object.fromEntries(added.map((name) => [name, VERSION])) })
+  return { version: VERSION, added }
+}
+
+function blocked(reason: string): ClusterError {
+  return new ClusterError('ERR_UPGRADE_BLOCKED', `cannot upgrade the cluster: ${reason}`)
+}
