@@ -1,8 +1,9 @@
-import type { BuildOptions } from 'esbuild'
+import type { BuildOptions, Plugin } from 'esbuild'
 import { build, formatMessages, stop } from 'esbuild'
 import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -44,12 +45,14 @@ const CTL_EXECUTABLE = 'packages/ctl/dist/bin/ipfs-cluster-ctl'
 /** Bun's description of the sources in the executable of ctl. */
 const CTL_METAFILE = `${CTL_EXECUTABLE}.meta.json`
 
+const SERVICE: Bundle = {
+  entry: 'packages/service/src/main.ts',
+  product: 'packages/service/dist/bundle/ipfs-cluster-service.mjs',
+  chunks: 'ipfs-cluster-service'
+}
+
 const BUNDLES: readonly Bundle[] = [
-  {
-    entry: 'packages/service/src/main.ts',
-    product: 'packages/service/dist/bundle/ipfs-cluster-service.mjs',
-    chunks: 'ipfs-cluster-service'
-  },
+  SERVICE,
   { entry: NODE_ENTRY, product: 'packages/service/dist/bundle/ipfs-node.mjs', chunks: 'ipfs-node' },
   {
     entry: 'packages/follow/src/main.ts',
@@ -130,6 +133,27 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
   const inputs = Object.keys(result.metafile?.inputs ?? {})
   writeFileSync(`${product}.LICENSES.txt`, licensesOf(packagesOf(inputs)))
   writeRecord(product, recipe, inputs, start)
+}
+
+/**
+ * Builds another version of the service for a test, from the built programs and sources that a plugin changes.
+ *
+ * @param directory - two levels below the root, where the launcher finds Node.js and the native addons
+ * @returns the directory of its programs
+ */
+export async function buildVariant(directory: string, plugin: Plugin): Promise<string> {
+  const [original, bins] = [join(root, 'packages/service'), join(directory, 'bin')]
+  for (const path of ['package.json', 'bin', 'dist'])
+    cpSync(join(original, path), join(directory, path), {
+      recursive: true,
+      filter: (file) => !/\.map$|compile-cache/.test(file)
+    })
+  const product = join(directory, relative(original, join(root, SERVICE.product)))
+  const plugins = [plugin, ...(ESBUILD.plugins ?? [])]
+  await build({ ...ESBUILD, ...entriesOf({ ...SERVICE, product }), plugins, sourcemap: false })
+  await stop()
+  symlinkSync(join(BIN_DIRECTORY, 'ipfs-cluster-ctl'), join(bins, 'ipfs-cluster-ctl'))
+  return bins
 }
 
 /** Removes chunks of earlier builds, which have other names and would be published with the package. */

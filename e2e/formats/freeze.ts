@@ -1,0 +1,133 @@
+/**
+ * `node -C @ipfs-cluster/source e2e/formats/freeze.ts`: writes the frozen fixtures of this version with the built programs.
+ * Run it once for each release.
+ */
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { VERSION } from '@ipfs-cluster/api'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import { nullLogger } from '@ipfs-cluster/runtime'
+import { FOLLOW_FAILURES, IDENTITIES, Records } from '../../packages/core/src/consensus/records/index.ts'
+import { packDirectory } from '../../scripts/lib/tar.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import { LONG_TRASH_RETENTION, NO_REPAIR } from '../harness/safeguards.ts'
+import { until } from '../harness/until.ts'
+import { CODED_CONTENT, FROZEN } from './frozen.ts'
+import type { Facts } from './frozen.ts'
+import { RECORD_KINDS, storedNames } from './stored-names.ts'
+
+const PASSWORD = 'frozen'
+const CENTURY = '870000h'
+
+/** Erasure coding needs four peers. */
+const PEERS = { crdt: 4, raft: 1 }
+
+const target = join(FROZEN, VERSION.replace(/.*\+ts\./, ''))
+if (existsSync(target)) throw new Error(`${target} exists. Frozen fixtures never change: raise the version first`)
+const draft = `${target}.new`
+rmSync(draft, { recursive: true, force: true })
+mkdirSync(draft, { recursive: true })
+writeFileSync(join(draft, 'names.txt'), `${storedNames().join('\n')}\n`)
+for (const consensus of ['raft', 'crdt'] as const) await freeze(consensus)
+renameSync(draft, target)
+
+async function freeze(consensus: keyof typeof PEERS): Promise<void> {
+  await using cluster = new TestCluster({ env: { ...NO_REPAIR, ...LONG_TRASH_RETENTION } })
+  for (let i = 0; i < PEERS[consensus]; i++)
+    await cluster.add(OUR_BINS, { ipfsPort: undefined, init: ['--consensus', consensus] })
+  await cluster.settled()
+  const first = cluster.at(0)
+  const facts = { secret: cluster.secret, password: PASSWORD, ...(await fill(first, consensus === 'crdt')) }
+  writeFileSync(join(draft, `${consensus}.json`), `${JSON.stringify(facts, undefined, 2)}\n`)
+  if (consensus === 'crdt') await ctl(first, `backup export ${join(draft, 'backup.jsonl')}`)
+  await first.stop()
+  await first.service(['access', 'init', '--password-file', '-'], PASSWORD)
+  await first.start()
+  for (const peer of cluster.peers) await until(async () => (await fetch(`${peer.rest}/id`)).status === 401)
+  await Promise.all(cluster.peers.map((peer) => peer.stop()))
+  const records = await completeRecords(first)
+  if (consensus === 'crdt') writeFileSync(join(draft, 'records.tsv'), records.join(''))
+
+  using copy = temporaryDirectory()
+  const directory = join(copy.path, consensus)
+  // These have the ports and the paths of this run.
+  const filter = (path: string): boolean => !/\/(peerstore|run|api|LOG|LOG\.old|.*audit.*)$/.test(path)
+  for (const [i, peer] of cluster.peers.entries())
+    cpSync(join(peer.directory, 'peer'), join(directory, `peer${i}`), { recursive: true, filter })
+  await packDirectory(directory, join(draft, `${consensus}.tar.gz`), 0)
+}
+
+/** Creates every kind of record that a client can cause here. */
+async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secret' | 'password'>> {
+  const admin = (line: string): Promise<string> => ctl(peer, line)
+  const as = (token: string, line: string): Promise<string> => ctl(peer, `--token ${token} ${line}`)
+  const file = (content: string): string => {
+    writeFileSync(join(peer.directory, 'file'), content)
+    return join(peer.directory, 'file')
+  }
+  const add = (content: string, flags = ''): string => `add -Q --wait --cid-version 1 ${flags} ${file(content)}`
+  const tokenOf = (user: string): Promise<string> => admin(`token add --user ${user}`)
+
+  const coded = hasCodedPin ? await admin(add(CODED_CONTENT, '--redundancy standard --chunker size-8192')) : undefined
+  await admin(`policy add everywhere --rmin 1 --rmax 4 --default`)
+  for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin']) await admin(`user add ${user}`)
+  await admin('user set bob --role viewer')
+  const valid = { alice: await tokenOf('alice'), bob: await tokenOf('bob') }
+  const [token, family, user] = [await tokenOf('alice'), await tokenOf('carol'), await tokenOf('dave')]
+  const creator = await as(user, 'token add --user bob')
+  await admin(`token rm ${token}`)
+  await admin('token rm --all-of carol')
+  await admin('user rm --revoke dave')
+
+  const plain = await admin(add('plain', '--name plain --metadata color=blue'))
+  const claimed = await admin(add('claimed', `--expire-in ${CENTURY}`))
+  await as(valid.alice, add('claimed'))
+  for (const content of ['first', 'second', 'third']) await as(valid.alice, add(content, '--alias site --keep 3'))
+  await as(valid.alice, 'alias rm site@1')
+  for (const line of ['site bob', 'site carol', '--cancel site carol']) await as(valid.alice, `alias share ${line}`)
+  const ipns = await as(valid.alice, 'alias publish site')
+  for (const line of ['key add', 'key publish']) await as(valid.alice, line)
+  await as(valid.alice, `alias put --encrypt --wait home/notes/secret.txt ${file('secret')}`)
+  await as(valid.alice, add('only once', '--alias gone'))
+  await as(valid.alice, 'alias rm --force gone')
+
+  const [trashed, denied] = [await admin(add('trashed')), await admin(add('denied'))]
+  await admin(`pin rm --wait ${trashed}`)
+  await admin(`denylist add ${denied}`)
+  await admin('webhook add --name frozen --events pin:failed http://127.0.0.1:1/')
+  await admin(`peers set --trust --tag region=eu ${peer.id}`)
+  const invitation = /icj_[\w-]+/.exec(await admin(`peers invite --address /dns4/peer.example/tcp/9096`))?.[0] ?? ''
+  const key = readFileSync(join(peer.directory, '.config/ipfs-cluster-ctl/key.txt'), 'utf8')
+  const cids = { plain, claimed, trashed, denied, ...(coded && { coded }) }
+  return { valid, revoked: { token, family, creator, user }, cids, ipns, key, invitation }
+}
+
+/** Adds the records that need an identity provider or a failing DNS server. @returns all records, as lines */
+async function completeRecords(peer: Peer): Promise<string[]> {
+  const datastore = levelDatastore({ location: join(peer.directory, 'peer/records') })
+  const records = new Records({ datastore, logger: nullLogger })
+  await datastore.open()
+  await records.start()
+  await records.change([
+    IDENTITIES.put('0'.repeat(64), { issuer: 'https://id.example', subject: 'erin', user: 'erin+00000000' }),
+    FOLLOW_FAILURES.put('alice:site', { version: '1-000000', error: 'no such host' })
+  ])
+  const lines: string[] = []
+  for (const kind of RECORD_KINDS) {
+    const entries = (await Array.fromAsync(records.entries(kind))).flat()
+    if (entries.length === 0) throw new Error(`the fixture has no record ${kind.prefix} Create one in fill()`)
+    lines.push(...entries.map(({ key, value }) => `${key}\t${Buffer.from(value).toString()}\n`))
+  }
+  await records.stop()
+  await datastore.close()
+  return lines
+}
+
+async function ctl(peer: Peer, line: string): Promise<string> {
+  const { code, stdout, stderr } = await peer.ctl(...line.split(/ +/))
+  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+  return stdout.trim()
+}

@@ -1,0 +1,121 @@
+/** Every later build must find the same content, users and revocations in what a release has written. */
+import { execFileSync } from 'node:child_process'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { controlOf, parseCid, Pin } from '@ipfs-cluster/api'
+import { describe, expect, it } from '@jest/globals'
+import { unpack } from '../../scripts/lib/tar.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
+import { OUR_BINS } from '../harness/peer.ts'
+import type { Peer } from '../harness/peer.ts'
+import { LONG_TRASH_RETENTION, NO_REPAIR } from '../harness/safeguards.ts'
+import { storesIntact } from '../harness/stored-dag.ts'
+import { until } from '../harness/until.ts'
+import { CODED_CONTENT, factsOf, FROZEN, frozenReleases, readFrozen } from './frozen.ts'
+import type { Facts } from './frozen.ts'
+
+/** Starts the first peers of a frozen cluster, on new ports. */
+async function thaw(cluster: TestCluster, release: string, consensus: string, count: number): Promise<void> {
+  using unpacked = temporaryDirectory()
+  unpack(join(FROZEN, release, `${consensus}.tar.gz`), unpacked.path)
+  for (let i = 0; i < count; i++) {
+    const { directory } = await cluster.make(OUR_BINS, { ipfsPort: undefined })
+    rmSync(join(directory, 'peer'), { recursive: true })
+    execFileSync('cp', ['-a', join(unpacked.path, `peer${i}`), join(directory, 'peer')])
+  }
+  const [first, ...others] = cluster.peers
+  await cluster.join(first!)
+  await Promise.all(others.map((peer) => cluster.join(peer)))
+}
+
+async function get(peer: Peer, path: string, token: string): Promise<{ status: number; text: string }> {
+  const authorization = token.startsWith('ict_') ? `Bearer ${token}` : `Basic ${btoa(`admin:${token}`)}`
+  const response = await fetch(peer.rest + path, { headers: { authorization } })
+  return { status: response.status, text: await response.text() }
+}
+
+/** Checks what both a peer directory and a backup have. */
+async function expectRecords(peer: Peer, { valid, revoked, cids, ipns, password }: Facts): Promise<void> {
+  const json = async (path: string, token = password): Promise<unknown> =>
+    JSON.parse((await get(peer, path, token)).text)
+  await until(async () => (await get(peer, '/whoami', valid.alice)).status === 200)
+  expect(await json('/whoami', valid.alice)).toMatchObject({ name: 'alice', role: 'user', user: { max_bytes: 1e9 } })
+  expect(await json('/whoami', valid.bob)).toMatchObject({ name: 'bob', role: 'viewer' })
+  for (const [cause, token] of Object.entries(revoked))
+    expect([cause, (await get(peer, '/whoami', token)).status]).toEqual([cause, 401])
+
+  expect(await json(`/allocations/${cids.plain}`)).toMatchObject({ name: 'plain', metadata: { color: 'blue' } })
+  const claimed = Pin.fromJSON(await json(`/allocations/${cids.claimed}`))
+  expect(controlOf(claimed).claimedUntil).toBeGreaterThan(Date.parse('2100-01-01') / 1000)
+  expect((await get(peer, `/content/${cids.denied}`, password)).status).toBe(410)
+  expect(await json('/aliases/alice:site')).toMatchObject({
+    keep: 3,
+    readers: ['bob'],
+    ipns: { name: ipns.slice('/ipns/'.length) },
+    versions: [{ version: expect.stringMatching(/^3-/) }, { version: expect.stringMatching(/^2-/) }]
+  })
+  expect(await json('/policies/everywhere')).toMatchObject({ default: true, policy: { replicas: { min: 1, max: 4 } } })
+}
+
+describe.each(frozenReleases())('the data of %s', (release) => {
+  // With CRDT, the fourth peer stays down, so that the erasure-coded pin needs its parity.
+  it.each([
+    ['crdt', 3],
+    ['raft', 1]
+  ])('is found in the peer directories, with %s', async (consensus, count) => {
+    const facts = factsOf(release, consensus)
+    const { valid, cids, password } = facts
+    await using cluster = new TestCluster({
+      env: { ...NO_REPAIR, ...LONG_TRASH_RETENTION, CLUSTER_SECRET: facts.secret }
+    })
+    await thaw(cluster, release, consensus, count)
+    const peer = cluster.at(0)
+    await expectRecords(peer, facts)
+    // Only the first peer has the requirement in its configuration.
+    for (const each of cluster.peers) expect((await fetch(`${each.rest}/id`)).status).toBe(401)
+    expect((await get(peer, '/trash', password)).text).toContain(cids.trashed)
+
+    for (const each of cluster.peers) {
+      await (await each.callNode('repo/gc')).text()
+      for (const cid of [cids.plain, cids.claimed, cids.trashed])
+        expect(await storesIntact(each, parseCid(cid))).toBe(true)
+    }
+    const key = join(peer.directory, 'key.txt')
+    writeFileSync(key, facts.key)
+    const read = async (path: string): Promise<string> =>
+      (await peer.ctl('--token', valid.alice, '--key-file', key, 'get', '-o', '-', path)).stdout
+    expect([await read('@site'), await read('@site@2'), await read('@home/notes/secret.txt')]).toEqual([
+      'third',
+      'second',
+      'secret'
+    ])
+    if (cids.coded !== undefined)
+      await until(async () => (await get(peer, `/content/${cids.coded}`, password)).text === CODED_CONTENT)
+    expect(JSON.parse(readFileSync(join(peer.directory, 'peer/format.json'), 'utf8'))).toMatchObject({ format: 1 })
+  })
+
+  it('is restored from the backup, unless that has a newer format or feature', async () => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
+    await cluster.settled()
+    const [header = '', ...rest] = readFrozen(release, 'backup.jsonl').split('\n')
+    for (const [change, problem] of [
+      [{ backup: 99, heads: 'changed' }, /from version \\"9\.0\.0\\" has the format 99, but version 1\.1\.6\+ts\./],
+      [{ required_features: { later: '9.0.0' } }, /needs the feature \\"later\\".*peers upgrade/]
+    ] as const) {
+      const body = [JSON.stringify({ ...(JSON.parse(header) as object), version: '9.0.0', ...change }), ...rest].join(
+        '\n'
+      )
+      expect(await (await fetch(`${peer.rest}/backup/restore`, { method: 'POST', body })).text()).toMatch(problem)
+    }
+    expect((await fetch(`${peer.rest}/users/alice`)).status).toBe(404)
+
+    expect(await peer.ctl('backup', 'restore', join(FROZEN, release, 'backup.jsonl'))).toMatchObject({ code: 0 })
+    const facts = factsOf(release, 'crdt')
+    await expectRecords(peer, facts)
+    expect(await (await fetch(`${peer.rest}/allocations/${facts.cids.coded}`)).json()).toMatchObject({
+      type: 'meta-pin'
+    })
+  })
+})

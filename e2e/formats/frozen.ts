@@ -1,0 +1,37 @@
+/** The data that each release has written (docs/dev/spec/formats.md#frozen-fixtures). Never edit these fixtures. */
+import { hash } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const FROZEN: string = join(import.meta.dirname, 'fixtures/frozen')
+
+/** What a frozen cluster has. Its tokens and keys are for tests only. */
+export interface Facts {
+  readonly secret: string
+  /** Of the administrator. */
+  readonly password: string
+  readonly valid: Record<'alice' | 'bob', string>
+  /** Each is invalid because of another kind of record. */
+  readonly revoked: Record<'token' | 'family' | 'creator' | 'user', string>
+  readonly cids: Record<'plain' | 'claimed' | 'trashed' | 'denied', string> & { coded?: string }
+  /** The path of the IPNS name of Alice's site. */
+  readonly ipns: string
+  /** The file of the encryption key of Alice. */
+  readonly key: string
+  readonly invitation: string
+}
+
+export function frozenReleases(): string[] {
+  return readdirSync(FROZEN)
+}
+
+export function readFrozen(release: string, name: string): string {
+  return readFileSync(join(FROZEN, release, name), 'utf8')
+}
+
+export function factsOf(release: string, consensus: string): Facts {
+  return JSON.parse(readFrozen(release, `${consensus}.json`)) as Facts
+}
+
+/** The content of the erasure-coded pin. It has several blocks, and compresses well. */
+export const CODED_CONTENT: string = Array.from({ length: 40 }, (_, i) => hash('sha256', String(i)).repeat(32)).join('')
