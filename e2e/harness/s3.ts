@@ -90,7 +90,7 @@ export abstract class S3Service implements AsyncDisposable {
       )
       return
     }
-    if (!/\/owner|list-type=|versions=/.test(path)) this.requests.push(`${method} ${path}`)
+    if (!/\/owner|\/format|list-type=|versions=/.test(path)) this.requests.push(`${method} ${path}`)
     this.onRequest?.(`${method} ${path}`)
     if (this.fault === 'down') response.destroy()
     if (this.fault === 'down' || this.fault === 'stalled') return

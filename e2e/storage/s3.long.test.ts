@@ -130,9 +130,9 @@ needs('garage', 'minio').describe('blocks in S3', () => {
         await (await fetch(`${peer.rest}/pins/${cid}`, { method: 'DELETE' })).text()
       await until(async () => (await pinCount(peer)) === 1)
       await discardUnpinned([peer])
-      // One segment, its manifest, and the lease.
+      // One segment, its manifest, the format number and the lease.
       await untilUploaded(peer)
-      await until(async () => /Objects:\s+3\b/.test(garage.admin('bucket info blocks')))
+      await until(async () => /Objects:\s+4\b/.test(garage.admin('bucket info blocks')))
       await expectReadable(peer, files)
     },
     TIMEOUT

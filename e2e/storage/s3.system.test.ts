@@ -137,7 +137,7 @@ function testService(start: () => Promise<S3Service>): void {
     await untilStored(await collect(connect().list()))
     expect(await hasAll(node)).toBe(true)
     await removeAll(node)
-    await untilStored(['owner'])
+    await untilStored(['format', 'owner'])
     expect([warnings, node.storage.fault]).toEqual([[], undefined])
   })
 
@@ -149,7 +149,7 @@ function testService(start: () => Promise<S3Service>): void {
     const node = await open(undefined, { takeOver: await leaseId() })
     expect([await hasAll(node, BLOCKS.slice(1)), await node.store.has(FIRST.key)]).toEqual([true, false])
     await removeAll(node)
-    await untilStored(['owner'])
+    await untilStored(['format', 'owner'])
   })
 
   it.each([
@@ -243,12 +243,12 @@ needs('minio').describe('MinIO', () => {
       await node.close()
       node = await open(node.repo.path, init)
       await removeAll(node)
-      await untilStored(['owner'])
+      await untilStored(['format', 'owner'])
       for (const { key, bytes } of BLOCKS) await node.store.put(key, bytes)
       await until(async () => node.storage.backlog === 0)
     }
     await removeAll(node)
-    await untilStored(['owner'])
+    await untilStored(['format', 'owner'])
     expect(warnings).toEqual([])
   })
 
@@ -298,7 +298,7 @@ needs('minio').describe('MinIO', () => {
     const name = (await collect(connect().list())).find((each) => each.endsWith('.car')) ?? ''
     await write(name, 'a second version')
     await removeAll(node)
-    await untilStored(['owner'])
+    await untilStored(['format', 'owner'])
     expect(warnings).toEqual([expect.stringContaining('Allow s3:ListBucketVersions')])
   })
 
@@ -347,7 +347,7 @@ needs('minio').describe('MinIO', () => {
       const node = await filled({ times: { ...TIMES, retry: 300 } })
       await removeAll(node)
       await untilRequests(/^GET .*owner/, 4)
-      expect(await collect(connect().list())).toEqual(['owner'])
+      expect(await collect(connect().list())).toEqual(['format', 'owner'])
       expect((await stored()).filter((name) => name === 'owner')).toHaveLength(2)
       expect(warnings).toEqual([expect.stringMatching(/cannot delete old versions .* lifecycle rule/)])
       const takeOver = await leaseId()

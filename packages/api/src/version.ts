@@ -5,3 +5,13 @@ const GO_RELEASE = '1.1.6'
 
 /** Version that the programs and `/version` report: the compatible Go release, then the release of this project. */
 export const VERSION = `${GO_RELEASE}+ts.${manifest.version}`
+
+/**
+ * States that data is too new for this program, without a final period.
+ *
+ * @param subject - such as the path of a file
+ * @param supported - the highest format number that this program reads
+ */
+export function describeNewerFormat(subject: string, found: number, supported: number): string {
+  return `${subject} has format ${found}, but version ${VERSION} reads only up to format ${supported}`
+}

@@ -12,7 +12,7 @@
  * const runDaemon = await loadDaemon()
  * process.exitCode = await runDaemon({ ...loaded, logger, stop, io })
  */
-export { findKuboRepo } from '@ipfs-cluster/ipfs-node/refusal'
+export { checkRepo } from '@ipfs-cluster/ipfs-node/refusal'
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
 export { lockRaftDirectory } from './datastore/raft-lock.ts'

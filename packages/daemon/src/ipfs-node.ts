@@ -14,7 +14,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { IpfsNodeConfig, LimitsConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { Channel } from '@ipfs-cluster/ipfs-node/channel'
 import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/channel'
-import { REFUSAL, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
+import { REFUSAL, UNSUPPORTED_FORMAT, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { NodeNetwork } from '@ipfs-cluster/core/peer'
@@ -144,6 +144,12 @@ export class IpfsNodeProcess implements Startable {
         this.#ready.reject(ExitError.during('starting the IPFS node', this.#lastLine.slice(REFUSAL.length)))
         return
       }
+      // Other refusals can pass, as when a disk is mounted again.
+      if (this.#lastLine.startsWith(REFUSAL + UNSUPPORTED_FORMAT)) {
+        const refusal = this.#lastLine.slice(REFUSAL.length)
+        this.#log.error(`the embedded IPFS node stays down until the peer restarts: ${refusal}`)
+        return
+      }
       const explanation = this.#hasBeenReady ? undefined : this.#init.explainFailure?.(this.#lastLine)
       if (explanation !== undefined) {
         this.#ready.reject(new ClusterError('ERR_IPFS_NODE_START', explanation))
@@ -196,8 +202,8 @@ export class IpfsNodeProcess implements Startable {
   #logLine(line: string): void {
     this.#lastLine = line
     if (line.startsWith(WARNING)) this.#log.warn(line.slice(WARNING.length))
-    // The error of the first start repeats a refusal.
-    else if (this.#hasBeenReady || !line.startsWith(REFUSAL)) this.#log.info(line)
+    // The error that ends the supervision repeats such a refusal.
+    else if (!line.startsWith(this.#hasBeenReady ? REFUSAL + UNSUPPORTED_FORMAT : REFUSAL)) this.#log.info(line)
   }
 
   /** The node prints its addresses as JSON when it is ready. */

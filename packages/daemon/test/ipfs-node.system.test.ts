@@ -188,6 +188,32 @@ describe('the process of the embedded IPFS node', () => {
     await node.stop()
   })
 
+  it('is not restarted with a repository of a newer format, and reports it once', async () => {
+    const free = '/ip4/127.0.0.1/tcp/0'
+    const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }
+    const create = (): IpfsNodeProcess =>
+      ipfsNodeProcess(
+        { enabled: true, repo: 'ipfs', profile: 'offline', ...addresses, ...NO_NETWORK, gcWatermark: 90 },
+        {
+          directory: peerDirectory(directory),
+          env: process.env,
+          limits: { storage: 0 },
+          authSecret: '',
+          owner: 'peer'
+        },
+        { logger: log }
+      )
+    const refusal = /unsupported format: \S+ has format 999, but version \S+ reads only up to format \d+\. Upgrade/
+    const running = create()
+    await running.start()
+    await writeFile(join(directory, 'ipfs/format'), '999\n')
+    process.kill(running.pid!, 'SIGKILL')
+    expect(await log.logged(/stays down/)).toMatch(refusal)
+    await expect(create().start()).rejects.toThrow(refusal)
+    expect(log.messages.filter((line) => /restarting|format/.test(line))).toHaveLength(2)
+    await running.stop()
+  })
+
   it('gets the storage limit of the peer', async () => {
     const free = '/ip4/127.0.0.1/tcp/0'
     const addresses = { apiMultiaddress: free, gatewayMultiaddress: free, swarmMultiaddress: [free] }

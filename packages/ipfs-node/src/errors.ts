@@ -9,7 +9,7 @@ export class BlockNotFoundError extends KuboError {
   }
 }
 
-/** Kinds of failures of a bucket. `conflict` means that another node uses the prefix, and `disk` is a local error. */
+/** Kinds of failures of a bucket. `conflict` means that the prefix has another node or format, and `disk` is a local error. */
 export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged' | 'conflict' | 'disk'
 
 /** The bucket has failed. This is never evidence that a block is lost. */

@@ -22,13 +22,15 @@ import type { IpfsNode, IpfsNodeInit } from './interface.ts'
 import { Node } from './node.ts'
 
 export type * from './interface.ts'
+export { BUCKET_FORMAT } from './bucket/format.ts'
 export { StartError } from './errors.ts'
 export type { AnnounceStrategy, NodeConfig, Profile } from './repo/config.ts'
+export { REPO_FORMAT } from './repo/format.ts'
 
 /**
  * Starts a node.
  *
- * @throws StartError if an address or the repo is in use, or the configuration is invalid
+ * @throws StartError if an address or the repo is in use, the configuration is invalid, or the storage has a newer format
  */
 export async function ipfsNode(init: IpfsNodeInit): Promise<IpfsNode> {
   return Node.start(init)

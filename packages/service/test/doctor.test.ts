@@ -166,6 +166,14 @@ describe('doctor', () => {
     expect(findings).toContainEqual(expect.objectContaining({ check: 'ipfs', level: 'fail', message }))
   })
 
+  it('reports a repository of the embedded node with a newer format', async () => {
+    await runHere(['-c', directory, 'init', '-f', '--embedded-ipfs', '--ipfs-profile', 'offline'], env)
+    await writeFile(join(root, 'format'), '999\n')
+    const { findings } = await examine({ CLUSTER_IPFSNODE_REPO: root })
+    const message = expect.stringContaining(`${root} has format 999, but version`)
+    expect(findings).toContainEqual(expect.objectContaining({ check: 'ipfs', level: 'fail', message }))
+  })
+
   it('reports an IPFS node that does not respond', async () => {
     const closed = await takenPort()
     closed.close()

@@ -93,7 +93,8 @@ export class BucketStorage implements RemoteStorage {
   /**
    * Takes the lease, and restores the objects that the repo does not list. Call it before the store opens.
    *
-   * @throws StartError if another node uses the prefix, if a new location fails, or if a new or emptied one lacks the objects
+   * @throws StartError if the prefix has another node or an unsupported format, if a new location fails, or if a new or
+   *   emptied one lacks the objects
    */
   async open(): Promise<void> {
     const { bucket, cache, database, directory } = this.#inventory
@@ -105,7 +106,8 @@ export class BucketStorage implements RemoteStorage {
     const isAttached = previous === location
     const names = new Set(this.objects.values().map(({ name }) => name))
     try {
-      const isKnown = isAttached && (await this.#track('lease', () => this.#lease.exists()))
+      // Also checks the format, without which the listing means nothing.
+      const isKnown = (await this.#track('lease', () => this.#lease.exists())) && isAttached
       if (!isKnown && names.size > 0 && names.isDisjointFrom(await listObjects(bucket))) {
         const source = isAttached ? 'a backup' : (previous ?? 'its previous location')
         throw new StartError(

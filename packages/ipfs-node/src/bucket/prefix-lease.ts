@@ -5,7 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
 import { writeDurably } from '../store/files.ts'
+import { checkBucketFormat, writeBucketFormat } from './format.ts'
 import type { Bucket } from './interface.ts'
+import { listObjects } from './restore.ts'
 
 /** Name of the object that holds the lease. */
 export const LEASE_OBJECT = 'owner'
@@ -41,7 +43,10 @@ interface Owner {
   renewal: number
 }
 
-/** Keeps other nodes out of a prefix, without synchronized clocks or conditional writes. */
+/**
+ * Keeps other nodes out of a prefix, without synchronized clocks or conditional writes, and this node out of a prefix with an
+ * unsupported format.
+ */
 export class PrefixLease {
   readonly #bucket: Bucket
   readonly #init: PrefixLeaseInit
@@ -50,6 +55,7 @@ export class PrefixLease {
   readonly #file: string
   #renewal: number
   #hasWritten = false
+  #lacksFormat = false
   /** Renewals to skip while the bucket has this record. */
   #pause: { record: string; renewals: number } | undefined
 
@@ -121,16 +127,28 @@ export class PrefixLease {
 
   async #read(options: AbortOptions = {}): Promise<Owner | undefined> {
     const record = (await this.#bucket.get(LEASE_OBJECT, { ...options, length: 256 }))?.toString()
-    if (record === undefined) return undefined
-    const [, node = '', repo = '', run, renewal] = RECORD.exec(record) ?? []
-    if (run !== undefined) return { record, node, repo, run, renewal: Number(renewal) }
+    const owner = parseRecord(record)
+    // Only the holder of the lease can change the format. A newer lease need not be readable, and must not look damaged.
+    if (owner?.run !== this.#run)
+      this.#lacksFormat = !(await checkBucketFormat(this.#bucket, () => this.#isForeign(record, options), options))
+    if (record === undefined || owner !== undefined) return owner
     throw new BucketError(
       'damaged',
       `${this.#bucket.url}/${LEASE_OBJECT} is malformed. If this persists, delete that object`
     )
   }
 
+  /** False if the prefix is unused, or this repo is its last writer. */
+  async #isForeign(record: string | undefined, options: AbortOptions): Promise<boolean> {
+    if (record === undefined) return !this.#hasWritten && (await listObjects(this.#bucket, options)).size > 0
+    const owner = parseRecord(record)
+    return owner === undefined || !this.#isThisRepo(owner)
+  }
+
   async #write(previous: Owner | undefined, options: AbortOptions): Promise<void> {
+    // Before the lease, so that a prefix with a lease has a number.
+    if (this.#lacksFormat) await writeBucketFormat(this.#bucket, options)
+    this.#lacksFormat = false
     // A new process skips a number, which its predecessor may have stored without sending it.
     this.#renewal = (previous?.renewal ?? this.#renewal) + (this.#hasWritten ? 1 : 2)
     await writeDurably(this.#file, String(this.#renewal))
@@ -154,6 +172,12 @@ export class PrefixLease {
       `${this.#bucket.url} is in use by ${this.#describe(owner)}. Give each node its own prefix`
     )
   }
+}
+
+/** @returns undefined if the record is missing or malformed */
+function parseRecord(record = ''): Owner | undefined {
+  const [, node = '', repo = '', run, renewal] = RECORD.exec(record) ?? []
+  return run === undefined ? undefined : { record, node, repo, run, renewal: Number(renewal) }
 }
 
 /** Distinguishes a directory from its copies. It omits the hostname, which changes with each new container. */

@@ -91,7 +91,9 @@ async function readShard(blocks: BlockReader, cid: CID): Promise<ShardNode | und
 }
 
 function isShardNode(node: unknown): node is ShardNode {
-  const { code, index, blocks } = (node ?? {}) as Record<keyof ShardNode, unknown>
+  const { code, index, blocks, version = 1 } = (node ?? {}) as Record<keyof ShardNode | 'version', unknown>
+  // A shard of a later format is stored like any other DAG.
+  if (version !== 1) return false
   const { data, parity } = (code ?? {}) as Record<string, unknown>
   if (![data, parity, index].every(Number.isInteger) || !Array.isArray(blocks)) return false
   return blocks.every((block) => CID.asCID(block) !== null)

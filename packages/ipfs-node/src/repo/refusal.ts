@@ -1,15 +1,19 @@
 /** Reasons to refuse a repo. The cluster peer imports this module, so it must not load the node. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { checkRepoFormat } from './format.ts'
+import type { Refusal } from './format.ts'
+
+export { UNSUPPORTED_FORMAT } from './format.ts'
 
 /** Start of the message of a failed start that a retry cannot fix. The message includes the next step. */
 export const REFUSAL = 'refusing to start: '
 /** Starts a log line of the node that a peer logs as a warning. */
 export const WARNING = 'warning: '
 
-/** @returns undefined unless the directory is a Kubo repository */
-export function findKuboRepo(path: string): { problem: string; advice: string } | undefined {
-  if (!existsSync(join(path, 'datastore_spec'))) return undefined
+/** Only reads. @returns undefined unless the directory is a Kubo repository, or has an unsupported format */
+export function checkRepo(path: string): Refusal | undefined {
+  if (!existsSync(join(path, 'datastore_spec'))) return checkRepoFormat(path)
   return {
     problem: `${path} is a Kubo repository, which the embedded IPFS node cannot read`,
     advice: 'Set ipfs_node.repo to another directory, or set ipfs_node.enabled to false and run Kubo.'

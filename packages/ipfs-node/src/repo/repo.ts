@@ -1,4 +1,4 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
 import { codeOf, messageOf, StartError } from '../errors.ts'
@@ -9,7 +9,7 @@ import { segmentSizes } from '../store/segments.ts'
 import type { NodeConfig, Profile } from './config.ts'
 import { newConfig } from './config.ts'
 import { newIdentity } from './identity.ts'
-import { findKuboRepo, REFUSAL } from './refusal.ts'
+import { prepareRepo } from './prepare.ts'
 import { objectSizes, resetIndex } from './reset-index.ts'
 import { RestoreMarker } from './restore-marker.ts'
 import { Stamp } from './stamp.ts'
@@ -33,6 +33,7 @@ export interface RepoInit {
 /**
  * Directory of a node:
  *
+ * - `format`: number of the format of all other files
  * - `config`: JSON, see {@link NodeConfig}
  * - `blocks/`: blocks in CAR files, and the {@link Stamp}
  * - `index/`: LevelDB with the locations of the blocks, and the pins. Its lock keeps other processes out
@@ -61,9 +62,7 @@ export class Repo {
 
   /** Opens a repo, which is created if missing. @throws StartError */
   static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {
-    const kubo = findKuboRepo(path)
-    if (kubo !== undefined) throw new StartError(`${REFUSAL}${kubo.problem}. ${kubo.advice}`)
-    await mkdir(path, { recursive: true, mode: 0o700 })
+    await prepareRepo(path, 0o700)
     // Must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
     const aside = join(path, DAMAGED_INDEX + new Date().toISOString().replaceAll(':', '-'))
     const onDamage = async (): Promise<void> => {

@@ -13,7 +13,6 @@
  * const helia = await createHelia({ blockstore }).start()
  * ```
  */
-import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@libp2p/interface'
 import { BaseBlockstore } from 'blockstore-core/base'
@@ -23,6 +22,7 @@ import batch from 'it-batch'
 import type { CID } from 'multiformats/cid'
 import { rawCid } from '../dag/hashes.ts'
 import { SEGMENT_SIZE } from '../defaults.ts'
+import { prepareRepo } from '../repo/prepare.ts'
 import { BlockStore, keyOf } from './block-store.ts'
 import { compact } from './compact.ts'
 import { Database } from './database.ts'
@@ -64,9 +64,13 @@ export class CarBlockstore extends BaseBlockstore {
     this.#database = database
   }
 
-  /** Opens the blockstore in a directory, which is created if missing. @throws StartError if another process has it open */
+  /**
+   * Opens the blockstore in a directory, which is created if missing.
+   *
+   * @throws StartError if another process has it open, or it has a newer format
+   */
   static async open(directory: string, init: CarBlockstoreInit = {}): Promise<CarBlockstore> {
-    await mkdir(directory, { recursive: true })
+    await prepareRepo(directory)
     const database = new Database(join(directory, 'index'))
     await database.open()
     const segments = new Segments({

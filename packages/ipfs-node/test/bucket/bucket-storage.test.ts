@@ -3,10 +3,8 @@ import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import type { BucketStorageInit } from '../../src/bucket/bucket-storage.ts'
-import type { Bucket, GetOptions } from '../../src/bucket/interface.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
 import { rawCid } from '../../src/dag/hashes.ts'
-import { BucketError } from '../../src/errors.ts'
 import { finishRestore } from '../../src/pins/finish-restore.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
@@ -14,57 +12,11 @@ import { compact } from '../../src/store/compact.ts'
 import { after, collect, startNode, temporaryDirectory, until } from '../helpers.ts'
 import { block } from '../store/support.ts'
 import type { TestBlock } from '../store/support.ts'
+import { leaseOf, MemoryBucket } from './memory-bucket.ts'
 import { BLOCKS, FIRST, hasAll, openStorage, settle, TIMES } from './support.ts'
 import type { Opened } from './support.ts'
 
-/** Records every state that a crash could leave. The tests named `s3` use real services. */
-class MemoryBucket implements Bucket {
-  readonly endpoint = ''
-  url = 's3://test/node'
-  readonly objects: Map<string, Buffer>
-  readonly history: Map<string, Buffer>[] = []
-  isDown = false
-
-  constructor(objects = new Map<string, Buffer>()) {
-    this.objects = objects
-  }
-
-  async get(name: string, { offset = 0, length }: GetOptions): Promise<Buffer | undefined> {
-    return this.#reach()
-      .get(name)
-      ?.subarray(offset, offset + length)
-  }
-
-  async put(name: string, bytes: Uint8Array): Promise<boolean> {
-    this.#reach().set(name, Buffer.from(bytes))
-    if (name !== 'owner') this.history.push(new Map(this.objects))
-    return true
-  }
-
-  async delete(name: string): Promise<void> {
-    this.#reach().delete(name)
-    this.history.push(new Map(this.objects))
-  }
-
-  async *list(): AsyncGenerator<string> {
-    yield* this.#reach().keys()
-  }
-
-  async prune(): Promise<void> {}
-
-  close(): void {}
-
-  #reach(): Map<string, Buffer> {
-    if (this.isDown) throw new BucketError('unavailable', `the service in ${this.url} is down`)
-    return this.objects
-  }
-}
-
 function log(): void {}
-
-function leaseOf({ objects }: MemoryBucket): string | undefined {
-  return objects.get('owner')?.toString().split(' ')[2]
-}
 
 /** Confirms a takeover, unless `init` overrides that. */
 function open(bucket: MemoryBucket, path?: string, seal = 0, init: Partial<BucketStorageInit> = {}): Promise<Opened> {
@@ -90,7 +42,7 @@ it('has every block in the bucket at each step of a merge, also across a restart
   await compact(merging.store)
   await merging.close()
   await open(bucket, path)
-  await until(() => bucket.objects.size === 3)
+  await until(() => bucket.objects.size === 4)
   expect(bucket.history).toHaveLength(10)
   for (const objects of bucket.history) {
     const restored = await open(new MemoryBucket(objects))

@@ -1,4 +1,5 @@
 import type { BlockReader } from '@ipfs-cluster/dag/read'
+import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import { codedRows, cidsToProvide } from '../../src/pins/coded-blocks.ts'
 import { keyOf } from '../../src/store/block-store.ts'
@@ -29,6 +30,12 @@ describe('the pin of an index shard', () => {
     expect(await codedRows(reader(1), group.indexShard)).toEqual([])
     expect(await codedRows(reader(), group.nodes[0]!.cid)).toEqual([])
     expect(await codedRows(reader(), group.root.cid)).toEqual([])
+  })
+
+  it('has no rows if its format is newer', async () => {
+    const get: BlockReader['get'] = async (...args) =>
+      dagCbor.encode({ ...dagCbor.decode<object>(await reader().get(...args)), version: 2 })
+    expect(await codedRows({ get }, group.indexShard)).toEqual([])
   })
 
   it('is also provided by the root of the item', async () => {

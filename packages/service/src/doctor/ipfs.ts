@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
-import { findKuboRepo } from '@ipfs-cluster/daemon'
+import { checkRepo } from '@ipfs-cluster/daemon'
 import { messageOf, nullLogger, startAll, stopAll, withTimeout } from '@ipfs-cluster/runtime'
 import { fail, ok } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
@@ -13,8 +13,8 @@ const TIMEOUT = 5000
 export async function checkIpfs({ directory, loaded: { config }, isRunning }: CheckContext): Promise<Finding[]> {
   const { ipfshttp } = config.ipfsConnector
   if (config.ipfsNode?.enabled === true && !isRunning) {
-    const kubo = findKuboRepo(resolve(directory.path, config.ipfsNode.repo))
-    if (kubo !== undefined) return [fail('ipfs', kubo.problem, kubo.advice)]
+    const refusal = checkRepo(resolve(directory.path, config.ipfsNode.repo))
+    if (refusal !== undefined) return [fail('ipfs', refusal.problem, refusal.advice)]
     return [ok('ipfs', `the embedded node starts with the peer and stores blocks in ${config.ipfsNode.repo}`)]
   }
   const connector = ipfsHttp(ipfshttp)({ logger: nullLogger })
