@@ -4,7 +4,14 @@ import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
+import { NewerFormatError } from './newer-format.ts'
 import { explainSystemError } from './system-error.ts'
+
+/** The highest format of the JSON files in the user's configuration directory that this version reads. */
+export const USER_FILE_FORMAT = 1
+
+/** The key of the format number in each of those files. Without it, a file has format 1, so users can write one by hand. */
+export const FORMAT_KEY = '$format'
 
 /** The user's defaults by the first name of the option. */
 export type Defaults<T = string> = Conf<Record<string, T>>
@@ -23,7 +30,7 @@ export function userFile({ env }: Pick<Io, 'env'>, name: string): string | undef
 /**
  * The user's defaults, which every run needs. A file that cannot be read counts as empty.
  *
- * @throws ExitError if the file is not a JSON object
+ * @throws ExitError if the file is not a JSON object, or has a newer format
  */
 export async function userDefaults(io: Pick<Io, 'env'>): Promise<FlagDefaults> {
   const source = defaultsFile(io)
@@ -39,19 +46,18 @@ export async function userDefaults(io: Pick<Io, 'env'>): Promise<FlagDefaults> {
 /**
  * Reads the user's defaults. Loads conf only if the file exists, since that adds to the startup time.
  *
- * @throws ExitError if the file is not a JSON object; the error of the system if it cannot be read
+ * @throws like {@link openDefaults}
  */
 export async function readDefaults(path: string): Promise<Record<string, string>> {
   if (!existsSync(path)) return {}
-  return Object.fromEntries(
-    [...(await openDefaults(path))].map(([key, value]: [string, unknown]) => [key, String(value)])
-  )
+  const entries = [...(await openDefaults<unknown>(path))].filter(([key]) => key !== FORMAT_KEY)
+  return Object.fromEntries(entries.map(([key, value]) => [key, String(value)]))
 }
 
 /**
- * Opens the file of the defaults. Only the user can read it, since it may contain credentials.
+ * Opens the file of the defaults. Only the user can read it, since it may contain credentials. A change keeps all other keys.
  *
- * @throws ExitError if the file is not a JSON object; the error of the system if it cannot be read
+ * @throws ExitError if the file is not a JSON object, or has a newer format; the error of the system if it cannot be read
  */
 export async function openDefaults<T = string>(path: string): Promise<Defaults<T>> {
   const { default: Conf } = await importWithHome(async () => import('conf'))
@@ -61,10 +67,10 @@ export async function openDefaults<T = string>(path: string): Promise<Defaults<T
       configName: basename(path, '.json'),
       configFileMode: 0o600,
       accessPropertiesByDotNotation: false,
-      deserialize: parseObject<T>
+      deserialize: (text) => parseObject<T>(text, path)
     })
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== undefined) throw error
+    if (error instanceof NewerFormatError || (error as NodeJS.ErrnoException).code !== undefined) throw error
     // A syntax error quotes the file, which may contain a password.
     const reason = error instanceof SyntaxError ? 'invalid JSON' : (error as Error).message
     throw ExitError.during(`reading ${path}`, `${reason}. Correct or remove the file.`)
@@ -72,10 +78,14 @@ export async function openDefaults<T = string>(path: string): Promise<Defaults<T
 }
 
 /** conf would treat other JSON values as an empty file, and ctl would silently contact the default host. */
-function parseObject<T>(text: string): Record<string, T> {
+function parseObject<T>(text: string, path: string): Record<string, T> {
   const document: unknown = JSON.parse(text || '{}')
   if (typeof document !== 'object' || document === null || Array.isArray(document))
     throw new Error('it is not a JSON object')
+  const { [FORMAT_KEY]: format = 1 } = document as Record<string, unknown>
+  if (typeof format !== 'number' || !Number.isInteger(format) || format < 1)
+    throw new Error(`its ${FORMAT_KEY} is not a format number`)
+  if (format > USER_FILE_FORMAT) throw new NewerFormatError(path, format, USER_FILE_FORMAT)
   return document as Record<string, T>
 }
 

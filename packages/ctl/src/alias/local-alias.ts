@@ -52,7 +52,7 @@ export class LocalAlias {
     return this.#keys.toSorted()[0] ?? this.name
   }
 
-  /** @throws ExitError if the file is damaged, which must not look like a first use */
+  /** @throws ExitError if the file is damaged or has a newer format, which must not look like a first use */
   async read(): Promise<AliasRecord> {
     const path = userFile(this.#io, FILE)
     if (path === undefined || !existsSync(path)) return UNKNOWN
@@ -72,8 +72,11 @@ export class LocalAlias {
     const after = { ...before, ...change(before) }
     if (path === undefined || JSON.stringify(after) === JSON.stringify(before)) return
     try {
-      const records = Object.fromEntries(this.#keys.map((key) => [key, after]))
-      await withUserFile(path, async () => (await openDefaults<unknown>(path)).set(records))
+      await withUserFile(path, async () => {
+        const saved = await openDefaults<object>(path)
+        // Each copy keeps the fields of later versions.
+        saved.set(Object.fromEntries(this.#keys.map((key) => [key, { ...saved.get(key), ...after }])))
+      })
     } catch (error) {
       this.#io.stderr.write(
         `warning: cannot save the state of the alias: ${messageOf(error).replace(/^error : /, '')}\n`

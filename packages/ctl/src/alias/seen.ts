@@ -9,6 +9,7 @@ import { dirname } from 'node:path'
 import type { Alias } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { NewerFormatError } from '../newer-format.ts'
 import { openDefaults, userFile } from '../user-defaults.ts'
 import { findAlias, versionNumber } from './find.ts'
 import type { LocalAlias } from './local-alias.ts'
@@ -29,17 +30,17 @@ export interface Copy {
   readonly paths: readonly string[]
 }
 
-/** The value of `AliasTarget.ifSeen`. */
+/** The value of `AliasTarget.ifSeen`. @throws NewerFormatError */
 export async function seenVersion(io: Io, { local, paths }: Copy, alias: Alias | undefined): Promise<string> {
   const file = userFile(io, FILE)
   if (alias === undefined || file === undefined) return 'none'
   const [keys, path] = [keysOf(local, alias), await pathOf(paths)]
   // The random part of an ID shows that another address leads to the same cluster.
   const isListed = (id: string): boolean => alias.versions.some(({ version }) => version === id)
-  const saved = existsSync(file) ? await openDefaults<Copies>(file).catch(() => []) : []
-  const ids = [...saved].flatMap(([key, { [path]: id }]) =>
-    id !== undefined && (keys.includes(key) || (key.endsWith(` ${alias.name}`) && isListed(id))) ? id : []
-  )
+  const saved = existsSync(file) ? await openDefaults<Copies>(file).catch(ignoreDamage) : []
+  const ids = [...saved]
+    .filter(([key]) => key.endsWith(` ${alias.name}`))
+    .flatMap(([key, { [path]: id }]) => (id !== undefined && (keys.includes(key) || isListed(id)) ? id : []))
   return ids.sort((a, b) => versionNumber(b) - versionNumber(a))[0] ?? 'none'
 }
 
@@ -60,6 +61,11 @@ export async function recordSeen(client: ClusterClient, io: Io, { local, paths }
   } catch {
     // See above.
   }
+}
+
+function ignoreDamage(error: unknown): [] {
+  if (error instanceof NewerFormatError) throw error
+  return []
 }
 
 function keysOf({ hosts }: LocalAlias, { name }: Alias): string[] {

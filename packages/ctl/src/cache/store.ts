@@ -13,6 +13,9 @@ import { escapeBytes } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { cacheDirectory } from './location.ts'
 
+/** Format of the tables, keys and values of all caches. It is in the names of the files, so each format has its own. */
+const CACHE_FORMAT = 1
+
 /** Milliseconds after which an unused file is removed. */
 const MAX_AGE = 100 * 86_400_000
 
@@ -166,7 +169,7 @@ function prepareFile(directory: string | undefined, name: string): string {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const { uid, mode } = lstatSync(directory)
   if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) throw new Error(`${directory} is not private`)
-  const path = join(directory, `${hash('sha256', name).slice(0, 32)}.db`)
+  const path = join(directory, `${hash('sha256', name).slice(0, 32)}.v${CACHE_FORMAT}.db`)
   // Closing any descriptor of a database ends the locks of the process, so an existing file is not opened.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) closeSync(openSync(path, 'a', 0o600))
   utimesSync(path, new Date(), new Date())

@@ -307,6 +307,8 @@ name and metadata of the pin are not encrypted.
     target: AliasTarget,
     { flags, given, local, paths }: { flags: Flags; given: ReadonlySet<string> } & Copy
   ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
+    // A record that cannot be updated afterwards must fail the command before the upload.
+    await local.read()
     await requireExtended(client, 'deploy to an alias')
     const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
     // The peer would refuse the plaintext, but only after it has received some.

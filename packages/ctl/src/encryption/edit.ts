@@ -153,7 +153,8 @@ class EncryptedEdit {
       alias: local.name,
       counter: Math.max(record.counter, isOwn ? (base?.index.counter ?? 0) : 0),
       key: base?.index.key ?? randomBytes(32).toString('hex'),
-      options,
+      // Keeps the parameters of later versions.
+      options: base?.index.options ?? options,
       recipients
     }
     const identities = isOwn && hasKeyFile(io, keyFile) ? (await readKeyFile(io, keyFile)).privateKeys : []

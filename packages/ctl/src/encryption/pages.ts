@@ -5,6 +5,7 @@ import type { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
 import type { Recipient } from '../alias/local-alias.ts'
 import { invalid } from '../get/download.ts'
+import { NewerFormatError } from '../newer-format.ts'
 import { isFileName, sortableName } from '../system-path.ts'
 import { decimalSeconds } from './format.ts'
 
@@ -17,7 +18,11 @@ export const PAGE_LIMITS = { rows: 2000, bytes: 1 << 20, average: 512 }
 /** Bytes of text that a reader accepts. An index of that size has pages for about 200 million entries. */
 export const MAX_TEXT = { index: 64 << 20, page: 2 * PAGE_LIMITS.bytes }
 
-const HEADERS = { index: 'ipfs-cluster-index 1', page: 'ipfs-cluster-page 1' }
+/** Format of a new index or page, and the highest one that this version reads. Any further line or field needs a new one. */
+export const ENCRYPTION_FORMAT = 1
+
+const KINDS = { index: 'ipfs-cluster-index', page: 'ipfs-cluster-page' }
+const HEADERS = { index: `${KINDS.index} ${ENCRYPTION_FORMAT}`, page: `${KINDS.page} ${ENCRYPTION_FORMAT}` }
 
 const METADATA = String.raw`([0-7]{1,4})\t(\d{1,10})\t(\d{1,10})\t(-|-?\d{1,19}\.\d{9})`
 const ROW = new RegExp(
@@ -107,8 +112,9 @@ export function formatPage(rows: readonly string[]): string {
   return `${HEADERS.page}\n${rows.join('')}`
 }
 
-/** @throws ExitError if the text is malformed, or its rows are not in order */
+/** @throws ExitError if the text is malformed, or its rows are not in order; NewerFormatError */
 export function parsePage(text: string): Row[] {
+  refuseNewer(KINDS.page, text)
   const [header, ...lines] = text.split('\n')
   if (header !== HEADERS.page || lines.pop() !== '') throw malformed('the page has an unknown format')
   const rows = lines.map(parseRow)
@@ -134,9 +140,10 @@ export function formatIndex(index: Index, identities: readonly string[]): string
 
 /**
  * @returns `isAuthentic` is true if one of the private keys has written the index
- * @throws ExitError if the text is malformed
+ * @throws ExitError if the text is malformed; NewerFormatError
  */
 export function parseIndex(text: string, identities: readonly string[]): { index: Index; isAuthentic: boolean } {
+  refuseNewer(KINDS.index, text)
   const [head, alias = '', counter, key = '', options = '', ...metadata] = INDEX.exec(text) ?? []
   const lines = text.slice(head?.length).split('\n').reverse()
   if (head === undefined || lines.shift() !== '') throw malformed('the index has an unknown format')
@@ -167,6 +174,11 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     pages
   }
   return { index, isAuthentic }
+}
+
+function refuseNewer(kind: string, text: string): void {
+  const found = Number(new RegExp(String.raw`^${kind} (\d{1,9})\s`).exec(text)?.[1])
+  if (found > ENCRYPTION_FORMAT) throw new NewerFormatError('the encrypted directory', found, ENCRYPTION_FORMAT)
 }
 
 function macOf(body: string, identity: string): Buffer {

@@ -74,7 +74,7 @@ export class EncryptedDirectory {
   /**
    * @param place - that of the index
    * @returns undefined if it is not an age file
-   * @throws ExitError without a matching key, and for a malformed index
+   * @throws ExitError without a matching key, and for a malformed or newer index
    */
   static async open(
     download: Download,

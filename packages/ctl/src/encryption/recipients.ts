@@ -7,7 +7,7 @@ import type { SourceInit } from '../add/source.ts'
 import type { Recipient } from '../alias/local-alias.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { explainSystemError } from '../system-error.ts'
-import { openDefaults, readDefaults, userFile } from '../user-defaults.ts'
+import { FORMAT_KEY, openDefaults, readDefaults, userFile } from '../user-defaults.ts'
 import { isPublicKey } from './cipher.ts'
 import { hasKeyFile, readKeyFile } from './key-file.ts'
 
@@ -121,6 +121,7 @@ async function confirmedUsers(io: Io, options: RecipientOptions, hasNamed: boole
  * @throws ExitError if a key is invalid, or the keys cannot be saved
  */
 export async function trustKeys(io: Io, user: string, keys: readonly string[]): Promise<void> {
+  if (user === FORMAT_KEY) throw new ExitError(`error : ${user} is not a user name`)
   const value = keys.map(parsePublicKey).join(' ')
   await withUserFile(io, TRUSTED_KEYS, async (path) => (await openDefaults(path)).set(user, value))
 }

@@ -17,6 +17,7 @@ import { SAMPLE_SIZE } from '../add/survey.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { Download } from '../get/download.ts'
 import { isFatal, reasonOf } from '../get/failures.ts'
+import { NewerFormatError } from '../newer-format.ts'
 import { sortableName } from '../system-path.ts'
 import { encrypt } from './cipher.ts'
 import { DagBuilder } from './dag-builder.ts'
@@ -52,7 +53,8 @@ type Previous = { directory: EncryptedDirectory; index: Index; root: string } | 
 /**
  * The arguments of `add` as one age file, or as an encrypted directory that reuses the age files of earlier runs.
  *
- * @throws ExitError for an argument that cannot be added, for a key that is missing or not trusted, and for a rollback
+ * @throws ExitError for an argument that cannot be added, for a key that is missing or not trusted, for a rollback, and if
+ *   the newest version has a newer format
  */
 export async function encryptedSource(client: ClusterClient, init: EncryptionInit): Promise<UploadSource> {
   const { io, paths, walk, alias } = init
@@ -158,7 +160,7 @@ export async function findPrevious(
 ): Promise<Previous> {
   if (!hasKeyFile(io, keyFile)) return { reason: 'this machine has neither a cache nor a private key' }
   let reason = 'your key has not written a recent version of the alias'
-  for (const root of liveRoots(alias?.described).slice(0, MAX_SEARCHED)) {
+  for (const [position, root] of liveRoots(alias?.described).slice(0, MAX_SEARCHED).entries()) {
     try {
       const download = new Download(client, parseCid(root))
       const place = await download.find([INDEX_NAME])
@@ -168,6 +170,8 @@ export async function findPrevious(
       if (index.alias === alias?.local.name) return { directory, index, root }
       reason = `the previous version was written for the alias "${index.alias}"`
     } catch (error) {
+      // The upload replaces only the newest version.
+      if (error instanceof NewerFormatError && position > 0) continue
       if (error instanceof ApiError && error.status === 403)
         return { reason: 'this machine has no cache, and its token cannot read content' }
       if (isFatal(error)) throw error

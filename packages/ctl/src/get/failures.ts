@@ -3,6 +3,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { EXIT } from '../exit-status.ts'
+import { NewerFormatError } from '../newer-format.ts'
 import { countOf } from '../output/text/humanize.ts'
 
 /** Errors that every further entry would have too. */
@@ -38,6 +39,7 @@ export class Failures {
 
 /** True for an error that is not about one entry. */
 export function isFatal(error: unknown): boolean {
+  if (error instanceof NewerFormatError) return true
   if (error instanceof ApiError) return FATAL.statuses.includes(error.status)
   const { code = '', name } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
   return error instanceof TransportError || FATAL.codes.includes(code) || name === 'AbortError'

@@ -112,9 +112,11 @@ A version inherits the replication factors or the policy of the previous one.
       throw new ExitError('error : specify the CID or the path of the content, or a rule such as --keep-daily')
     return this.ask(async (client, output, hosts) => {
       const dryRun = values['dry-run']
+      const local = given.has('encrypt') && !dryRun ? new LocalAlias(this.context, hosts, name) : undefined
+      // A record that cannot be updated afterwards must fail the command before the change.
+      await local?.read()
       const alias = await client.aliases.change(name, settings, { dryRun })
-      if (given.has('encrypt') && !dryRun)
-        await new LocalAlias(this.context, hosts, name).update(() => ({ isEncrypted: values.encrypt }))
+      await local?.update(() => ({ isEncrypted: values.encrypt }))
       this.#report(output, alias, dryRun)
       if (given.has('max-age') && !dryRun) this.context.stderr.write(`${maxAgeText(alias)}\n`)
     })

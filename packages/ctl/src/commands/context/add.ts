@@ -37,7 +37,8 @@ context with --context, CLUSTER_CONTEXT or "context use".
     const token = options.has('token') ? await this.#token() : old?.token
     parseSettings({ ...globals, host, token: token ?? '' })
     const ca = given.has('ca-file') ? await readCertificates(flags['ca-file']) : old?.ca
-    await contexts.set(name, { host, token, ca })
+    // Keeps the fields of later versions.
+    await contexts.set(name, { ...old, host, token, ca })
   }
 
   /** The settings that omitted options keep. */

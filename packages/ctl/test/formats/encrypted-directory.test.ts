@@ -1,0 +1,159 @@
+import { randomUUID } from 'node:crypto'
+import * as fs from 'node:fs'
+import { dirname, join } from 'node:path'
+import { INDEX_NAME, parseCid, VERSION } from '@ipfs-cluster/api'
+import { beforeEach, describe, expect, it } from '@jest/globals'
+import { Decrypter, Encrypter } from 'age-encryption'
+import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
+import { ENCRYPTION_FORMAT, formatIndex, formatPage, formatRow, PAGE_NAME } from '../../src/encryption/pages.ts'
+import { ServedContent } from '../served-content.ts'
+
+const served = new ServedContent()
+const { at, ctl, outputOf } = served
+
+const MTIME = 1_700_000_000.25
+
+function write(path: string, content: string | Uint8Array, mode = 0o644): void {
+  fs.mkdirSync(dirname(at(path)), { recursive: true })
+  fs.writeFileSync(at(path), content)
+  fs.chmodSync(at(path), mode)
+  fs.utimesSync(at(path), MTIME, MTIME)
+}
+
+/** The mode and the content of each entry, and the time of each file. */
+function treeAt(directory: string): Record<string, string> {
+  const describeEntry = (path: string): string => {
+    const stats = fs.lstatSync(path)
+    if (stats.isSymbolicLink()) return `-> ${fs.readlinkSync(path)}`
+    const mode = (stats.mode & 0o777).toString(8)
+    return stats.isFile() ? `${mode} ${stats.mtimeMs} ${fs.readFileSync(path, 'utf8')}` : mode
+  }
+  const names = ['.', ...fs.readdirSync(directory, { recursive: true, encoding: 'utf8' })]
+  return Object.fromEntries(names.map((name) => [name, describeEntry(join(directory, name))]))
+}
+
+const versionsOf = async (alias: string): Promise<string[]> =>
+  (await served.peer.cluster.aliases.get(alias)).versions.map(({ cid }) => String(cid))
+
+testReleaseFixtures('encrypted-snapshot', {
+  fixtures: new URL('../fixtures/frozen/', import.meta.url),
+  temporaryDirectory: async () => fs.mkdtempSync(at('fixture-')),
+  async make(directory) {
+    const [alias, env] = [`a${randomUUID()}`, { CLUSTER_KEY_FILE: join(directory, 'key.txt') }]
+    await outputOf(['key', 'add'], env)
+    write('tree/notes.txt', 'secret notes', 0o600)
+    write('tree/bin/run', '#!/bin/sh\n', 0o755)
+    write('tree/bin/tab\tand é', '')
+    write('edit', 'added by an edit', 0o640)
+    fs.symlinkSync('bin/run', at('tree/link'))
+    fs.chmodSync(at('tree/bin'), 0o710)
+    fs.chmodSync(at('tree'), 0o750)
+    await outputOf(['add', '--archive', '--encrypt', '--wait', '--alias', alias, at('tree')], env)
+    await outputOf(['alias', 'put', '--wait', `${alias}/bin/edited`, at('edit')], env)
+    const car = await served.peer.root.open('rest', `GET /content/${(await versionsOf(alias))[0]}?format=car`)
+    fs.writeFileSync(join(directory, 'snapshot.car'), await car.bytes())
+    fs.writeFileSync(join(directory, 'alias.txt'), alias)
+  },
+  async check(directory) {
+    const alias = fs.readFileSync(join(directory, 'alias.txt'), 'utf8')
+    const root = await outputOf(['add', '-Q', '--format', 'car', join(directory, 'snapshot.car')])
+    await outputOf(['alias', 'set', '--wait', alias, root])
+    const env = { HOME: at('reader'), CLUSTER_KEY_FILE: join(directory, 'key.txt') }
+    // Without a warning, the index is authentic.
+    const quiet = { status: 0, stderr: '' }
+    expect(await ctl(['get', '--archive', '-o', at('out'), `@${alias}`], env)).toMatchObject(quiet)
+    const tree = {
+      '.': '750',
+      bin: '710',
+      'bin/edited': '640 1700000000250 added by an edit',
+      'bin/run': '755 1700000000250 #!/bin/sh\n',
+      'bin/tab\tand é': '644 1700000000250 ',
+      link: '-> bin/run',
+      'notes.txt': '600 1700000000250 secret notes'
+    }
+    expect(treeAt(at('out'))).toEqual(tree)
+    expect(await ctl(['alias', 'mv', '--wait', `${alias}/notes.txt`, 'moved'], env)).toMatchObject(quiet)
+    expect(await ctl(['get', '-o', '-', `@${alias}/moved`], env)).toEqual({ ...quiet, stdout: 'secret notes' })
+  }
+})
+
+describe('an encrypted directory of a later version', () => {
+  const NEWER = ENCRYPTION_FORMAT + 1
+  const stderr =
+    `error : the encrypted directory has format ${NEWER}, but version ${VERSION} reads only up to format ` +
+    `${ENCRYPTION_FORMAT}. Upgrade ipfs-cluster-ctl.\n`
+  const raise = (text: string): string => text.replace(/ \d+\n/, ` ${NEWER}\n`)
+  const same = (text: string): string => text
+
+  let alias = ''
+  let publicKey = ''
+  let identity = ''
+
+  beforeEach(async () => {
+    alias = `a${randomUUID()}`
+    publicKey = await outputOf(['key', 'add'])
+    identity = /AGE-\S+/.exec(fs.readFileSync(at('.config/ipfs-cluster-ctl/key.txt'), 'utf8'))![0]
+    write('tree/file', 'content')
+  })
+
+  /** In a line, `NAME` is the alias, and `~` the home directory. */
+  const run = (line: string): ReturnType<typeof ctl> =>
+    ctl(line.replaceAll('NAME', alias).replaceAll('~', served.home).split(' '))
+
+  /** Adds a version with the empty file `a`. The functions change the text of its index and of its page. */
+  async function publish({ index = same, page = same, options = '' }): Promise<void> {
+    const encrypter = new Encrypter()
+    encrypter.addRecipient(publicKey)
+    const name = 'f'.repeat(32)
+    const root = { mode: 0o700, uid: 0, gid: 0, mtimeNs: undefined }
+    const rows = [formatRow({ ...root, type: 'file', path: 'a', size: 0 })]
+    write(`later/${name}/${PAGE_NAME}`, await encrypter.encrypt(page(formatPage(rows))))
+    const cid = parseCid(await outputOf(['add', '-r', '-Q', at(`later/${name}`)]))
+    const [recipients, pages] = [[{ key: publicKey, role: 'writer' }], [{ name, cid, size: 0, first: 'a' }]]
+    const text = formatIndex({ alias, counter: 1, key: name + name, options, root, recipients, pages }, [identity])
+    write(`later/${INDEX_NAME}`, await encrypter.encrypt(index(text)))
+    await outputOf(['alias', 'set', '--wait', alias, await outputOf(['add', '-r', '-Q', at('later')])])
+  }
+
+  const READS = ['get -o ~/out @NAME', 'get -o - @NAME/a', 'ls @NAME']
+  const EDITS = ['alias put --encrypt NAME/b ~/tree/file', 'alias mv --encrypt NAME/a b', 'alias rm --encrypt NAME/a']
+  const UPLOADS = ['add -r --encrypt --force --alias NAME ~/tree', 'add --encrypt --force --alias NAME ~/tree/file']
+
+  it.each([
+    ['index', [...READS, ...EDITS, ...UPLOADS, 'alias serve NAME', 'alias serve --all-versions NAME']],
+    ['page', [...READS, ...EDITS]]
+  ])('is refused if its %s has a newer format', async (part, commands) => {
+    await publish({ [part]: raise })
+    for (const line of commands) expect([line, await run(line)]).toEqual([line, { status: 1, stdout: '', stderr }])
+    expect(await versionsOf(alias)).toHaveLength(1)
+  })
+
+  it('does not prevent an upload once it is no longer the newest version', async () => {
+    await publish({ index: raise })
+    // The search for an authentic version continues past this one.
+    await publish({ index: (text) => text.replace(/mac\t.*\n/, '') })
+    expect(await run('add -r --encrypt --force --alias NAME ~/tree')).toMatchObject({ status: 0 })
+  })
+
+  it.each([
+    ['index has an unknown line', { index: (text: string) => text.replace('\nmac\t', '\nlater\tline\nmac\t') }],
+    ['index has an unknown field', { index: (text: string) => text.replace('\twriter\n', '\twriter\tlater\n') }],
+    ['row has an unknown field', { page: (text: string) => text.replace('\ta\n', '\ta\tlater\n') }]
+  ])('is not edited if its %s', async (_, changes) => {
+    await publish(changes)
+    for (const line of EDITS)
+      expect(await run(line)).toMatchObject({ status: 2, stderr: expect.stringContaining('is malformed') })
+    expect(await versionsOf(alias)).toHaveLength(1)
+  })
+
+  it('keeps its unknown import options in an edit', async () => {
+    await publish({ options: 'cid-version=0&later=1' })
+    expect(await run('alias mv --encrypt --wait NAME/a b')).toMatchObject({ status: 0, stderr: '' })
+    const decrypter = new Decrypter()
+    decrypter.addIdentity(identity)
+    const index = await served.peer.root.open('rest', `GET /content/${(await versionsOf(alias))[0]}/${INDEX_NAME}`)
+    expect(await decrypter.decrypt(await index.bytes(), 'text')).toMatch(
+      /\ncounter\t2\n.*\noptions\tcid-version=0&later=1\n/
+    )
+  })
+})
