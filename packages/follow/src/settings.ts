@@ -60,12 +60,13 @@ export async function readSettings({ service }: PeerDirectory): Promise<Follower
 export async function writeSettings({ service }: PeerDirectory, settings: Partial<FollowerSettings>): Promise<void> {
   const { source, ipfsNode, authSecret, listenMultiaddress: listen, budget } = settings
   const stored = (await exists(service)) ? await readDocument(service) : {}
+  const connector = stored['ipfs_connector']
   const document = {
     ...stored,
     ...(source !== undefined && { source }),
     ...(ipfsNode && { ipfs_node: ipfsNodeToJson(ipfsNode) }),
     ...(authSecret !== undefined && {
-      ipfs_connector: { ipfshttp: { ...ipfshttpOf(stored['ipfs_connector']), auth_secret: authSecret } }
+      ipfs_connector: { ...objectOf(connector), ipfshttp: { ...ipfshttpOf(connector), auth_secret: authSecret } }
     }),
     ...(listen && { listen_multiaddress: [...listen] }),
     ...(budget !== undefined && { storage_budget: formatByteSize(budget) })
@@ -99,9 +100,12 @@ function isObject(value: JsonValue): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function ipfshttpOf(connector: JsonValue = null): JsonObject {
-  const section = isObject(connector) ? (connector['ipfshttp'] ?? null) : null
-  return isObject(section) ? section : {}
+function objectOf(value: JsonValue = null): JsonObject {
+  return isObject(value) ? value : {}
+}
+
+function ipfshttpOf(connector: JsonValue | undefined): JsonObject {
+  return objectOf(objectOf(connector)['ipfshttp'])
 }
 
 function readAuthSecret(value: JsonValue, file: string): string {

@@ -44,6 +44,15 @@ describe('the service.json of a follower', () => {
     expect(await readSettings(place.directory)).toEqual({ source: '', authSecret: 'bearer:mine' })
   })
 
+  it('keeps unknown fields', async () => {
+    await using place = await temporaryFollower()
+    await mkdir(place.directory.path)
+    const unknown = { later: [1], ipfs_connector: { later: [2], ipfshttp: { later: [3] } } }
+    await writeFile(place.directory.service, JSON.stringify(unknown))
+    await writeSettings(place.directory, { source: 'http://a/b', authSecret: 'bearer:mine', budget: 1000 })
+    expect(JSON.parse(await readFile(place.directory.service, 'utf8'))).toMatchObject(unknown)
+  })
+
   it.each([
     ['has an invalid password', '{"ipfs_connector": {"ipfshttp": {"auth_secret": "unknown:kind"}}}', 'auth_secret'],
     ['is not there', undefined, 'no such file or directory'],
