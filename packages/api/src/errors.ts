@@ -345,6 +345,8 @@ export const ERRORS = {
   },
   /** Too few shards are available to read or rebuild erasure-coded content. */
   ERR_SHARDS_LOST: { status: 500, next: 'Start the peers that store the missing shards, or add the content again.' },
+  /** Erasure-coded content was written by a newer version, and is left as it is. */
+  ERR_ERASURE_FORMAT: { status: 500, next: 'Upgrade this peer, or send the request to a peer with the newer version.' },
   /** A missing shard is not being rebuilt, because its peer is under maintenance. */
   ERR_SHARD_EXPECTED: {
     status: 500,

@@ -1,10 +1,10 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, describeNewerFormat } from '@ipfs-cluster/api'
 import { decodeBlock, verifyBlock } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import type { Block } from '@ipfs-cluster/dag'
-import { MAX_BLOCK_BYTES, MAX_SHARDS } from './defaults.ts'
+import { ERASURE_FORMAT, MAX_BLOCK_BYTES, MAX_SHARDS } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 
 /**
@@ -41,6 +41,15 @@ export function isCount(value: unknown, min: number, max: number): value is numb
 /** True for a valid number of data and parity shards. */
 export function isCode(code: Record<keyof ErasureCode, unknown>): code is ErasureCode {
   return isCount(code.data, 1, MAX_SHARDS) && isCount(code.parity, 1, MAX_SHARDS - code.data)
+}
+
+/** @throws ClusterError `ERR_ERASURE_FORMAT` for a newer version, `ERR_BAD_ENCODING` for an invalid one */
+export function checkVersion(version: unknown): void {
+  if (!isCount(version, 1, Number.MAX_SAFE_INTEGER)) throw badNode('its version is invalid')
+  if (version <= ERASURE_FORMAT) return
+  const problem = describeNewerFormat('the erasure-coded content', version, ERASURE_FORMAT)
+  // Callers that wrap the error keep only its message.
+  throw new ClusterError('ERR_ERASURE_FORMAT', `${problem}: upgrade this peer`)
 }
 
 /** @throws ClusterError `ERR_ADD_OPTION` for an invalid number of data or parity shards */

@@ -27,3 +27,6 @@ export const DATA_PER_INDEX_BYTE = 64
 
 /** Maximum number of shards of an item, as many as a manifest of 2 MiB can list. */
 export const MAX_CHILD_PINS = 40_000
+
+/** Format of new manifests and shards, and the highest one that this version reads. */
+export const ERASURE_FORMAT = 1

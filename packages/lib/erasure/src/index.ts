@@ -22,7 +22,7 @@
  * const wanted = rebuild.map((shard) => ({ shard, first: 0, end: lists[shard].cids.length }))
  * for await (const { shard, block } of rebuildBlocks({ code, lists, wanted, sources, readBlock })) store(0, shard, block)
  */
-export { DEFAULT_SHARD_SIZE, MAX_SHARDS } from './defaults.ts'
+export { DEFAULT_SHARD_SIZE, ERASURE_FORMAT, MAX_SHARDS } from './defaults.ts'
 export { ErasureEncoder } from './erasure-encoder.ts'
 export type { ErasureEncoderInit } from './erasure-encoder.ts'
 export { readIndex, readLists, readShard } from './group-lists.ts'

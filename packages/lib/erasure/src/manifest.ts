@@ -2,10 +2,9 @@ import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
-import { badNode, decodeMap, isCode, isLink, isMap } from './checks.ts'
+import { badNode, checkVersion, decodeMap, isCode, isLink, isMap } from './checks.ts'
+import { ERASURE_FORMAT } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
-
-const VERSION = 1
 
 /** The shards of an erasure-coded item. */
 export interface Manifest {
@@ -20,14 +19,14 @@ export interface Manifest {
  */
 export function encodeManifest({ code: { data, parity }, groups }: Manifest): Block {
   const shards = Object.fromEntries(groups.flat().map((cid, i) => [String(i), cid]))
-  return cborBlock({ ...shards, erasure: { version: VERSION, data, parity } })
+  return cborBlock({ ...shards, erasure: { version: ERASURE_FORMAT, data, parity } })
 }
 
 /**
  * Decodes a manifest.
  *
  * @returns undefined for the cluster DAG of an item without an erasure code
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   const { erasure, ...links } = decodeMap(bytes)
@@ -43,8 +42,8 @@ export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
 }
 
 function parseCode(value: unknown): ErasureCode {
-  if (!isMap(value) || value.version !== VERSION) throw badNode('its version is not supported')
-  const { data, parity } = value
+  const { version, data, parity } = isMap(value) ? value : {}
+  checkVersion(version)
   const code = { data, parity }
   if (!isCode(code)) throw badNode('the numbers of data and parity shards are invalid')
   return code

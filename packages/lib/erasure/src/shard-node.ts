@@ -1,7 +1,7 @@
 import * as raw from 'multiformats/codecs/raw'
 import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
-import { badNode, decodeMap, isCode, isCount, isLink, isMap } from './checks.ts'
+import { badNode, checkVersion, decodeMap, isCode, isCount, isLink, isMap } from './checks.ts'
 import { MAX_BLOCK_BYTES } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 import { ShardList } from './shard-list.ts'
@@ -33,10 +33,12 @@ export function shardNode({ code, group, index }: ShardPosition, list: ShardList
 /**
  * Decodes the node of a shard, which is untrusted input.
  *
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardList } {
-  const { code: values, group, index, blocks, sizes } = decodeMap(data)
+  // A peer repairs a shard without the manifest. Only the shards of later formats have a number.
+  const { version = 1, code: values, group, index, blocks, sizes } = decodeMap(data)
+  checkVersion(version)
   const code = isMap(values) ? { data: values.data, parity: values.parity } : undefined
   if (code === undefined || !isCode(code)) throw badNode('the numbers of data and parity shards are invalid')
   if (!(group instanceof Uint8Array) || !isCount(index, 0, code.data + code.parity)) {

@@ -1,5 +1,7 @@
+import { VERSION } from '@ipfs-cluster/api'
+import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
-import { decodeManifest, readIndex, readLists } from '@ipfs-cluster/erasure'
+import { decodeManifest, ERASURE_FORMAT, readIndex, readLists } from '@ipfs-cluster/erasure'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
@@ -31,8 +33,26 @@ describe('a manifest', () => {
     expect(decodeManifest(cborBlock(links).data)).toBeUndefined()
   })
 
+  it('is decoded with unknown fields beside its code', () => {
+    expect(decodeManifest(cborBlock({ ...links, erasure: { version: 1, ...CODE, later: 1 } }).data)).toEqual(manifest)
+  })
+
+  it('is refused with a newer version, and so is a shard, but not as damaged', () => {
+    const version = ERASURE_FORMAT + 1
+    const newer = expect.objectContaining({
+      code: 'ERR_ERASURE_FORMAT',
+      message:
+        `the erasure-coded content has format ${version}, but version ${VERSION} reads only up to format ` +
+        `${ERASURE_FORMAT}: upgrade this peer`
+    })
+    expect(() => decodeManifest(cborBlock({ later: [], erasure: { version } }).data)).toThrow(newer)
+    const shard = dagCbor.decode<object>(nodes.get(String(shards[0]))!)
+    expect(() => parseShardNode(cborBlock({ ...shard, version }).data)).toThrow(newer)
+  })
+
   it.each([
-    ['version is not supported', { ...links, erasure: { version: 2, data: 4, parity: 2 } }],
+    ['no version', { ...links, erasure: { data: 4, parity: 2 } }],
+    ['a text as its version', { ...links, erasure: { version: '1', data: 4, parity: 2 } }],
     ['an invalid code', { ...links, erasure: { version: 1, data: 254, parity: 3 } }],
     ['a code with a text as a number', { ...links, erasure: { version: 1, data: '4', parity: 2 } }],
     ['no shards', { erasure: { version: 1, data: 4, parity: 2 } }],
@@ -58,7 +78,7 @@ it('damaged nodes are rejected, unless they are valid by chance', async () => {
         if (which === 0) decodeManifest(node)
         else parseShardNode(node)
       } catch (err) {
-        expect(err).toEqual(unreadable)
+        expect(err).toMatchObject({ code: expect.stringMatching(/^ERR_(BAD_ENCODING|ERASURE_FORMAT)$/) })
       }
     }),
     { numRuns: 2000 }

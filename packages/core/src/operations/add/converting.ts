@@ -104,9 +104,10 @@ async function findReasonToKeep(
   options: AbortOptions
 ): Promise<string | undefined> {
   if (pin.type === 'meta-pin') {
-    if (plan === undefined || pin.reference === null) return undefined
+    if (pin.reference === null) return undefined
+    // Also without a plan, because this refuses a newer format.
     const code = decodeManifest(await ipfs.getBlock(pin.reference, options))?.code
-    const isSame = code?.data === plan.code.data && code.parity === plan.code.parity
+    const isSame = plan !== undefined && code?.data === plan.code.data && code.parity === plan.code.parity
     return isSame ? `unchanged: ${plan.text}` : undefined
   }
   if (plan === undefined) return 'unchanged: stored as replicas'

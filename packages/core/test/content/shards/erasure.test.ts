@@ -1,8 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { CodedOverview, PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
+import { cborBlock } from '@ipfs-cluster/dag'
+import { ERASURE_FORMAT } from '@ipfs-cluster/erasure'
 import { EventBus } from '@ipfs-cluster/runtime'
 import { Erasure, LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
 import type { CodedCounts, ErasureEvents, ReallocateOptions } from '../../../src/content/shards/index.ts'
+import { convert } from '../../../src/operations/add/converting.ts'
+import type { ConvertingComponents } from '../../../src/operations/add/converting.ts'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { testCid, testPin } from '../../tracker/fakes.ts'
 import { CodedCluster, ROOT, SPARE } from './support.ts'
@@ -93,6 +97,34 @@ describe('coded items', () => {
     cluster.state.put(testPin(ROOT, { type: 'meta-pin', reference: testCid(3) }))
     expect(await Array.fromAsync(erasure.codedPins())).toMatchObject([{ cid: ROOT, state: 'unknown' }])
     await expect(Array.fromAsync(erasure.repair(undefined))).rejects.toMatchObject({ code: 'ERR_CONTENT_UNAVAILABLE' })
+  })
+})
+
+describe('an item with a newer manifest', () => {
+  const newer = `has format ${ERASURE_FORMAT + 1}, but version`
+
+  beforeEach(() => {
+    Object.assign(cluster, { manifest: cborBlock({ erasure: { version: ERASURE_FORMAT + 1 } }) })
+    cluster.pinItem()
+  })
+
+  it('is listed as unknown, and is not repaired', async () => {
+    cluster.live.delete('e')
+    expect(await Array.fromAsync(erasure.codedPins())).toMatchObject([{ cid: ROOT, state: 'unknown' }])
+    await expect(erasure.status(ROOT)).rejects.toThrow(newer)
+    for (const root of [ROOT, undefined]) await expect(Array.fromAsync(erasure.repair(root))).rejects.toThrow(newer)
+    expect(replaced).toEqual([])
+  })
+
+  it('is not converted to replicas, even if its blocks can be read', async () => {
+    const components = {
+      ipfs: cluster.components().ipfs,
+      pinning: { get: async () => cluster.state.now(ROOT) },
+      plan: async () => undefined,
+      reader: async () => async () => new Uint8Array(),
+      adder: { add: () => [] }
+    } as unknown as ConvertingComponents
+    await expect(Array.fromAsync(convert(components, ROOT, 'none', {}))).rejects.toThrow(newer)
   })
 })
 
