@@ -138,8 +138,7 @@ const REMOVALS = [
       'tracker/volunteer/ledger.ts',
       'tracker/volunteer/share.ts',
       'peer/cluster.ts',
-      'peer/create-components.ts',
-      'peer/pin-traces.ts'
+      'peer/create-components.ts'
     ]
   },
   { property: 'removeBlocks', files: ['ipfs/capacity.ts', 'ipfs/replace-blocks.ts'] }
@@ -193,7 +192,7 @@ export default defineConfig({
   overrides: [
     {
       files: ['packages/*/src/**'],
-      excludeFiles: ['packages/core/src/consensus/pin-writer.ts', 'packages/core/src/peer/pin-traces.ts'],
+      excludeFiles: ['packages/core/src/consensus/pin-writer.ts'],
       rules: { 'eslint-js/no-restricted-properties': ['error', ...NO_PINSET_WRITES] }
     },
     ...REMOVAL_OVERRIDES,

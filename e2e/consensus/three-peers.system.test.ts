@@ -7,7 +7,6 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import type { MockIpfs } from '../harness/mock-ipfs.ts'
 import { startMockIpfs } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
-import { NO_TRASH } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 interface Status {
@@ -30,9 +29,7 @@ describe('three peers', () => {
         CLUSTER_SECRET: secret,
         CLUSTER_PEERNAME: `peer${index}`,
         CLUSTER_TRACING_OTLPENDPOINT: collector.url,
-        OTEL_BSP_SCHEDULE_DELAY: '20',
-        // With the trash, the call that unpins is not part of the trace of the request.
-        ...NO_TRASH
+        OTEL_BSP_SCHEDULE_DELAY: '20'
       }
       const peer = await Peer.init({ directory: directory.path, ipfsPort: ipfs.port, env })
       await peer.start('ready', [
@@ -72,26 +69,21 @@ describe('three peers', () => {
   })
 
   it('trace a request through all peers and their IPFS nodes', async () => {
-    const path = `/pins/${rawCid('traced').toString()}`
-    const pinned = await trace('POST', path, (spans) => servicesOf(spans, 'pintracker.pin').length === 3)
-    const change = 'POST /pins/{cid} > consensus.logPin'
-    const pin = `${change} > pintracker.pin`
-    const ofEachPeer = [
-      `${change} > pintracker.queue`,
-      pin,
-      `${pin} > POST /api/v0/pin/ls`,
-      `${pin} > POST /api/v0/pin/add`
-    ]
-    expect(pathsOf(pinned).sort()).toEqual(['POST /pins/{cid}', change, ...Array(3).fill(ofEachPeer).flat()].sort())
-    const services = ['cluster-daemon-peer0', 'cluster-daemon-peer1', 'cluster-daemon-peer2']
-    expect(servicesOf(pinned, 'POST /api/v0/pin/add')).toEqual(services)
-    const headers = nodes.map(({ traceparents }) => traceparents.get('pin/add')?.split('-')[1])
-    expect(new Set(headers)).toEqual(new Set([pinned[0]?.traceId]))
+    const cid = rawCid('traced').toString()
+    const path = `/pins/${cid}`
+    const pinned = await trace('POST', path, () => true)
+    await until(async () => (await statuses(at(0), cid)).join() === 'pinned,pinned,pinned')
+    expect(pathsOf(pinned)).toEqual(['POST /pins/{cid}'])
+    // The pin queue is shared by all requests.
+    expect(nodes.map(({ traceparents }) => traceparents.get('pin/add'))).toEqual(['', '', ''])
 
-    const asked = await trace('GET', path, (spans) => new Set(spans.map(({ service }) => service)).size === 3)
+    const call = 'POST /api/v0/pin/ls'
+    const asked = await trace('GET', path, (spans) => new Set(servicesOf(spans, call)).size === 3)
+    expect(pathsOf(asked)).toContain(`GET /pins/{cid} > ${call}`)
     expect(pathsOf(asked)).toContain('GET /pins/{cid} > PinTracker.Status')
-    const unpinned = await trace('DELETE', path, (spans) => servicesOf(spans, 'pintracker.unpin').length === 3)
-    expect(servicesOf(unpinned, 'POST /api/v0/pin/rm')).toEqual(services)
+    const headers = nodes.map(({ traceparents }) => traceparents.get('pin/ls')?.split('-')[1])
+    expect(new Set(headers)).toEqual(new Set([asked[0]?.traceId]))
+    expect((await at(0).ctl('pin', 'rm', '--ns', cid)).code).toBe(0)
   })
 
   it('show their log, and change its levels', async () => {

@@ -42,7 +42,6 @@ import { crdtSetup, raftSetup } from './consensus-setup.ts'
 import type { ConsensusComponents, ConsensusSetup, DatastoreFiles } from './consensus-setup.ts'
 import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
 import type { PeerInit } from './init.ts'
-import { PinTraces, tracesTopic } from './pin-traces.ts'
 import { recordsSetup } from './records-setup.ts'
 import type { UseCases } from './use-cases.ts'
 import { reads } from './views/bound-methods.ts'
@@ -63,7 +62,6 @@ interface Stores extends Pick<
   connections: Connections | undefined
   setup: ConsensusSetup
   recordsStore: Startable
-  traces: PinTraces | undefined
 }
 
 interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter' | 'localTrash'> {
@@ -121,8 +119,6 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     isMember,
     checkWritable
   })
-  const topic = tracer && network?.pubsub.topic(tracesTopic(init.connections?.clusterName ?? ''))
-  const traces = tracer && new PinTraces({ log: logger.forComponent('tracing'), tracer, events, isTrusted, topic })
   return {
     connections,
     setup,
@@ -131,10 +127,9 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     records,
     facts,
     recordsStore,
-    traces,
     network: connections?.members ?? NO_NETWORK,
     extensionRpc: connections?.extensions.rpc,
-    writer: new PinWriter(traces?.ofChanges(consensus) ?? consensus, facts.checkSupported),
+    writer: new PinWriter(consensus, facts.checkSupported),
     freshness: new Freshness({ consensus, records }),
     disk: {
       usage: async () => files && diskUsageOf(datastore, files.location, init.raft?.dataFolder),
@@ -148,7 +143,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
 export function createTracking(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { datastore, consensus, records, facts, freshness, traces }: Stores,
+  { datastore, consensus, records, facts, freshness }: Stores,
   later: LaterParts
 ): Tracking {
   const { peerId, logger = nullLogger, metrics, tracer, overrides = {}, nodeChannel } = init
@@ -202,6 +197,8 @@ export function createTracking(
     },
     unpin: (cid, options) => share?.unpin(cid, options) ?? localTrash.discard(cid, options)
   }
+  // The pin queue is shared, so its calls are not part of the request that happens to advance it.
+  const untraced = <T>(call: () => Promise<T>): Promise<T> => tracer?.detach(call) ?? call()
   const trackerInit = { ...(recoverInterval !== undefined && { recoverInterval }), ...init.stateless }
   const tracker: PinTracker = (overrides.tracker ?? pinTracker({ ...trackerInit, recoversAtStart: true }))({
     logger,
@@ -211,7 +208,11 @@ export function createTracking(
     share,
     events,
     datastore,
-    ipfs: traces?.ofCalls(pinCalls) ?? pinCalls,
+    ipfs: {
+      ...pinCalls,
+      pin: (pin, options) => untraced(() => pinCalls.pin(pin, options)),
+      unpin: (cid, options) => untraced(() => pinCalls.unpin(cid, options))
+    },
     ipfsIdentity: () => identity.last,
     checkRelease: (pin, options) => later.useCases().checkRelease(pin, { ...options, releasingNode: identity.last.id }),
     rebuildLost: (pin, options) => later.useCases().content.rebuildLost(pin, options)

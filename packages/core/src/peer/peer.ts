@@ -108,7 +108,6 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     tracking.blockWriter,
     metrics,
     tracker,
-    stores.traces,
     monitoring.peerTable,
     monitoring.allocator,
     lifecycle,
