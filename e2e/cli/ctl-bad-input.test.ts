@@ -102,7 +102,7 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })
-    expect(await ctl('config', 'set', 'host', server.host)).toEqual({ code: 0, stdout: '', stderr: '' })
+    expect(await ctl('context', 'defaults', 'host', server.host)).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(await ctl('version')).toMatchObject({ code: 0, stdout: 'v1\n' })
     expect(readFileSync(join(directory.path, '.config/ipfs-cluster-ctl/config.json'), 'utf8')).toContain(server.host)
   })

@@ -20,7 +20,7 @@ const words = (text: string): string[] => text.trim().split(/\s+/)
 const VERBS = words(`add ls show set rm
   accept-loss compact convert cordon diff drain empty export force-new-cluster import init invite leave measure mv new-epoch
   prune publish put release repair restore rollback serve share tail test trust upgrade use validate
-  checks history level maintenance ready timeline trends untracked workers`)
+  checks defaults level maintenance ready untracked workers`)
 
 /** Synonyms of `--dry-run`, `--cancel`, `--force`, `--metadata` and `--enc`. */
 const FORBIDDEN_FLAGS = words('plan preview apply simulate stop end abort undo unset yes confirm meta json')
@@ -141,8 +141,8 @@ describe.each(commands.filter(({ hidden }) => !hidden))('$program.bin $id', ({ p
 
 it.each([
   ['policy get x', "did you mean 'policy show'?"],
-  ['config get x', "did you mean 'config ls'?"],
-  ['config unset x', "did you mean 'config rm'?"],
+  ['context get x', "did you mean 'context ls'?"],
+  ['context unset x', "did you mean 'context rm'?"],
   ['token create', "did you mean 'token add'?"],
   ['token revoke x', "did you mean 'token rm'?"],
   ['pin remove x', "did you mean 'pin rm'?"],
@@ -160,8 +160,8 @@ describe('our commands', () => {
   const ask = (password: string, line: string): ReturnType<typeof run> =>
     run(programs[0]!, `--host ${served.restAddress} --force-http --basic-auth root:${password} ${line}`)
   const listings = [
-    ...ours.filter(({ id }) => id.endsWith(' ls') && !/^(config|context) /.test(id)).map(({ id }) => id),
-    ...['settings', 'peers maintenance', 'health checks --all', 'health timeline', 'health trends', 'health workers']
+    ...ours.filter(({ id }) => id.endsWith(' ls') && id !== 'context ls').map(({ id }) => id),
+    ...['settings', 'peers maintenance', 'health checks --all', 'health workers']
   ]
 
   it.each(ours)('use or reject every argument of $id', async ({ program, id, node }) => {

@@ -75,7 +75,7 @@ it('ctl runs commands for a user without a home directory', async () => {
 })
 
 it('ctl does not treat the HOME placeholder as a home directory', async () => {
-  const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-ctl'), ['config', 'set', 'timeout', '5'])
+  const outcome = await runWithoutHome(join(OUR_BINS, 'ipfs-cluster-ctl'), ['context', 'defaults', 'timeout', '5'])
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('Set HOME or XDG_CONFIG_HOME') })
 })
 
@@ -84,8 +84,11 @@ it.each(['executable', 'node'])('ctl as %s keeps defaults in XDG_CONFIG_HOME for
   chmodSync(directory.path, 0o777)
   const launcher = join(import.meta.dirname, '../../packages/ctl/bin/ipfs-cluster-ctl')
   const env = { XDG_CONFIG_HOME: directory.path, IPFS_CLUSTER_CTL_FORM: form }
-  expect(await runWithoutHome(launcher, ['config', 'set', 'timeout', '5'], env)).toMatchObject({ code: 0, stderr: '' })
-  expect(await runWithoutHome(launcher, ['config', 'ls'], env)).toEqual({
+  expect(await runWithoutHome(launcher, ['context', 'defaults', 'timeout', '5'], env)).toMatchObject({
+    code: 0,
+    stderr: ''
+  })
+  expect(await runWithoutHome(launcher, ['context', 'defaults'], env)).toEqual({
     code: 0,
     stdout: 'OPTION   VALUE\ntimeout  5\n',
     stderr: ''

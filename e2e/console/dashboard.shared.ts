@@ -237,7 +237,7 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
       await page.locator('.timeline').getByText(`${name} is down`).first().waitFor({ state: 'attached' })
       await shows(/\d peers? reported no figures/)
       await shows(new RegExp(`^Repair (is off|starts in .* unless ${name} returns)`))
-      expect((await cluster.at(0).ctl('health', 'trends')).stdout).toMatch(/B\+ +\d+\+ +\d+\+/)
+      expect((await client.trends()).some(({ omitted }) => omitted !== undefined)).toBe(true)
       await isAccessible()
       await expect(client.peerRemove(cluster.peers.findLast(({ running }) => running)!.id)).rejects.toThrow()
       await use(button(`Drain ${name}…`).first())
@@ -256,8 +256,8 @@ export function testOperatorTasks(input: 'mouse' | 'keyboard'): void {
         pins.map(({ cid }) => cid.toString()),
         2
       )
-      expect((await cluster.at(0).ctl('health', 'timeline')).stdout).toContain(`${name} is down`)
-      expect((await cluster.at(0).ctl('health', 'trends', '--peer', 'peer0')).stdout).toMatch(/^TIME +PINS +STORED/)
+      expect((await client.timeline()).map(({ text }) => text).join('\n')).toContain(`${name} is down`)
+      expect(await client.trends({ peer: cluster.at(0).id })).not.toEqual([])
     })
 
     it('tags a peer, and invites another', async () => {

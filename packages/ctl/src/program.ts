@@ -38,7 +38,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     'Manage peers and storage': ['peers', 'policy', 'rebalance', 'ec', 'ipfs', 'webhook'],
     'Repair and back up': ['recover', 'verify', 'backup', 'state'],
     'Control access': ['user', 'token', 'denylist'],
-    'Set up this client': ['login', 'logout', 'whoami', 'context', 'config', 'completion']
+    'Set up this client': ['login', 'logout', 'whoami', 'context', 'completion']
   },
   commands: [
     { name: 'id', load: async () => (await import('./commands/id.ts')).IdCommand },
@@ -116,11 +116,6 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       commands: [
         ours({ name: 'checks', load: async () => (await import('./commands/health/checks.ts')).HealthChecksCommand }),
         ours({ name: 'ready', load: async () => (await import('./commands/health/ready.ts')).HealthReadyCommand }),
-        ours({ name: 'trends', load: async () => (await import('./commands/health/trends.ts')).HealthTrendsCommand }),
-        ours({
-          name: 'timeline',
-          load: async () => (await import('./commands/health/timeline.ts')).HealthTimelineCommand
-        }),
         ours({
           name: 'workers',
           load: async () => (await import('./commands/health/workers.ts')).HealthWorkersCommand
@@ -193,9 +188,8 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     }),
     ours({
       name: 'state',
-      summary: 'Manage the history of the pinset and the records',
+      summary: 'Recover from a damaged history of the pinset or the records',
       commands: [
-        { name: 'history', load: async () => (await import('./commands/state/history.ts')).StateHistoryCommand },
         {
           name: 'accept-loss',
           load: async () => (await import('./commands/state/accept-loss.ts')).StateAcceptLossCommand
@@ -251,22 +245,14 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     }),
     ours({
       name: 'context',
-      summary: 'Save how to reach each of your clusters',
+      summary: 'Save how to reach your clusters, and defaults for options',
       commands: [
         { name: 'add', load: async () => (await import('./commands/context/add.ts')).ContextAddCommand },
         { name: 'ls', load: async () => (await import('./commands/context/ls.ts')).ContextLsCommand },
         { name: 'set', load: async () => (await import('./commands/context/set.ts')).ContextSetCommand },
         { name: 'rm', load: async () => (await import('./commands/context/rm.ts')).ContextRmCommand },
-        { name: 'use', load: async () => (await import('./commands/context/use.ts')).ContextUseCommand }
-      ]
-    }),
-    ours({
-      name: 'config',
-      summary: 'Manage saved defaults for global options',
-      commands: [
-        { name: 'ls', load: async () => (await import('./commands/config/ls.ts')).ConfigLsCommand },
-        { name: 'set', load: async () => (await import('./commands/config/set.ts')).ConfigSetCommand },
-        { name: 'rm', load: async () => (await import('./commands/config/rm.ts')).ConfigRmCommand }
+        { name: 'use', load: async () => (await import('./commands/context/use.ts')).ContextUseCommand },
+        { name: 'defaults', load: async () => (await import('./commands/context/defaults.ts')).ContextDefaultsCommand }
       ]
     }),
     ours({ name: 'settings', load: async () => (await import('./commands/settings.ts')).SettingsCommand }),

@@ -203,7 +203,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} reports that old changes are unavailable ({{ $labels.fault }})'
-          action: 'Run "ipfs-cluster-ctl state history" on the peer, and start the peers that are down.'
+          action: 'Run "ipfs-cluster-ctl health checks --history" on the peer, and start the peers that are down.'
           runbook: docs/how-to/runbook.md#ipfsclusterhistoryunavailable
       - alert: IpfsClusterSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ipfscluster_datastore_commit_duration_seconds_bucket[5m]))) > 0.5

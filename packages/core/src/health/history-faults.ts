@@ -10,7 +10,7 @@ interface HistoryFault {
   readonly advice: (names: string) => string
 }
 
-const SHOW = '"ipfs-cluster-ctl state history"'
+const SHOW = '"ipfs-cluster-ctl health checks --history"'
 
 const COMPACTION: HistoryFault = {
   name: 'compaction',

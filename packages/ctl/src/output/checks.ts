@@ -1,28 +1,31 @@
 import { HealthCheck } from '@ipfs-cluster/api'
-import type { Details, Printer } from './printer.ts'
+import type { Block, Details, Printer } from './printer.ts'
 import { countOf, shortTime } from './text/humanize.ts'
 import type { Tone } from './text/paint.ts'
 
 /** Tones by the state of a health check. */
-export const SEVERITY_TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }
+const SEVERITY_TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }
 
-/** Prints a summary, and then each problem with its fix. @param withPassing - also lists the checks that pass */
+/** @param withPassing - also lists the checks that pass */
 export function checksPrinter(withPassing: boolean): Printer<readonly HealthCheck[]> {
-  const listed = (checks: readonly HealthCheck[]) => checks.filter(({ state }) => withPassing || state !== 'ok')
   return {
-    json: (checks) => listed(checks).map((check) => HealthCheck.toJSON(check)),
-    view(checks) {
-      const details: Details['details'] = listed(checks).map(({ name, state, text, advice, since }) => [
-        [{ text: state, tone: SEVERITY_TONES[state] }, name],
-        since.isZero ? text : `${text} (since ${shortTime(since)})`,
-        advice && `Fix: ${advice}`
-      ])
-      return [
-        summaryOf(checks),
-        ...(details.length === 0 ? [] : ['', { head: ['STATE', 'CHECK', 'DETAILS'], details }])
-      ]
-    }
+    json: (checks) => listed(checks, withPassing).map((check) => HealthCheck.toJSON(check)),
+    view: (checks) => checksView(checks, withPassing)
   }
+}
+
+/** A summary, and then each problem with its fix. */
+export function checksView(checks: readonly HealthCheck[], withPassing: boolean): Block[] {
+  const details: Details['details'] = listed(checks, withPassing).map(({ name, state, text, advice, since }) => [
+    [{ text: state, tone: SEVERITY_TONES[state] }, name],
+    since.isZero ? text : `${text} (since ${shortTime(since)})`,
+    advice && `Fix: ${advice}`
+  ])
+  return [summaryOf(checks), ...(details.length === 0 ? [] : ['', { head: ['STATE', 'CHECK', 'DETAILS'], details }])]
+}
+
+function listed(checks: readonly HealthCheck[], withPassing: boolean): HealthCheck[] {
+  return checks.filter(({ state }) => withPassing || state !== 'ok')
 }
 
 /** One line for monitoring programs, which show only the first. */

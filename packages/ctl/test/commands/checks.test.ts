@@ -3,6 +3,8 @@ import { cannedPeer } from '../canned-peer.ts'
 import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
+const GO_PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'
+
 const down = {
   name: 'replicas',
   state: 'critical',
@@ -63,6 +65,26 @@ warning   storage   the IPFS storage of node2 is nearly full
     expect((await run(['--host', '/ip4/127.0.0.1/tcp/1', 'health', 'checks'])).status).toBe(3)
     await using peer = await peerWith([], '1.1.6')
     expect((await run(['--host', peer.host, 'health', 'checks'])).status).toBe(3)
+  })
+
+  it('shows the history check with both sets and their problems', async () => {
+    const check = { name: 'history', state: 'warning', text: 'old changes are missing' }
+    const history = {
+      pinset: { keep: '1h0m0s', pruned: true, base_changes: 7, stranded: [GO_PEER] },
+      records: { keep: 'all', join_error: 'the disk is full' }
+    }
+    const documents: Record<string, object> = {
+      'GET /version': { version: '1.1.6+ts.0.1.0' },
+      'GET /sync': { state: 'complete', history }
+    }
+    await using peer = await cannedPeer((request) => ({ document: documents[request] ?? [down, check] }))
+    const words = ['--host', peer.host, 'health', 'checks', '--history']
+    const { status, stdout } = await run(words)
+    expect(status).toBe(1)
+    expect(stdout).toMatch(/^WARNING: old changes are missing\n[^]*pinset +1h0m0s +pruned +7 .*\nrecords +all +full/)
+    expect(stdout).toContain(`pinset: the Go peer ${GO_PEER} cannot fetch old changes\nrecords: the disk is full\n`)
+    expect(JSON.parse((await run(['--enc', 'json', ...words])).stdout)).toMatchObject({ check, history })
+    expect(await run([...words, '--all'])).toMatchObject({ status: 3, stdout: '' })
   })
 
   it('refuses to ignore an unknown check', async () => {

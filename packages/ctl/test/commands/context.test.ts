@@ -32,7 +32,7 @@ afterEach(async () => {
 
 describe('a context', () => {
   it('overrides saved defaults, and is overridden by flags and variables', async () => {
-    for (const option of [`host ${other.host}`, 'token default', 'https true']) await ctl(`config set ${option}`)
+    for (const option of [`host ${other.host}`, 'token default', 'https true']) await ctl(`context defaults ${option}`)
     expect((await ctl('--context prod version')).stdout).toBe('prod Bearer saved\n')
     expect((await ctl('version', { CLUSTER_CONTEXT: 'prod', CLUSTER_TOKEN: 'env' })).stdout).toBe('prod Bearer env\n')
     expect((await ctl('--context prod --basic-auth a:b version')).stdout).toBe(`prod Basic ${btoa('a:b')}\n`)
@@ -59,7 +59,7 @@ describe('a context', () => {
   it('is an error if it does not exist, instead of selecting another cluster', async () => {
     await ctl('context use prod')
     await ctl('context rm prod')
-    expect((await ctl('config ls')).stdout).toBe('')
+    expect((await ctl('context defaults')).stdout).toBe('')
     for (const line of ['--context prod version', 'context use prod'])
       expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining('no context "prod"') })
   })

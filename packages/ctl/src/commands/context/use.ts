@@ -8,7 +8,7 @@ export class ContextUseCommand extends GoCommand<Globals> {
   static override summary = 'Select the context for later commands'
   static override description = `
 Later commands use this context, unless you pass --context or --host. To use
-no context, run "ipfs-cluster-ctl config rm context".
+no context, run "ipfs-cluster-ctl context defaults --cancel context".
 `
   static override usage = '<name>'
   static override args = { name: contextArg }
