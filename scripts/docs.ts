@@ -10,11 +10,12 @@ import { program as service } from 'ipfs-cluster-service'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { configurationPage } from './lib/configuration-page.ts'
-import { endpointsPage } from './lib/endpoints-page.ts'
 import { errorsPage } from './lib/errors-page.ts'
+import { DocFiles } from './lib/docs/files.ts'
 import { brokenLinks } from './lib/docs/links.ts'
 import { retiredPhrases } from './lib/docs/retired-phrases.ts'
 import { HOME, unlistedPages } from './lib/docs/site.ts'
+import { siteOnlyPages } from './lib/docs/site-only.ts'
 import { healthChecksPage } from './lib/health-checks-page.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { performanceChart, performancePage } from './lib/performance-page.ts'
@@ -32,9 +33,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/ipfs-cluster-service.md': async () => referencePage(service),
   'docs/reference/metrics.md': metricsPage,
   'docs/reference/simulator.md': simulatorPage,
-  'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions,
-  // Loads the descriptions, so it must follow them.
-  'docs/reference/rest-endpoints.md': endpointsPage
+  'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions
 }
 
 const check = process.argv.includes('--check')
@@ -49,10 +48,12 @@ for (const [path, page] of Object.entries(PAGES)) {
     process.exitCode = 1
   }
 }
+// Loads the schema descriptions, so it must follow them.
+const files = new DocFiles(root, await siteOnlyPages())
 const problems = [
-  ...brokenLinks(root).map((link) => `${link} is a broken link; point it to an existing file and heading`),
-  ...unlistedPages(root).map((page) => `${page} is missing from the navigation; list it in ${HOME}`),
-  ...retiredPhrases(root)
+  ...brokenLinks(files).map((link) => `${link} is a broken link; point it to an existing file and heading`),
+  ...unlistedPages(files).map((page) => `${page} is missing from the navigation; list it in ${HOME}`),
+  ...retiredPhrases(files)
 ]
 for (const problem of problems) {
   process.stderr.write(`${problem}\n`)

@@ -9,7 +9,9 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { DocFiles } from './lib/docs/files.ts'
 import { navigation, siteFiles } from './lib/docs/site.ts'
+import { siteOnlyPages } from './lib/docs/site-only.ts'
 import { installTool } from './lib/tools.ts'
 import { root, runNode } from './lib/project.ts'
 
@@ -18,15 +20,16 @@ const { values } = parseArgs({
 })
 
 const directory = await installTool('site')
+const files = new DocFiles(root, await siteOnlyPages())
 const pages = join(directory, 'dist/pages')
 rmSync(pages, { recursive: true, force: true })
-for (const [path, content] of siteFiles(root, values['source-url'])) {
+for (const [path, content] of siteFiles(files, values['source-url'])) {
   mkdirSync(dirname(join(pages, path)), { recursive: true })
   writeFileSync(join(pages, path), content)
 }
 
 // The inputs of .vitepress/config.mjs.
-const site = { base: values.base, outDir: join(root, 'dist/site'), sidebar: navigation(root) }
+const site = { base: values.base, outDir: join(root, 'dist/site'), sidebar: navigation(files) }
 writeFileSync(join(directory, 'dist/site.json'), JSON.stringify(site))
 
 const vitepress = join(directory, 'node_modules/.bin/vitepress')

@@ -59,7 +59,7 @@ const COMMON_STATUSES = ['401', '403', '429']
 
 const HEADING = `# REST API endpoints
 
-<!-- Generated from the OpenAPI document by npm run docs. Do not edit. -->
+<!-- Generated from the OpenAPI document by npm run site. Do not edit. -->
 
 This reference lists every endpoint of the REST API and the [schemas](#schemas) of its requests and responses. Each peer
 serves the same information at \`/openapi.json\`. For authentication, pagination and streaming, see

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { DocFiles } from '../lib/docs/files.ts'
 import { brokenLinks } from '../lib/docs/links.ts'
 import { retiredPhrases } from '../lib/docs/retired-phrases.ts'
 import { HOME, navigation, siteFiles, unlistedPages } from '../lib/docs/site.ts'
@@ -25,7 +26,7 @@ function write(files: Files): void {
 
 function check(files: Files): string[] {
   write(files)
-  return brokenLinks(root)
+  return brokenLinks(new DocFiles(root))
 }
 
 // Put together, so that the check of the repository does not take them for links of its own.
@@ -50,7 +51,7 @@ test('passes over code, and counts equal headings', () => {
 
 test('rejects retired phrases, also across a line break', () => {
   write({ 'a.md': ['# Folders', '- A pin has too few', '  copies.'] })
-  expect(retiredPhrases(root)).toEqual([
+  expect(retiredPhrases(new DocFiles(root))).toEqual([
     'a.md:2: "too few copies" is retired; write under-replicated',
     'a.md:1: "Folders" is retired; write directory'
   ])
@@ -59,7 +60,7 @@ test('rejects retired phrases, also across a line break', () => {
 test('allows retired phrases in code and link targets, and the standard meanings of their words', () => {
   const prose = 'We recommend encryption at rest. The peer copies `folder` to [data_folder](b.md#folder).'
   write({ 'a.md': [prose, '```text', 'Config folder: x', '```'] })
-  expect(retiredPhrases(root)).toEqual([])
+  expect(retiredPhrases(new DocFiles(root))).toEqual([])
 })
 
 test('derives the navigation from the home page, and reports unlisted pages', () => {
@@ -71,7 +72,7 @@ test('derives the navigation from the home page, and reports unlisted pages', ()
     [join('docs', 's/b.md')]: ['# Title of b']
   })
   const specs = { text: 'Specs', link: '/s/index.md', items: [{ text: 'Title of b', link: '/s/b.md' }] }
-  expect(navigation(root)).toMatchObject([
+  expect(navigation(new DocFiles(root))).toMatchObject([
     {
       text: 'Guides',
       items: [
@@ -80,7 +81,7 @@ test('derives the navigation from the home page, and reports unlisted pages', ()
       ]
     }
   ])
-  expect(unlistedPages(root)).toEqual([PAGE])
+  expect(unlistedPages(new DocFiles(root))).toEqual([PAGE])
 })
 
 test('publishes linked pages and images, and links to source files only if their URL is known', () => {
@@ -90,10 +91,22 @@ test('publishes linked pages and images, and links to source files only if their
     'lib/chart.svg': ['<svg/>'],
     'lib/unlinked.md': []
   })
-  expect(Object.fromEntries(siteFiles(root))).toEqual({
+  expect(Object.fromEntries(siteFiles(new DocFiles(root)))).toEqual({
     '/index.md': '[`lib`](/repository/lib/index.md#use) a.ts `[x](y.md)` [z](https://example.org/z.md)',
     '/repository/lib/index.md': '![chart](/repository/lib/chart.svg)',
     '/repository/lib/chart.svg': Buffer.from('<svg/>')
   })
-  expect(siteFiles(root, 'https://example.org').get('/index.md')).toContain('[a.ts](https://example.org/lib/a.ts)')
+  expect(siteFiles(new DocFiles(root), 'https://example.org').get('/index.md')).toContain(
+    '[a.ts](https://example.org/lib/a.ts)'
+  )
+})
+
+test('checks and publishes a page that is not on disk', () => {
+  write({ [HOME]: ['## Specs', '- [Wire](wire.md#deltas) [bad](wire.md#heads)'] })
+  const files = new DocFiles(root, new Map([[PAGE, '# Deltas\n[home](README.md) [bad](a.md) anew']]))
+  expect(brokenLinks(files)).toEqual([`${HOME}:2: wire.md#heads`, `${PAGE}:2: a.md`])
+  expect(retiredPhrases(files)).toEqual([`${PAGE}:2: "anew" is retired; write again`])
+  expect(unlistedPages(files)).toEqual([])
+  write({ [join('docs', 'a.md')]: [] })
+  expect(siteFiles(files).get('/wire.md')).toContain('[home](/index.md)')
 })

@@ -1,5 +1,5 @@
-import { existsSync, globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { DocFiles } from './files.ts'
 import { lineAt, linksOf, slugify } from './markdown.ts'
 
 /** Files whose links are checked. Fixtures are records of other programs. */
@@ -10,34 +10,32 @@ const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures', '**/.git', '.quic
 const DOCS_PATH = /(?<![\w./-])(docs\/[\w./-]+\.md)(#[\w-]*)?/g
 
 /**
- * Links in pages and comments below `root` that lead to no file, or to no heading of a page, each as `file:line: link`.
+ * Links in pages and comments that lead to no file, or to no heading of a page, each as `file:line: link`.
  * Addresses of web sites are not looked at.
  */
-export function brokenLinks(root: string): string[] {
+export function brokenLinks(files: DocFiles): string[] {
   const pages = new Map<string, ReadonlySet<string>>()
 
   function leadsSomewhere(path: string, anchor: string): boolean {
-    if (!existsSync(path)) return false
+    if (!files.has(path)) return false
     if (!anchor || !path.endsWith('.md')) return true
     let anchors = pages.get(path)
-    if (anchors === undefined) pages.set(path, (anchors = anchorsOf(readFileSync(path, 'utf8'))))
+    if (anchors === undefined) pages.set(path, (anchors = anchorsOf(files.text(path))))
     return anchors.has(anchor)
   }
 
-  return globSync(FILES, { cwd: root, exclude: EXCLUDED })
-    .sort()
-    .flatMap((file) => {
-      const text = readFileSync(join(root, file), 'utf8')
-      const mentions = [...text.matchAll(DOCS_PATH)].map(({ 1: path = '', 2: hash = '', index: start }) => {
-        return { path, hash, start, target: path }
-      })
-      const links = (file.endsWith('.md') ? linksOf(text) : []).map(({ path, hash, start }) => {
-        return { path, hash, start, target: path === '' ? file : join(dirname(file), path) }
-      })
-      return [...mentions, ...links]
-        .filter(({ target, hash }) => !leadsSomewhere(join(root, target), hash.slice(1)))
-        .map(({ path, hash, start }) => `${file}:${lineAt(text, start)}: ${path}${hash}`)
+  return files.list(FILES, EXCLUDED).flatMap((file) => {
+    const text = files.text(file)
+    const mentions = [...text.matchAll(DOCS_PATH)].map(({ 1: path = '', 2: hash = '', index: start }) => {
+      return { path, hash, start, target: path }
     })
+    const links = (file.endsWith('.md') ? linksOf(text) : []).map(({ path, hash, start }) => {
+      return { path, hash, start, target: path === '' ? file : join(dirname(file), path) }
+    })
+    return [...mentions, ...links]
+      .filter(({ target, hash }) => !leadsSomewhere(target, hash.slice(1)))
+      .map(({ path, hash, start }) => `${file}:${lineAt(text, start)}: ${path}${hash}`)
+  })
 }
 
 /** Anchors of the headings of a page, as GitHub makes them. */

@@ -1,5 +1,4 @@
-import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import type { DocFiles } from './files.ts'
 import { lineAt, withoutCode } from './markdown.ts'
 
 /**
@@ -31,21 +30,19 @@ const RETIRED: readonly (readonly [pattern: string, replacement: string])[] = [
 const EXCLUDED = ['**/node_modules', '**/dist', '**/fixtures']
 
 /**
- * Finds retired phrases outside of code and link targets, in all Markdown files below `root`. The generated reference
+ * Finds retired phrases outside of code and link targets, in all Markdown files. The generated reference
  * pages extend the check to help texts and error advice.
  *
  * @returns one message for each occurrence, starting with `file:line`
  */
-export function retiredPhrases(root: string): string[] {
-  return globSync('**/*.md', { cwd: root, exclude: EXCLUDED })
-    .sort()
-    .flatMap((file) => {
-      const prose = withoutCode(readFileSync(join(root, file), 'utf8')).replaceAll(/\]\([^()\s]+\)/g, '')
-      return RETIRED.flatMap(([pattern, replacement]) =>
-        [...prose.matchAll(new RegExp(`\\b(?:${pattern.replaceAll(' ', '(?: |\\n *)')})\\b`, 'gi'))].map(
-          ({ 0: phrase, index }) =>
-            `${file}:${lineAt(prose, index)}: "${phrase.replaceAll(/\s+/g, ' ')}" is retired; write ${replacement}`
-        )
+export function retiredPhrases(files: DocFiles): string[] {
+  return files.list('**/*.md', EXCLUDED).flatMap((file) => {
+    const prose = withoutCode(files.text(file)).replaceAll(/\]\([^()\s]+\)/g, '')
+    return RETIRED.flatMap(([pattern, replacement]) =>
+      [...prose.matchAll(new RegExp(`\\b(?:${pattern.replaceAll(' ', '(?: |\\n *)')})\\b`, 'gi'))].map(
+        ({ 0: phrase, index }) =>
+          `${file}:${lineAt(prose, index)}: "${phrase.replaceAll(/\s+/g, ' ')}" is retired; write ${replacement}`
       )
-    })
+    )
+  })
 }

@@ -1,6 +1,6 @@
 /** Derives the pages and the navigation of the documentation site from the Markdown files of the repository. */
-import { existsSync, globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import type { DocFiles } from './files.ts'
 import { linksOf } from './markdown.ts'
 
 /** The home page. Its `##` and `###` headings, and the first link of each list item, are the navigation. */
@@ -22,22 +22,20 @@ function sitePath(file: string): string {
 }
 
 /** Reads the navigation from the home page. An index page in `docs` contributes the pages of its directory. */
-export function navigation(root: string): NavigationItem[] {
-  const read = (file: string): string => readFileSync(join(root, file), 'utf8')
-
+export function navigation(files: DocFiles): NavigationItem[] {
   function entry(text: string, file: string): NavigationItem {
     const link = sitePath(file)
     if (!file.startsWith('docs/') || basename(file) !== 'README.md') return { text, link }
-    const items = globSync(`${dirname(file)}/*.md`, { cwd: root })
+    const items = files
+      .list(`${dirname(file)}/*.md`)
       .filter((page) => page !== file)
-      .sort()
-      .map((page) => entry(/^# (.+)/m.exec(read(page))?.[1]?.replaceAll('`', '') ?? page, page))
+      .map((page) => entry(/^# (.+)/m.exec(files.text(page))?.[1]?.replaceAll('`', '') ?? page, page))
     return { text, link, items, collapsed: true }
   }
 
   const sections: NavigationItem[] = []
   let items: NavigationItem[] = []
-  for (const line of read(HOME).split('\n')) {
+  for (const line of files.text(HOME).split('\n')) {
     const [, level, text = ''] = /^(###?) (.+)/.exec(line) ?? []
     const [link] = line.startsWith('- ') ? linksOf(line).filter(({ path }) => path !== '') : []
     if (level === '##') sections.push({ text, items: (items = []), collapsed: false })
@@ -48,10 +46,10 @@ export function navigation(root: string): NavigationItem[] {
 }
 
 /** Returns the pages in `docs` that the navigation lacks. */
-export function unlistedPages(root: string): string[] {
+export function unlistedPages(files: DocFiles): string[] {
   const linksIn = ({ link = '', items = [] }: NavigationItem): string[] => [link, ...items.flatMap(linksIn)]
-  const listed = new Set(navigation(root).flatMap(linksIn))
-  return globSync('docs/**/*.md', { cwd: root }).filter((page) => page !== HOME && !listed.has(sitePath(page)))
+  const listed = new Set(navigation(files).flatMap(linksIn))
+  return files.list('docs/**/*.md').filter((page) => page !== HOME && !listed.has(sitePath(page)))
 }
 
 /**
@@ -60,14 +58,14 @@ export function unlistedPages(root: string): string[] {
  * @param sourceUrl - URL under which the files of the repository can be viewed. Without it, a link to a source file is
  * replaced with its text.
  */
-export function siteFiles(root: string, sourceUrl?: string): Map<string, string | Buffer> {
-  const pending = new Set(globSync('docs/**/*.md', { cwd: root }))
+export function siteFiles(files: DocFiles, sourceUrl?: string): Map<string, string | Buffer> {
+  const pending = new Set(files.list('docs/**/*.md'))
 
   function rewriteLinks(file: string, page: string): string {
     return linksOf(page).reduceRight((result, { text, path, hash, start, end }) => {
       if (path === '') return result
       const linked = join(dirname(file), path)
-      const target = existsSync(join(root, linked, 'README.md')) ? join(linked, 'README.md') : linked
+      const target = files.has(join(linked, 'README.md')) ? join(linked, 'README.md') : linked
       const isOnSite = /\.(md|png|svg|webp)$/.test(target)
       if (isOnSite) pending.add(target)
       const url = isOnSite ? sitePath(target) : sourceUrl && `${sourceUrl}/${target}`
@@ -75,10 +73,9 @@ export function siteFiles(root: string, sourceUrl?: string): Map<string, string 
     }, page)
   }
 
-  const files = new Map<string, string | Buffer>()
+  const site = new Map<string, string | Buffer>()
   for (const file of pending) {
-    const content = readFileSync(join(root, file))
-    files.set(sitePath(file), file.endsWith('.md') ? rewriteLinks(file, content.toString()) : content)
+    site.set(sitePath(file), file.endsWith('.md') ? rewriteLinks(file, files.text(file)) : files.bytes(file))
   }
-  return files
+  return site
 }
