@@ -1,5 +1,5 @@
-// Entry point of `npm start` and `npm test`, which must work in a fresh clone. It installs the packages that the command
-// needs, then runs the command with the Node that is among them (docs/dev/decisions/0001-runtime.md).
+// Entry point of the npm scripts: runs `scripts/TASK.ts` on the sources of the packages, with the Node that npm has installed
+// (docs/dev/decisions/0001-runtime.md). With `--install`, it first installs missing packages, as a fresh clone needs.
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -7,21 +7,28 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { checkPlatform, fail, hasGlibc } from './lib/platform.mjs'
 
-const INSTALLS = {
-  start: { name: 'the runtime dependencies (about 450 MB)', dev: false },
-  test: { name: 'all dependencies (about 750 MB)', dev: true }
-}
+/** Tasks that need no development dependencies. */
+const RUNTIME_TASKS = ['start', 'build', 'site']
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const [task, ...args] = process.argv.slice(2)
+const mayInstall = process.argv[2] === '--install'
+const [task, ...args] = process.argv.slice(mayInstall ? 3 : 2)
 
-if (!Object.keys(INSTALLS).includes(task)) fail('usage: node scripts/bootstrap.mjs start|test [ARGUMENT ...]')
+if (task === undefined) fail('usage: node scripts/bootstrap.mjs [--install] TASK [ARGUMENT ...]')
 checkPlatform()
 // Loaded after the check, because an old Node cannot parse it.
 import('./lib/install.mjs')
-  .then(({ install }) => install(root, INSTALLS[task]))
+  .then(requireDependencies)
   .then(runTask)
   .catch((err) => fail(err.message))
+
+async function requireDependencies({ findUninstalled, install }) {
+  const dev = !RUNTIME_TASKS.includes(task)
+  const name = dev ? 'all dependencies (about 750 MB)' : 'the runtime dependencies (about 450 MB)'
+  if (mayInstall) await install(root, { name, dev })
+  else if (findUninstalled(root, { dev }).length > 0)
+    fail('Dependencies of this command are missing or out of date. Run npm ci, then run the command again.')
+}
 
 function runTask() {
   const node = hasGlibc() ? join(root, `node_modules/node-linux-${process.arch}/bin/node`) : process.execPath

@@ -146,7 +146,7 @@ describe('plain Jest', () => {
   })
 })
 
-describe.each(['bootstrap.mjs', 'preflight.mjs'])('scripts/%s', (script) => {
+describe('scripts/bootstrap.mjs', () => {
   it.each([
     [
       "process.versions,'node',{value:'18.20.2'}",
@@ -156,7 +156,7 @@ describe.each(['bootstrap.mjs', 'preflight.mjs'])('scripts/%s', (script) => {
     ["process,'arch',{value:'arm'}", /^The platform \w+-arm is not supported: .*\n.*\n$/]
   ])('refuses to run with %s', async (property, message) => {
     const hook = `data:text/javascript,Object.defineProperty(${property})`
-    const outcome = await runProgram(process.execPath, ['--import', hook, join(root, 'scripts', script), 'test'])
+    const outcome = await runProgram(process.execPath, ['--import', hook, join(root, 'scripts/bootstrap.mjs'), 'test'])
     expect(outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) })
   })
 })
