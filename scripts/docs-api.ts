@@ -5,7 +5,8 @@
 import { runNode } from './lib/project.ts'
 import { installTool } from './lib/tools.ts'
 
-const typedoc = `${await installTool('typedoc')}/node_modules/typedoc/bin/typedoc`
+const directory = await installTool('typedoc')
+const typedoc = [`${directory}/node_modules/typedoc/bin/typedoc`, '--options', `${directory}/typedoc.json`]
 // TypeDoc reads what packages import from each other from their declaration files.
 const code = await runNode([`${import.meta.dirname}/typecheck.ts`])
-process.exitCode = code === 0 ? await runNode([typedoc]) : code
+process.exitCode = code === 0 ? await runNode(typedoc) : code

@@ -19,7 +19,9 @@ it('has the same public libraries as the embedding guide and the API reference',
   const directories = libraries.map(([directory]) => directory).sort()
   const listed = read('docs/how-to/embedding.md').match(/(?<=^\| \[?`@ipfs-cluster\/)[\w-]+/gm)
   expect(listed?.toSorted()).toEqual(directories.map((each) => each.replace('lib/', '')).sort())
-  expect(JSON.parse(read('typedoc.json')).entryPoints).toEqual(directories.map((each) => `packages/${each}`))
+  expect(JSON.parse(read('scripts/tools/typedoc/typedoc.json')).entryPoints).toEqual(
+    directories.map((each) => `../../../packages/${each}`)
+  )
 })
 
 it('publishes each package after the exact versions of our packages that it needs', () => {
