@@ -1,20 +1,23 @@
-// The directions of imports (docs/architecture.md). A directory of core may import what stands above it, be it types alone;
+// The directions of imports (docs/architecture.md). A directory may import what stands above it, be it types alone;
 // what it needs of others is a narrow interface of its own.
-const CORE_DIRECTORIES = [
-  'state',
-  'ipfs',
-  'network',
-  'consensus',
-  'allocation',
-  'access',
-  'tracker',
-  'content',
-  'members',
-  'operations',
-  'controllers',
-  'health',
-  'peer'
-]
+const DIRECTORIES = {
+  core: [
+    'state',
+    'ipfs',
+    'network',
+    'consensus',
+    'allocation',
+    'access',
+    'tracker',
+    'content',
+    'members',
+    'operations',
+    'controllers',
+    'health',
+    'peer'
+  ],
+  http: ['reply', 'routing', 'auth', 'server', 'pinset', 'rest', 'pinsvc', 'proxy']
+}
 
 /** What each package may import of the others. */
 const PACKAGES = {
@@ -72,18 +75,26 @@ const PACKAGES = {
   ]
 }
 
-const coreRules = CORE_DIRECTORIES.map((directory, index) => {
-  const allowed = CORE_DIRECTORIES.slice(0, index + 1)
-  return {
-    name: `core-${directory}`,
-    comment: `core/src/${directory} may import only: ${allowed.join(', ')}`,
-    severity: 'error',
-    from: { path: `^packages/core/src/${directory}/` },
-    to: {
-      path: '^packages/core/src/',
-      pathNot: `^packages/core/src/(${allowed.join('|')})/`
+const directoryRules = Object.entries(DIRECTORIES).flatMap(([name, directories]) => {
+  const source = `^packages/${name}/src/`
+  const order = directories.map((directory, index) => {
+    const allowed = directories.slice(0, index + 1)
+    return {
+      name: `${name}-${directory}`,
+      comment: `${name}/src/${directory} may import only: ${allowed.join(', ')}`,
+      severity: 'error',
+      from: { path: `${source}${directory}/` },
+      to: { path: `${source}[^/]+/`, pathNot: `${source}(${allowed.join('|')})/` }
     }
+  })
+  const listed = {
+    name: `${name}-directories`,
+    comment: `A feature belongs in the existing directories of ${name}.`,
+    severity: 'error',
+    from: {},
+    to: { path: `${source}[^/]+/`, pathNot: `${source}(${directories.join('|')})/` }
   }
+  return [...order, listed]
 })
 
 const packageRules = Object.entries(PACKAGES).map(([name, allowed]) => ({
@@ -132,13 +143,13 @@ export default {
       to: { path: '^bench/' }
     },
     {
-      name: 'core-directories',
-      comment: 'A feature belongs in the existing directories of core (docs/architecture.md).',
+      name: 'not-to-entry-point',
+      comment: 'An entry point imports all directories, so it would bypass their order.',
       severity: 'error',
-      from: {},
-      to: { path: '^packages/core/src/[^/]+/', pathNot: `^packages/core/src/(${CORE_DIRECTORIES.join('|')})/` }
+      from: { path: '^packages/(core|http)/src/[^/]+/' },
+      to: { path: '^packages/$1/src/[^/]+$' }
     },
-    ...coreRules,
+    ...directoryRules,
     ...packageRules
   ],
   options: {

@@ -5,12 +5,14 @@ import { refusalOf } from '@ipfs-cluster/core/peer'
 import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'
-import { REALM } from '../server/defaults.ts'
-import { abortRequest } from '../server/request-memory.ts'
+import { abortRequest } from '../routing/request-memory.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import type { RouteDoc } from '../routing/route.ts'
 import type { HttpRequest } from '../routing/request.ts'
+
+/** Authentication realm of the Go release. */
+const REALM = 'Restricted IPFS Cluster API'
 
 /** Refusal of a request without valid credentials, or without the permission. */
 export interface Refusal {

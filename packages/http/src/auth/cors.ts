@@ -1,13 +1,31 @@
 import type { IncomingMessage } from 'node:http'
 import type { Reply, HeaderList } from '../reply/reply.ts'
-import { DEFAULT_EXPOSED_HEADERS } from '../server/defaults.ts'
-import type { HttpApiInit } from '../server/interface.ts'
 
 const VARY: HeaderList = ['Vary', 'Origin']
 const VARY_PREFLIGHT: HeaderList = ['Vary', 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers']
 
+const DEFAULT_EXPOSED_HEADERS: readonly string[] = [
+  'Content-Type',
+  'X-Stream-Output',
+  'X-Chunked-Output',
+  'X-Content-Length'
+]
+
 /** The `cors_*` settings of an API. */
-export type CorsInit = Pick<HttpApiInit, Extract<keyof HttpApiInit, `cors${string}`>>
+export interface CorsInit {
+  /** Origins whose scripts may read responses; one `*` in each may stand for any part. @default all origins */
+  corsAllowedOrigins?: readonly string[]
+  /** Methods that such scripts may use. @default GET, POST and HEAD */
+  corsAllowedMethods?: readonly string[]
+  /** Request headers that such scripts may set. @default Accept, Content-Type and X-Requested-With */
+  corsAllowedHeaders?: readonly string[]
+  /** Response headers that such scripts may read. */
+  corsExposedHeaders?: readonly string[]
+  /** Lets browsers send credentials along. @default false */
+  corsAllowCredentials?: boolean
+  /** Milliseconds for which a browser may cache a preflight response. @default 0 */
+  corsMaxAge?: number
+}
 
 /** Cross-origin requests, with the rules of the Go release (docs/dev/spec/rest.md#7-authentication-cors-tls-libp2p). */
 export class Cors {

@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http'
 import { BoundedCache } from '@ipfs-cluster/api'
 import { limitedLogger, networkOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
-import { StreamSocket } from '../server/stream-socket.ts'
 
 /** Response to a failed login beyond the allowance, and to a login that finds the queue full. */
 export const TOO_MANY_LOGINS = {
@@ -141,7 +140,7 @@ export class LoginThrottle {
 
 /** Groups the addresses that one client gets for free: those of an IPv6 /64 network, and all libp2p identities. */
 function sourceOf({ socket }: Login): string {
-  return socket instanceof StreamSocket ? 'libp2p' : (networkOf(socket.remoteAddress) ?? 'a local socket')
+  return socket.remoteFamily === 'libp2p' ? 'libp2p' : (networkOf(socket.remoteAddress) ?? 'a local socket')
 }
 
 /** A digest, so that entries are small and the time of a lookup does not depend on the credentials. */

@@ -3,8 +3,7 @@ import type { ErrorCode } from '@ipfs-cluster/api'
 import { isDiskFullMessage, isOverBudget, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { DocumentReply, HeaderList } from './reply.ts'
-import type { HttpRequest } from '../routing/request.ts'
-import type { RouteDoc } from '../routing/route.ts'
+import type { ReplyRoute, ReplyTarget } from './interface.ts'
 
 /** Body of an error response; each API has its own form. */
 export type ErrorBody = (status: number, message: string) => string
@@ -53,13 +52,13 @@ export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {
 }
 
 /** Status for an error: that of its code, or 500. On a route that the Go release lacks, a client's mistake is a 4xx. */
-export function statusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>): number {
+export function statusOf(error: unknown, route?: ReplyRoute): number {
   if (!(error instanceof ClusterError) || error.status < 400) return 500
   return (route?.isExtension === true ? CLIENT_ERRORS[error.code] : undefined) ?? error.status
 }
 
 /** Status for an error of an add or a stream. The Go release responds with 500 to all of them, but has no admission step. */
-export function streamStatusOf(error: unknown, route?: Pick<RouteDoc, 'isExtension'>): number {
+export function streamStatusOf(error: unknown, route?: ReplyRoute): number {
   const status = statusOf(error, route)
   const isRefusal = status === 401 || status === 403 || (error instanceof ClusterError && OWN_REFUSALS.has(error.code))
   return route?.isExtension === true || isRefusal ? status : 500
@@ -81,7 +80,7 @@ export function errorsOf(error: unknown): unknown[] {
 }
 
 /** Message of an error for a response. Storage errors contain paths on the server, which the role `user` must not see. */
-export function messageFor({ role }: Pick<HttpRequest, 'role'>, error: unknown): string {
+export function messageFor({ role }: Pick<ReplyTarget['request'], 'role'>, error: unknown): string {
   const message = messageOf(error)
   if (role !== 'user' || statusOf(error, { isExtension: true }) < 500) return message
   const advice = 'Retry later, or contact an administrator'

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
-import { LINGER_TIMEOUT, MAX_LINGER_TIME } from '../server/defaults.ts'
+import { LINGER_TIMEOUT, MAX_LINGER_TIME } from './defaults.ts'
 
 const lingering = new WeakSet<IncomingMessage>()
 

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import type { ClosingRecord } from '@ipfs-cluster/api'
 import { yieldIfDue } from '@ipfs-cluster/runtime'
-import { STREAM_BUFFER, STREAM_CHUNK } from '../server/defaults.ts'
+import { STREAM_BUFFER, STREAM_CHUNK } from './defaults.ts'
 import type { LineBytes } from './reply.ts'
 
 /**

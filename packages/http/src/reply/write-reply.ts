@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { LINGER_TIMEOUT } from '../server/defaults.ts'
+import { LINGER_TIMEOUT } from './defaults.ts'
 import { linger } from './linger.ts'
-import type { Exchange } from '../routing/exchange.ts'
+import type { ReplyTarget } from './interface.ts'
 import { errorsOf, failure, ItemsLeftOutError, levelOf, messageFor, streamStatusOf } from './failure.ts'
 import type { ErrorBody } from './failure.ts'
 import { holdBehindProxy } from './hold-lines.ts'
@@ -38,7 +38,7 @@ export interface ReplyDefaults {
  *
  * @returns bytes of the body
  */
-export async function writeReply(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): Promise<number> {
+export async function writeReply(defaults: ReplyDefaults, exchange: ReplyTarget, reply: Reply): Promise<number> {
   // node:http closes the connection after this header too, but does not update the property that mustLinger reads.
   if (closesConnection(reply)) exchange.response.shouldKeepAlive = false
   const isStream = reply.kind === 'lines' || reply.kind === 'bytes'
@@ -58,13 +58,13 @@ function closesConnection({ headers = [] }: Reply): boolean {
   return headers.some((name, i) => name === 'Connection' && headers[i + 1] === 'close')
 }
 
-function writeHead(defaults: ReplyDefaults, exchange: Exchange, reply: Reply): number {
+function writeHead(defaults: ReplyDefaults, exchange: ReplyTarget, reply: Reply): number {
   exchange.response.writeHead(reply.status, headOf(defaults, exchange, reply))
   exchange.response.end()
   return 0
 }
 
-function headOf(defaults: ReplyDefaults, { request: { raw } }: Exchange, reply: Reply): string[] {
+function headOf(defaults: ReplyDefaults, { request: { raw } }: ReplyTarget, reply: Reply): string[] {
   const own = reply.headers ?? []
   const cors = reply.withoutCors === true ? [] : defaults.corsHeaders(raw)
   if (reply.bare === true) return [...cors, ...own]
@@ -84,7 +84,7 @@ function withoutContentType(headers: readonly string[]): string[] {
   return headers.filter((_, i) => headers[i - (i % 2)]?.toLowerCase() !== 'content-type')
 }
 
-async function writeDocument(defaults: ReplyDefaults, exchange: Exchange, reply: DocumentReply): Promise<number> {
+async function writeDocument(defaults: ReplyDefaults, exchange: ReplyTarget, reply: DocumentReply): Promise<number> {
   const { request, response } = exchange
   const head = headOf(defaults, exchange, reply)
   const size = Buffer.byteLength(reply.body)
@@ -100,7 +100,7 @@ async function writeDocument(defaults: ReplyDefaults, exchange: Exchange, reply:
   return size
 }
 
-async function writeStream(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply): Promise<number> {
+async function writeStream(defaults: ReplyDefaults, exchange: ReplyTarget, reply: StreamReply): Promise<number> {
   const { request, response } = exchange
   const ending = endingOf(request.raw, reply)
   const onOpen = (): void => void response.writeHead(reply.status, streamHead(defaults, exchange, reply, ending))
@@ -137,7 +137,7 @@ function endingOf(request: IncomingMessage, reply: StreamReply): Ending {
   return reply.kind === 'lines' ? 'trailer' : 'none'
 }
 
-function streamHead(defaults: ReplyDefaults, exchange: Exchange, reply: StreamReply, ending: Ending): string[] {
+function streamHead(defaults: ReplyDefaults, exchange: ReplyTarget, reply: StreamReply, ending: Ending): string[] {
   if (ending === 'record') {
     const framed = { ...reply, ownContentType: true, contentType: FRAMED_STREAM_TYPE }
     return [...headOf(defaults, exchange, framed), ...FRAMED_HEADERS]
@@ -163,7 +163,7 @@ function reset({ httpVersionMinor, socket }: IncomingMessage, response: ServerRe
 /** Nothing was sent yet, so the failure gets a status. As in the Go release it is chunked, without the trailer. */
 async function writeFailure(
   defaults: ReplyDefaults,
-  exchange: Exchange,
+  exchange: ReplyTarget,
   reply: StreamReply,
   err: unknown
 ): Promise<number> {

@@ -2,13 +2,14 @@ import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Network } from '@ipfs-cluster/core/network'
 import type { ServedCertificate } from '@ipfs-cluster/core/peer'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
-import type { MemoryBudgets } from './request-memory.ts'
+import type { CorsInit } from '../auth/cors.ts'
+import type { MemoryBudgets } from '../routing/request-memory.ts'
 
 /** A libp2p host that other peers connect to. */
 export type Libp2pHost = Pick<Network, 'addresses' | 'handle'>
 
 /** Options of an HTTP API: the keys of `restapi` and `pinsvcapi` in `service.json`. */
-export interface HttpApiInit {
+export interface HttpApiInit extends CorsInit {
   /**
    * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any
    * free one.
@@ -47,18 +48,6 @@ export interface HttpApiInit {
   httpLogFile?: string
   /** Headers added to every response of a route. */
   headers?: Readonly<Record<string, readonly string[]>>
-  /** Origins whose scripts may read responses; one `*` in each may stand for any part. @default all origins */
-  corsAllowedOrigins?: readonly string[]
-  /** Methods that such scripts may use. @default GET, POST and HEAD */
-  corsAllowedMethods?: readonly string[]
-  /** Request headers that such scripts may set. @default Accept, Content-Type and X-Requested-With */
-  corsAllowedHeaders?: readonly string[]
-  /** Response headers that such scripts may read. */
-  corsExposedHeaders?: readonly string[]
-  /** Lets browsers send credentials along. @default false */
-  corsAllowCredentials?: boolean
-  /** Milliseconds for which a browser may cache a preflight response. @default 0 */
-  corsMaxAge?: number
   /**
    * Host names, besides `localhost` and IP addresses, that browsers may use while there is no authentication; `*`
    * allows all. A reverse proxy needs its name here if it passes on the `Host` header.

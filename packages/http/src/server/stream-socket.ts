@@ -19,6 +19,11 @@ export class StreamSocket extends Duplex {
     stream.broken.addEventListener('abort', () => this.destroy())
   }
 
+  /** In place of `IPv4` or `IPv6`. */
+  get remoteFamily(): string {
+    return 'libp2p'
+  }
+
   /** Emits `timeout` after a number of milliseconds without traffic; 0: never. */
   setTimeout(milliseconds: number, listener?: () => void): this {
     clearTimeout(this.#idleTimer)

@@ -12,7 +12,7 @@ import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/h
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
-import type { MemoryBudgets } from '../../src/server/request-memory.ts'
+import type { MemoryBudgets } from '../../src/routing/request-memory.ts'
 import { PEER } from '../fake-cluster.ts'
 import { LONG_DEADLINES } from '../deadlines.ts'
 

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, jest } from '@jest/globals'
-import { STREAM_BUFFER } from '../../src/server/defaults.ts'
+import { STREAM_BUFFER } from '../../src/reply/defaults.ts'
 import { StreamWriter } from '../../src/reply/stream-writer.ts'
 import type { LineBytes } from '../../src/reply/reply.ts'
 

@@ -1,7 +1,7 @@
 import { stringify, VERSION } from '@ipfs-cluster/api'
 import type { JsonObject } from '@ipfs-cluster/api'
 import { document } from '../../reply/reply.ts'
-import { healthRoute, tokenRoute } from '../../routing/common-routes.ts'
+import { healthRoute, tokenRoute } from '../../server/common-routes.ts'
 import { route } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { openApiDocument } from '../openapi/document.ts'

@@ -1,9 +1,9 @@
 import { ClusterError, Token } from '@ipfs-cluster/api'
 import { document, empty } from '../reply/reply.ts'
 import type { Auth } from '../auth/auth.ts'
-import { route } from './route.ts'
-import type { Route } from './route.ts'
-import { durationParameter } from './duration-parameter.ts'
+import { route } from '../routing/route.ts'
+import type { Route } from '../routing/route.ts'
+import { durationParameter } from '../routing/duration-parameter.ts'
 
 /** Liveness probe for load balancers; needs no credentials. */
 export const healthRoute: Route<unknown> = route<unknown>()({

@@ -7,8 +7,8 @@ import type { Caller } from '@ipfs-cluster/core/peer'
 import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
 import { isLingering } from '../reply/linger.ts'
-import type { Exchange } from '../routing/exchange.ts'
-import type { RouteDoc } from '../routing/route.ts'
+import type { Exchange } from './exchange.ts'
+import type { RouteDoc } from './route.ts'
 
 const MIB = 2 ** 20
 
