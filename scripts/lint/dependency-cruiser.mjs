@@ -16,7 +16,22 @@ const DIRECTORIES = {
     'health',
     'peer'
   ],
-  http: ['reply', 'routing', 'auth', 'server', 'pinset', 'rest', 'pinsvc', 'proxy']
+  http: ['reply', 'routing', 'auth', 'server', 'pinset', 'rest', 'pinsvc', 'proxy'],
+  ctl: [
+    'output',
+    'connection',
+    'arguments',
+    'cache',
+    'pin',
+    'import',
+    'add',
+    'download',
+    'encryption',
+    'get',
+    'alias',
+    'webdav',
+    'commands'
+  ]
 }
 
 /** What each package may import of the others. */
@@ -148,6 +163,23 @@ export default {
       severity: 'error',
       from: { path: '^packages/(core|http)/src/[^/]+/' },
       to: { path: '^packages/$1/src/[^/]+$' }
+    },
+    {
+      name: 'ctl-shared-files',
+      comment: 'Every directory can import the files in ctl/src, so they must not import a feature.',
+      severity: 'error',
+      from: { path: '^packages/ctl/src/[^/]+$', pathNot: '/program\\.ts$' },
+      to: { path: '^packages/ctl/src/[^/]+/', pathNot: '^packages/ctl/src/(output|connection|arguments)/' }
+    },
+    {
+      name: 'ctl-printers',
+      comment: 'A printer is in ctl/src/output, or private to the command or the report that uses it.',
+      severity: 'error',
+      from: {
+        path: '^packages/ctl/src/',
+        pathNot: '^packages/ctl/src/(output/|commands/|[^/]+/report\\.ts$|index\\.ts$)'
+      },
+      to: { path: '^packages/ctl/src/output/printer\\.ts$' }
     },
     ...directoryRules,
     ...packageRules

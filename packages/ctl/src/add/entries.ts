@@ -1,7 +1,7 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { readContent } from '@ipfs-cluster/client'
-import { notEmpty } from '../alias/empty-version.ts'
+import { notEmpty } from './empty-version.ts'
 import { isDirectoryPath, localEntries } from './local.ts'
 import type { WalkOptions } from './local.ts'
 import { isWebUrl, webEntries } from './web.ts'

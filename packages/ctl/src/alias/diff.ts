@@ -3,7 +3,7 @@ import { compareText } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { EncryptedDirectory, Row } from '../encryption/index.ts'
-import type { Download, Entry } from '../get/download.ts'
+import type { Download, Entry } from '../download/download.ts'
 import type { Location } from '../get/locate.ts'
 import { isFileName, sortableName } from '../system-path.ts'
 

@@ -1,7 +1,7 @@
 import type { WhoAmI } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { requireExtended } from '../connection/extended.ts'
-import type { LocalAlias } from './local-alias.ts'
+import type { LocalAlias } from '../local-alias.ts'
 
 /**
  * The default of `--encrypt`, which is the setting of the caller. An administrator who imports a directory also gets that of

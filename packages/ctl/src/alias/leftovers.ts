@@ -8,7 +8,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import { locate } from '../get/locate.ts'
 import type { LocateOptions, Location } from '../get/locate.ts'
 import { differences } from './diff.ts'
-import { findAlias } from './find.ts'
+import { findAlias } from '../find-alias.ts'
 import { seenVersion } from './seen.ts'
 import type { Copy } from './seen.ts'
 

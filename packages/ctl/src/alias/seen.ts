@@ -11,8 +11,8 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { NewerFormatError } from '../newer-format.ts'
 import { openDefaults, userFile } from '../user-defaults.ts'
-import { findAlias, versionNumber } from './find.ts'
-import type { LocalAlias } from './local-alias.ts'
+import { findAlias, versionNumber } from '../find-alias.ts'
+import type { LocalAlias } from '../local-alias.ts'
 
 /** {@link Copies} by the address of the peer and the full name of the alias. */
 const FILE = 'seen-versions.json'

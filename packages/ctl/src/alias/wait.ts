@@ -9,7 +9,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { neverStoredHints } from '../wait.ts'
-import { versionNumber } from './find.ts'
+import { versionNumber } from '../find-alias.ts'
 
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }

@@ -4,7 +4,7 @@ import { bool, ExitError, isAnsiTerminal, string, writeControl } from '@ipfs-clu
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
-import { overviewPrinter } from '../output/overview.ts'
+import { overviewPrinter } from '../output/health/overview.ts'
 
 /** Milliseconds between two requests with `--watch`. */
 const POLL_INTERVAL = 2000

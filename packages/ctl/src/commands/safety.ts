@@ -3,7 +3,7 @@ import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { peers } from '../arguments/flags.ts'
-import { isUnsafe, safetyPrinter } from '../output/safety.ts'
+import { isUnsafe, safetyPrinter } from '../output/health/safety.ts'
 import { resolvePeers } from '../arguments/peer-argument.ts'
 import { namesFor } from '../peer-names.ts'
 

@@ -7,7 +7,7 @@ import { readCid } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { EXIT } from '../exit-status.ts'
-import { replicaCheckPrinter, VerifyTotals } from '../verify/output.ts'
+import { replicaCheckPrinter, VerifyTotals } from '../output/verify.ts'
 
 export class VerifyCommand extends CtlCommand {
   static override summary = 'Verify and repair the stored blocks of pins'

@@ -1,7 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { Decrypter, Encrypter } from 'age-encryption'
-import { DecoderInput } from '../get/decoder-input.ts'
+import { DecoderInput } from '../download/decoder-input.ts'
 import { peek } from './format.ts'
 import type { KeyFile } from './key-file.ts'
 

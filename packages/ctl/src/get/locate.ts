@@ -5,11 +5,11 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { DAG_PB } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { LocalAlias } from '../alias/local-alias.ts'
+import { LocalAlias } from '../local-alias.ts'
 import { isEncrypted, peek } from '../encryption/format.ts'
 import type { EncryptedDirectory } from '../encryption/index.ts'
-import { Download, invalid } from './download.ts'
-import { isFatal } from './failures.ts'
+import { Download, invalid } from '../download/download.ts'
+import { isFatal } from '../download/failures.ts'
 
 /** A path whose name is resolved, so that further requests get the same content. */
 export interface Location {

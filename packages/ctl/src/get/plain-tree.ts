@@ -5,9 +5,9 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import { isFileName } from '../system-path.ts'
-import { invalid } from './download.ts'
-import type { BlockStream, Download, Entry, Place } from './download.ts'
-import type { Item, Plan, Sink } from './interface.ts'
+import { invalid } from '../download/download.ts'
+import type { BlockStream, Download, Entry, Place } from '../download/download.ts'
+import type { Item, Plan, Sink } from '../download/interface.ts'
 
 /** A place, with its path in the sink. */
 interface Node extends Place {

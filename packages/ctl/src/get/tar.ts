@@ -2,9 +2,9 @@ import { escapeBytes } from '@ipfs-cluster/api'
 import { createTarPacker } from 'modern-tar'
 import type { TarHeader } from 'modern-tar'
 import { decimalSeconds } from '../encryption/format.ts'
-import { invalid } from './download.ts'
-import type { Download, Place } from './download.ts'
-import type { Item, Sink } from './interface.ts'
+import { invalid } from '../download/download.ts'
+import type { Download, Place } from '../download/download.ts'
+import type { Item, Sink } from '../download/interface.ts'
 import { PlainTree } from './plain-tree.ts'
 
 /** Characters of a path, which operating systems limit too. Directories can be nested to any depth. */

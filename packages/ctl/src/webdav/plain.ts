@@ -1,7 +1,7 @@
 import { cidToText, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
-import type { Download, Entry, FileNode, Place } from '../get/download.ts'
-import { isFatal, reasonOf } from '../get/failures.ts'
+import type { Download, Entry, FileNode, Place } from '../download/download.ts'
+import { isFatal, reasonOf } from '../download/failures.ts'
 import { isFileName } from '../system-path.ts'
 import type { FileResource, Member, Properties, Resource, Warn } from './interface.ts'
 

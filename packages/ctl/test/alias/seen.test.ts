@@ -3,7 +3,7 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { LocalAlias } from '../../src/alias/local-alias.ts'
+import { LocalAlias } from '../../src/local-alias.ts'
 import { recordSeen, seenVersion } from '../../src/alias/seen.ts'
 
 const CID = 'bafkqaalb'

@@ -1,4 +1,4 @@
-import { aliasPrinter } from '../../alias/printers.ts'
+import { aliasPrinter } from '../../output/alias.ts'
 import { CtlCommand } from '../../command.ts'
 
 export class AliasLsCommand extends CtlCommand {

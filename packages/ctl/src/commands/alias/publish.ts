@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { ExitError, bool, string } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
-import { ipnsPrinter } from '../../alias/printers.ts'
+import { ipnsPrinter } from '../../output/alias.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
 import { explainSystemError } from '../../system-error.ts'

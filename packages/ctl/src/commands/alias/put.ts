@@ -1,7 +1,7 @@
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { readAliasPath } from '../../alias/arguments.ts'
 import { editAlias, editFlags } from '../../alias/edit.ts'
-import type { Edit } from '../../alias/interface.ts'
+import type { Edit } from '../../add/alias-edit.ts'
 import { readPath } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
 

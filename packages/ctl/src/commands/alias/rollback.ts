@@ -1,7 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { arg } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName, switchFlags } from '../../alias/arguments.ts'
-import { aliasPrinter } from '../../alias/printers.ts'
+import { aliasPrinter } from '../../output/alias.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { CtlCommand } from '../../command.ts'
 

@@ -11,8 +11,8 @@ import {
   retentionFlags,
   switchFlags
 } from '../../alias/arguments.ts'
-import { LocalAlias } from '../../alias/local-alias.ts'
-import { aliasLogPrinter, aliasPrinter, maxAgeText } from '../../alias/printers.ts'
+import { LocalAlias } from '../../local-alias.ts'
+import { aliasLogPrinter, aliasPrinter, maxAgeText } from '../../output/alias.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationFlags } from '../../arguments/flags.ts'
 import { readMetadata } from '../../arguments/parse.ts'

@@ -1,5 +1,5 @@
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
-import { aliasLogPrinter } from '../../alias/printers.ts'
+import { aliasLogPrinter } from '../../output/alias.ts'
 import { CtlCommand } from '../../command.ts'
 
 export class AliasShowCommand extends CtlCommand {

@@ -2,7 +2,7 @@ import { arg, bool, string } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { denyResultPrinter } from '../../deny/printers.ts'
+import { denyResultPrinter } from '../../output/denylist.ts'
 
 export class DenylistAddCommand extends CtlCommand {
   static override summary = 'Refuse to pin and to serve a CID'

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { denialPrinter } from '../../deny/printers.ts'
+import { denialPrinter } from '../../output/denylist.ts'
 
 export class DenylistLsCommand extends CtlCommand {
   static override summary = 'List the denied CIDs'

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { alertPrinter } from '../../output/health.ts'
+import { alertPrinter } from '../../output/health/peer-reports.ts'
 import { namesFor } from '../../peer-names.ts'
 
 export class HealthAlertsCommand extends CtlCommand {

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { bandwidthPrinter } from '../../output/health.ts'
+import { bandwidthPrinter } from '../../output/health/peer-reports.ts'
 
 export class HealthBandwidthCommand extends CtlCommand {
   static override summary = 'Show the network traffic of a peer by protocol'

@@ -3,8 +3,8 @@ import type { HealthCheck } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { checksPrinter } from '../../output/checks.ts'
-import { historyPrinter } from '../../output/history.ts'
+import { checksPrinter } from '../../output/health/checks.ts'
+import { historyPrinter } from '../../output/health/history.ts'
 
 /** Exit statuses of monitoring plugins (https://www.monitoring-plugins.org/doc/guidelines.html), the worst last. */
 const STATUSES = { ok: 0, unknown: 3, warning: 1, critical: 2 } as const

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { explainSystemError } from '../../system-error.ts'
-import { graphText } from '../../output/graph.ts'
+import { graphText } from '../../output/health/graph.ts'
 
 export class HealthGraphCommand extends CtlCommand {
   static override summary = 'Print a graph of the connections between peers'

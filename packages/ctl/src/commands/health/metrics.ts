@@ -1,6 +1,6 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { metricNamePrinter, metricPrinter } from '../../output/health.ts'
+import { metricNamePrinter, metricPrinter } from '../../output/health/peer-reports.ts'
 import { compareNames } from '../../output/peer-list.ts'
 import { namesFor } from '../../peer-names.ts'
 

@@ -2,7 +2,7 @@ import { escapeControls, GlobalRepoGc, joinRepoGc, plainReason } from '@ipfs-clu
 import type { RepoGc } from '@ipfs-cluster/api'
 import { CtlCommand } from '../../command.ts'
 import { localFlag } from '../../arguments/flags.ts'
-import { repoGcPrinter } from '../../output/health.ts'
+import { repoGcPrinter } from '../../output/health/peer-reports.ts'
 import { countOf, sizeOf } from '../../output/text/humanize.ts'
 
 export class IpfsGcCommand extends CtlCommand {

@@ -4,7 +4,7 @@ import { optionalPeerArg, refuseTogether } from '../../arguments/flags.ts'
 import { schedulingPrinter } from '../../output/operator.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
-import { warnOfOutage } from '../../output/safety.ts'
+import { warnOfOutage } from '../../output/health/safety.ts'
 
 export class PeersMaintenanceCommand extends CtlCommand {
   static override summary = 'Prevent repinning while a peer is down for maintenance'

@@ -3,7 +3,7 @@ import { CtlCommand } from '../../command.ts'
 import { peerArg } from '../../arguments/flags.ts'
 import { resolvePeerAsGo } from '../../arguments/peer-argument.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { warnOfOutage } from '../../output/safety.ts'
+import { warnOfOutage } from '../../output/health/safety.ts'
 
 export class PeersRmCommand extends CtlCommand {
   static override summary = 'Remove a peer from the cluster'

@@ -13,7 +13,7 @@ import { pinPrinter } from '../../output/pin.ts'
 import { countOf } from '../../output/text/humanize.ts'
 import { namesFor } from '../../peer-names.ts'
 import { printWarning } from '../../pin/overwritten.ts'
-import { trashPrinter } from './ls.ts'
+import { trashPrinter } from '../../output/trash.ts'
 
 const CONCURRENCY = 16
 

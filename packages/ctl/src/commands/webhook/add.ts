@@ -2,7 +2,7 @@ import { escapeControls, WEBHOOK_EVENTS } from '@ipfs-cluster/api'
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { readChoice } from '../../arguments/access.ts'
 import { CtlCommand } from '../../command.ts'
-import { addedWebhookPrinter } from '../../webhooks/printers.ts'
+import { addedWebhookPrinter } from '../../output/webhook.ts'
 
 export class WebhookAddCommand extends CtlCommand {
   static override summary = 'Add a webhook'

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { webhookPrinter } from '../../webhooks/printers.ts'
+import { webhookPrinter } from '../../output/webhook.ts'
 
 export class WebhookLsCommand extends CtlCommand {
   static override summary = 'List webhooks and their deliveries'

@@ -1,5 +1,5 @@
 import { CtlCommand } from '../../command.ts'
-import { readWebhook, webhookArg } from '../../webhooks/argument.ts'
+import { readWebhook, webhookArg } from '../../arguments/webhook.ts'
 
 export class WebhookRmCommand extends CtlCommand {
   static override summary = 'Remove a webhook'

@@ -1,7 +1,7 @@
 import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
-import { readWebhook, webhookArg } from '../../webhooks/argument.ts'
-import { attemptPrinter } from '../../webhooks/printers.ts'
+import { readWebhook, webhookArg } from '../../arguments/webhook.ts'
+import { attemptPrinter } from '../../output/webhook.ts'
 
 export class WebhookTestCommand extends CtlCommand {
   static override summary = 'Send a test event to a webhook'

@@ -1,6 +1,6 @@
 import { cidToText, ReplicaCheckInfo } from '@ipfs-cluster/api'
-import type { Columns, Printer } from '../output/printer.ts'
-import { countOf, sizeOf } from '../output/text/humanize.ts'
+import type { Columns, Printer } from './printer.ts'
+import { countOf, sizeOf } from './text/humanize.ts'
 
 const COLUMNS: Columns = { CID: 'id', PEER: 'text', PROBLEM: 'note' }
 

@@ -1,8 +1,8 @@
 import { HealthCheck, Histories } from '@ipfs-cluster/api'
 import type { HistoryInfo } from '@ipfs-cluster/api'
 import { checksView } from './checks.ts'
-import type { Cell, Columns, Printer } from './printer.ts'
-import { humanSize } from './text/humanize.ts'
+import type { Cell, Columns, Printer } from '../printer.ts'
+import { humanSize } from '../text/humanize.ts'
 
 const COLUMNS: Columns = { SET: 'fixed', KEEP: 'fixed', STATE: 'fixed', 'BASE CHANGES': 'fixed', 'BASE SIZE': 'fixed' }
 

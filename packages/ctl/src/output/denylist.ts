@@ -1,6 +1,6 @@
 import { cidToText, Denial, DenyResult } from '@ipfs-cluster/api'
-import type { Columns, Printer } from '../output/printer.ts'
-import { shortTime } from '../output/text/humanize.ts'
+import type { Columns, Printer } from './printer.ts'
+import { shortTime } from './text/humanize.ts'
 
 const COLUMNS: Columns = { CID: 'id', DENIED: 'fixed', REASON: 'text' }
 

@@ -1,5 +1,5 @@
 import type { CodedOverview, PinsOverview } from '@ipfs-cluster/api'
-import { countOf } from './text/humanize.ts'
+import { countOf } from '../text/humanize.ts'
 
 const NO_ITEMS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 

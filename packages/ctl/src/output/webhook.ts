@@ -1,6 +1,6 @@
 import { escapeControls, Webhook, WEBHOOK_EVENTS, WebhookAttempt, WebhookInfo } from '@ipfs-cluster/api'
-import type { Columns, Printer } from '../output/printer.ts'
-import { shortTime } from '../output/text/humanize.ts'
+import type { Columns, Printer } from './printer.ts'
+import { shortTime } from './text/humanize.ts'
 
 const COLUMNS: Columns = {
   ID: 'id',

@@ -1,7 +1,7 @@
 import { Alias, cidToText, escapeControls, formatGoDuration, retentionText } from '@ipfs-cluster/api'
 import type { AliasVersion } from '@ipfs-cluster/api'
-import type { Cell, Columns, Printer } from '../output/printer.ts'
-import { shortTime, sizeOf } from '../output/text/humanize.ts'
+import type { Cell, Columns, Printer } from './printer.ts'
+import { shortTime, sizeOf } from './text/humanize.ts'
 
 const ALIAS_COLUMNS: Columns = { NAME: 'fixed', VERSION: 'fixed', CID: 'id', KEEP: 'optional', NOTES: 'note' }
 

@@ -1,10 +1,10 @@
 import { countPeers, Overview, pinsOfPeer, schedulingLabelOf, storageLimitOf } from '@ipfs-cluster/api'
 import type { PeerOverview, Time } from '@ipfs-cluster/api'
-import type { Block, Cell, Columns, Printer } from './printer.ts'
+import type { Block, Cell, Columns, Printer } from '../printer.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
-import { countOf, humanSize } from './text/humanize.ts'
-import type { Tone } from './text/paint.ts'
-import { sizeSummary } from './text/size-total.ts'
+import { countOf, humanSize } from '../text/humanize.ts'
+import type { Tone } from '../text/paint.ts'
+import { sizeSummary } from '../text/size-total.ts'
 
 const COLUMNS: Columns = {
   NAME: 'text',

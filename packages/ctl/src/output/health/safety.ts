@@ -2,11 +2,11 @@ import { escapeControls, Safety } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import type { NameOf } from '../peer-names.ts'
-import { countOf } from './text/humanize.ts'
+import type { NameOf } from '../../peer-names.ts'
+import { countOf } from '../text/humanize.ts'
 import { erasureSummary, pinsSummary } from './replicas.ts'
-import type { Printer } from './printer.ts'
-import { sizeSummary } from './text/size-total.ts'
+import type { Printer } from '../printer.ts'
+import { sizeSummary } from '../text/size-total.ts'
 
 /** Prints the number of pins by available replicas, now or after the loss of peers. */
 export function safetyPrinter(nameOf: NameOf): Printer<Safety> {

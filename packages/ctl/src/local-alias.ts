@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { openDefaults, userFile, withUserFile } from '../user-defaults.ts'
+import { openDefaults, userFile, withUserFile } from './user-defaults.ts'
 
 const FILE = 'aliases.json'
 

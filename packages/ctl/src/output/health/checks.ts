@@ -1,7 +1,7 @@
 import { HealthCheck } from '@ipfs-cluster/api'
-import type { Block, Details, Printer } from './printer.ts'
-import { countOf, shortTime } from './text/humanize.ts'
-import type { Tone } from './text/paint.ts'
+import type { Block, Details, Printer } from '../printer.ts'
+import { countOf, shortTime } from '../text/humanize.ts'
+import type { Tone } from '../text/paint.ts'
 
 /** Tones by the state of a health check. */
 const SEVERITY_TONES: Readonly<Record<string, Tone>> = { ok: 'good', warning: 'busy', critical: 'bad' }

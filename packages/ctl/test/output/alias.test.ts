@@ -1,6 +1,6 @@
 import { Alias, AliasVersion, parseCid } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import { aliasLogPrinter } from '../../src/alias/printers.ts'
+import { aliasLogPrinter } from '../../src/output/alias.ts'
 
 it('marks a fork, and names the commands that resolve it', () => {
   const version = { ...AliasVersion.zero(), version: '7-3f9a1c', cid: parseCid('bafkqaalb'), isEdit: true }

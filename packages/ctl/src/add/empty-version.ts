@@ -4,8 +4,8 @@
  */
 import { basename } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { Filters } from '../add/local.ts'
-import { entriesOf } from '../add/survey.ts'
+import type { Filters } from './local.ts'
+import { entriesOf } from './survey.ts'
 import { EXIT } from '../exit-status.ts'
 
 /** @throws ExitError if a directory has no file to add, or the only path is a link or a file without bytes */

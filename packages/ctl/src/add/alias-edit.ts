@@ -1,8 +1,8 @@
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
-import type { EntryOptions } from '../add/entries.ts'
-import type { UploadListeners } from '../add/interface.ts'
-import type { LocalAlias } from './local-alias.ts'
+import type { EntryOptions } from './entries.ts'
+import type { UploadListeners } from './interface.ts'
+import type { LocalAlias } from '../local-alias.ts'
 
 /** A file, a directory or a stream, with the options for reading it. */
 export interface LocalSource {

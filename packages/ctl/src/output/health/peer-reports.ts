@@ -9,11 +9,11 @@ import {
   Time
 } from '@ipfs-cluster/api'
 import type { Bandwidth, IpfsRepoGc } from '@ipfs-cluster/api'
-import { byId } from '../peer-names.ts'
-import type { NameOf } from '../peer-names.ts'
-import { padEnd, padStart } from './text/columns.ts'
-import { fixed, humanSize, humanTime, sizeOf } from './text/humanize.ts'
-import type { Columns, FullPrinter } from './printer.ts'
+import { byId } from '../../peer-names.ts'
+import type { NameOf } from '../../peer-names.ts'
+import { padEnd, padStart } from '../text/columns.ts'
+import { fixed, humanSize, humanTime, sizeOf } from '../text/humanize.ts'
+import type { Columns, FullPrinter } from '../printer.ts'
 
 const METRIC_COLUMNS: Columns = { PEER: 'text', METRIC: 'optional', VALUE: 'text', EXPIRES: 'fixed' }
 const NAME_COLUMNS: Columns = { METRIC: 'fixed' }
