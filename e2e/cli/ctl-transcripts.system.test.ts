@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Placeholders } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { ctlTranscripts, replayEach, withoutEmptyItem } from '../harness/ctl-replay.ts'
+import { ctlTranscripts, replayEach, withoutEmptyStatus } from '../harness/ctl-replay.ts'
 import type { ReplayOptions } from '../harness/ctl-replay.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -22,7 +22,7 @@ const ADDED_TO_PING =
   '"ipfs_network":"private","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks"]'
 
 const CHANGED: ReplayOptions['changed'] = {
-  'host-refused-status-cid': withoutEmptyItem,
+  'host-refused-status-cid': withoutEmptyStatus,
   // Long global flags work in any position.
   'global-after-command': ({ match }) => ({ match: { ...match, stdout: 'reference' }, exit_code: 0 }),
   'metrics-ping': ({ stdout }) => ({ stdout: stdout.replaceAll('"} |', `",${ADDED_TO_PING}} |`) }),

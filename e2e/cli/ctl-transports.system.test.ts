@@ -5,7 +5,7 @@ import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Placeholders } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
 import { TestCluster } from '../harness/cluster.ts'
-import { ctlTranscripts, replayEach, withoutEmptyItem } from '../harness/ctl-replay.ts'
+import { ctlTranscripts, replayEach, withoutEmptyStatus } from '../harness/ctl-replay.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
@@ -76,7 +76,7 @@ describe('the transcripts of ipfs-cluster-ctl about credentials, TLS and libp2p'
   })
 
   replayEach(ctlTranscripts('ctl-auth-transports'), {
-    changed: { 'basic-none-status-cid': withoutEmptyItem },
+    changed: { 'basic-none-status-cid': withoutEmptyStatus },
     volatile: VOLATILE,
     placeholders: () => placeholders
   })

@@ -86,7 +86,7 @@ class Upload {
   }
 }
 
-/** Peers with embedded IPFS nodes: two of their shards are enough to read an item. */
+/** Peers with embedded IPFS nodes: two of their shards are enough to read a pin. */
 describe('erasure coding on four peers', () => {
   const directory = temporaryDirectory()
   const file = join(directory.path, 'file')

@@ -30,7 +30,7 @@ export function ctlTranscripts(name: string): Transcript[] {
 }
 
 /** Go prints an empty item before the error of `status CID`. This program prints only the error. */
-export function withoutEmptyItem({ stdout }: Transcript): Partial<Transcript> {
+export function withoutEmptyStatus({ stdout }: Transcript): Partial<Transcript> {
   return { stdout: stdout.replace(/^b:\n/, '') }
 }
 

@@ -29,7 +29,7 @@ export interface ShardPin {
   replication_factor_max: number
 }
 
-/** Lists the shards of all items. */
+/** Lists the shards of all pins. */
 export async function shardPins({ rest }: Peer): Promise<ShardPin[]> {
   const lines = (await (await fetch(`${rest}/allocations?filter=shard-pin`)).text()).split('\n')
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as ShardPin)

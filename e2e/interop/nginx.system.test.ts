@@ -46,13 +46,13 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   tokens: (client) => client.access.tokens(),
   pinRequests: (client) => client.access.requests(),
   denylist: (client) => client.denylist.list(),
-  codedItems: (client) => client.codedItems(),
+  codedPins: (client) => client.codedPins(),
   measure: (client) => client.measure(CID),
   measureAll: (client) => client.measure(),
   verifyPins: (client) => client.verify(undefined),
   verifyPin: (client) => client.verify(CID),
-  repairCodedItems: (client) => client.repairShards(undefined),
-  repairCodedItem: (client) => client.repairShards(CID),
+  repairCodedPins: (client) => client.repairShards(undefined),
+  repairCodedPin: (client) => client.repairShards(CID),
   content: (client) => client.contentList(INLINE),
   logs: (client) => client.logs()
 }

@@ -34,7 +34,7 @@ needs('kubo').describe('a shard stored in Kubo', () => {
       }))
       await ipfs.putBlocks([...blocks, ...nodes.map((node) => ({ ...node, pin: true }))])
       const files = await blockFiles(repo)
-      const data = [...cluster.item.groups[0]![1]!.values()]
+      const data = [...cluster.coded.groups[0]![1]!.values()]
       const pathOf = (block: Uint8Array | undefined): string => files.get(Buffer.from(block!).toString('hex'))!
       for (const block of [data[2], data.at(-1)]) await writeFile(pathOf(block), Buffer.from(block!).fill(7, 10, 11))
       await rm(pathOf(data[4]))

@@ -40,7 +40,7 @@ export interface ReplicaHealthOptions {
 interface Census {
   unavailable: string[]
   underReplicated: string[]
-  /** Shards of the erasure-coded item that no IPFS node holds. */
+  /** Shards of the erasure-coded pin that no IPFS node holds. */
   lostShards: number
 }
 
@@ -291,7 +291,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       },
       listed: { unavailable: await listed('unavailable'), underReplicated: await listed('under_replicated') },
       checks: { replicas: checks.get('replicas'), shards: checks.get('shards') },
-      coded: await Array.fromAsync(client.codedItems(), ({ state }) => state),
+      coded: await Array.fromAsync(client.codedPins(), ({ state }) => state),
       alerts: await firingAlerts()
     }
   }
@@ -304,7 +304,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
     return firing.sort()
   }
 
-  /** @param intact - state of the erasure-coded item while none of its shards is lost */
+  /** @param intact - state of the erasure-coded pin while none of its shards is lost */
   async function untilReportsAgree(expected: Census, intact = 'healthy'): Promise<void> {
     const wanted = (): unknown => ({ nodes: expected, ...reportsFor(expected, intact) })
     let found: Record<string, unknown> & { nodes?: Census } = {}

@@ -21,7 +21,7 @@ import type { AbortOptions } from './abort-options.ts'
 import { anything, listOf, nothing } from './decoders.ts'
 import type { Requester } from './requester.ts'
 
-/** Selects the items of one user. */
+/** Selects the pins of one user. */
 export interface UserOptions extends AbortOptions {
   /** @default all users that the caller is permitted to see */
   readonly user?: string | undefined

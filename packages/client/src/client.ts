@@ -843,7 +843,7 @@ export class ClusterClient {
    *
    * @param options - `atRisk` omits healthy pins
    */
-  codedItems(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedPinInfo> {
+  codedPins(options: AbortOptions & { atRisk?: boolean } = {}): AsyncIterable<CodedPinInfo> {
     return this.#requester.stream('GET', `/erasure?at-risk=${options.atRisk === true}`, CodedPinInfo, options)
   }
 
@@ -875,7 +875,7 @@ export class ClusterClient {
     cid: CID | undefined,
     options: AbortOptions & { dryRun?: boolean } = {}
   ): AsyncIterable<ShardRepairInfo> {
-    const path = `${itemPath(cid)}/repair?dry-run=${options.dryRun === true}`
+    const path = `${erasurePath(cid)}/repair?dry-run=${options.dryRun === true}`
     return this.#requester.stream('POST', path, ShardRepairInfo, options)
   }
 
@@ -924,7 +924,7 @@ function peerParameter(peer: PeerId | undefined): string {
   return peer === undefined ? '' : `&peer=${encodeURIComponent(peer)}`
 }
 
-function itemPath(cid: CID | undefined): string {
+function erasurePath(cid: CID | undefined): string {
   return cid === undefined ? '/erasure' : `/erasure/${cidToText(cid)}`
 }
 

@@ -43,7 +43,7 @@ describe('replicas of a pin', () => {
   })
 })
 
-describe('the state of an erasure-coded item', () => {
+describe('the state of an erasure-coded pin', () => {
   it.each<[TrackerStatus, string, string | undefined]>([
     ['pinned', '', undefined],
     ['pinned', 'degraded: 1 shard is lost', 'degraded'],
@@ -58,7 +58,7 @@ describe('the state of an erasure-coded item', () => {
 })
 
 describe('failures', () => {
-  it('are grouped by reason, whatever the item', () => {
+  it('are grouped by reason, whatever the pin', () => {
     const failed = (error: string): GlobalPinInfo => info(['a'], { a: 'pin_error' }, error)
     const groups = groupFailures([
       failed('disk full'),

@@ -47,7 +47,7 @@ describe('the verdict', () => {
     ]
   ])('of %j is %j', (counts, verdict) => expect(verdictOf({ pins: pins(counts) })).toEqual(verdict))
 
-  it('counts erasure-coded items', () => {
+  it('counts erasure-coded pins', () => {
     const erasure = { total: 5, reduced: 0, critical: 0, lost: 1, unknown: 0 }
     expect(verdictOf({ pins: pins({ complete: 10 }), erasure })).toEqual({
       kind: 'unavailable',
@@ -55,7 +55,7 @@ describe('the verdict', () => {
     })
   })
 
-  it('is uncertain for the pins and erasure-coded items on peers with unknown holdings', () => {
+  it('is uncertain for replicated and erasure-coded pins on peers with unknown holdings', () => {
     const erasure = { total: 5, reduced: 1, critical: 0, lost: 0, unknown: 2 }
     expect(verdictOf({ pins: pins({ complete: 6, uncertain: 4 }), erasure })).toEqual({ kind: 'uncertain', pins: 6 })
   })

@@ -6,23 +6,23 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient, EventsOptions, LocalOptions } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 
-/** Milliseconds between two status requests for the same items. */
+/** Milliseconds between two status requests for the same pins. */
 const POLL_INTERVAL = 1000
 /** Milliseconds for which changes are collected, as they rarely come alone. */
 const COLLECT_TIME = 200
-/** Items of a status request. */
+/** Pins per status request. */
 const BATCH_SIZE = 1000
-/** Changed items in memory that are not shown yet. */
+/** Changed pins in memory that are not shown yet. */
 const MAX_CHANGED = 100_000
 
 const { pinning, unpinning, pinned, remote, unpinned, sharded } = TrackerStatusBits
 /** Statuses of active operations, which are few. */
 const ACTIVE = pinning | unpinning
-/** Statuses that most items have. */
+/** Statuses that most pins have. */
 const SETTLED = pinned | remote | unpinned | sharded
 
-/** Yields the status of items, and again after each change. Never ends. */
-export async function* watchItems(
+/** Yields the status of pins, and again after each change. Never ends. */
+export async function* watchPins(
   client: ClusterClient,
   cids: readonly CID[],
   options: LocalOptions
@@ -45,9 +45,9 @@ function stateOf({ peerMap }: GlobalPinInfo): string {
 }
 
 /**
- * Yields items with active operations, then each item that changes. Ends only with the connection.
+ * Yields pins with active operations, then each pin that changes. Ends only with the connection.
  *
- * @param filter - only items that have one of these statuses on some peer; 0: all. Settled ones are shown only when
+ * @param filter - only pins that have one of these statuses on some peer; 0: all. Settled ones are shown only when
  *    they change
  * @param onMissed - called when changes come faster than they can be shown
  */
@@ -106,7 +106,7 @@ async function* select(
   }
 }
 
-/** Changed items that are not shown yet. */
+/** Changed pins that are not shown yet. */
 class Changes {
   readonly #cids = new Set<string>()
   #hasMissed = false

@@ -4,7 +4,7 @@ import type { ClusterErasure } from '@ipfs-cluster/core/peer'
 import { Holders } from '@ipfs-cluster/core/replicas'
 import type { CID } from 'multiformats/cid'
 
-/** Returns the items, checks and repairs that a test adds. */
+/** Returns the pins, checks and repairs that a test adds. */
 export class FakeErasure implements ClusterErasure {
   readonly known: CodedStatusInfo[] = []
   readonly repairs: ShardRepairInfo[] = []
@@ -40,8 +40,8 @@ export class FakeErasure implements ClusterErasure {
 
   async status(root: CID): Promise<CodedStatusInfo> {
     this.#called(`erasure.status ${cidToText(root)}`)
-    const item = this.known.find(({ cid }) => cid.equals(root))
-    if (item === undefined) throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is not in an erasure code`)
-    return item
+    const coded = this.known.find(({ cid }) => cid.equals(root))
+    if (coded === undefined) throw new ClusterError('ERR_NOT_CODED', `${cidToText(root)} is not in an erasure code`)
+    return coded
   }
 }

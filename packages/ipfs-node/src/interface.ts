@@ -96,7 +96,7 @@ export interface IpfsNodeInit {
    */
   segmentSize?: number
   /**
-   * Rebuilds lost blocks of erasure-coded items. Called for blocks of groups whose index shard is pinned here, if no peer
+   * Rebuilds lost blocks of erasure-coded pins. Called for blocks of groups whose index shard is pinned here, if no peer
    * sends them. If absent, such blocks are not found.
    */
   rebuildBlock?: RebuildBlock | undefined

@@ -9,7 +9,7 @@ const TONES = { healthy: 'good', degraded: 'warn', unreadable: 'bad' } as const
 /** A pin for every peer can have a hundred replicas. */
 const MAX_BOXES = 8
 
-/** Replicas of a pin as a row of boxes, and as a number. An erasure-coded item has a state instead. */
+/** Replicas of a pin as a row of boxes, and as a number. An erasure-coded pin has a state instead. */
 export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCoded?: boolean }): JSX.Element {
   const replicas = replicasOf(info)
   const there = replicas.filter(({ state }) => state === 'there').length

@@ -26,7 +26,7 @@ export interface Replica {
   readonly state: ReplicationCondition
 }
 
-/** State of an erasure-coded item that is not healthy, with which the error of its status begins on every peer. */
+/** State of an erasure-coded pin that is not healthy, with which the error of its status begins on every peer. */
 export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadable' | undefined {
   const [first] = Object.values(peerMap)
   return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))

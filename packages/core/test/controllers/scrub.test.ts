@@ -48,7 +48,7 @@ function scrubOf({ scrubsItself = false, interval }: { scrubsItself?: boolean; i
 }
 
 /** Deletes a block on peer b. @returns a function that returns true once the block is restored */
-function loseBlock(key = [...cluster.item.groups[0]![1]!.keys()][0]!): () => boolean {
+function loseBlock(key = [...cluster.coded.groups[0]![1]!.keys()][0]!): () => boolean {
   cluster.blocksOf('b').delete(key)
   return () => cluster.blocksOf('b').has(key)
 }

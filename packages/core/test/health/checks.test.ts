@@ -5,7 +5,7 @@ import { findHistoryFaults, healthChecks, nextSteps } from '../../src/health/ind
 import type { ClusterState } from '../../src/health/index.ts'
 import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
-const NO_ITEMS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
+const NO_CODED_PINS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const REPLACE =
   'node2 is down. Restart node2. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke node2", and invite a new peer'
 const LIST_AT_RISK =
@@ -62,7 +62,7 @@ function state(peers: readonly PeerOverview[], pins: Partial<PinsOverview> = {},
       untrusted: { replicas: 0, only: 0, counted: false },
       ...pins
     },
-    erasure: NO_ITEMS,
+    erasure: NO_CODED_PINS,
     peers: [...peers],
     repair: { failed: 0, reasons: [] },
     clocks: new Map(),
@@ -118,7 +118,7 @@ describe('nextSteps', () => {
       ]
     ],
     [
-      'items that cannot be read without an offline peer',
+      'pins that cannot be read without an offline peer',
       { ...state([node1, down], {}, true), erasure: { total: 9, reduced: 1, critical: 1, lost: 2, unknown: 0 } },
       ['2 erasure-coded pins cannot be read. Restart node2', REPLACE]
     ],
@@ -128,13 +128,13 @@ describe('nextSteps', () => {
       [`1 erasure-coded pin has reduced redundancy. ${LIST_AT_RISK}`, REPLACE]
     ],
     [
-      'crowded items, while all peers are up',
-      { ...state([node1, node2]), erasure: { ...NO_ITEMS, total: 9, reduced: 1, critical: 1 } },
+      'crowded pins, while all peers are up',
+      { ...state([node1, node2]), erasure: { ...NO_CODED_PINS, total: 9, reduced: 1, critical: 1 } },
       [`2 erasure-coded pins have reduced redundancy. ${LIST_AT_RISK}`]
     ],
     [
-      'items that cannot be read, while all peers are up',
-      { ...state([node1, node2]), erasure: { ...NO_ITEMS, total: 9, lost: 1 } },
+      'pins that cannot be read, while all peers are up',
+      { ...state([node1, node2]), erasure: { ...NO_CODED_PINS, total: 9, lost: 1 } },
       ['1 erasure-coded pin cannot be read. Restart the peers and IPFS nodes that store the missing shards']
     ],
     [
@@ -276,9 +276,9 @@ describe('healthChecks', () => {
     ['replicas unknown', state([node1], { uncertain: 1 })],
     ['replicas warning', state([node1], { uncertain: 1, underReplicated: 1 })],
     ['replicas critical', state([node1], { uncertain: 1, underReplicated: 1, unavailable: 1 })],
-    ['shards unknown', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1 } }],
-    ['shards warning', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1 } }],
-    ['shards critical', { ...state([node1]), erasure: { ...NO_ITEMS, unknown: 1, reduced: 1, lost: 1 } }],
+    ['shards unknown', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1 } }],
+    ['shards warning', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1, reduced: 1 } }],
+    ['shards critical', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1, reduced: 1, lost: 1 } }],
     ['capacity critical', state([peer('node1', { problems: { capacity: since } })])]
   ])('reports the worst known state: %s', (expected, current) => {
     expect(failing(current).map(({ name, state: result }) => `${name} ${result}`)).toEqual([expected])

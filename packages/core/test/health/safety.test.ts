@@ -6,7 +6,7 @@ import { PEER_A as B, PEER_B as C } from '../consensus/crdt/helpers.ts'
 import { FakeState, PEER as SELF, testCid, testPin } from '../tracker/fakes.ts'
 import { healthyHolders } from '../peer/holders.ts'
 
-const items: CodedOverview = { total: 9, reduced: 4, critical: 0, lost: 0, unknown: 0 }
+const coded: CodedOverview = { total: 9, reduced: 4, critical: 0, lost: 0, unknown: 0 }
 
 const state = new FakeState()
 for (let n = 0; n < 5; n++) state.put(testPin(testCid(n)))
@@ -19,7 +19,7 @@ for (const [n, allocations] of [
 }
 
 /**
- * Three peers, with a pin on each pair. An erasure-coded item is lost with `C`. At the last background poll, only this
+ * Three peers, with a pin on each pair. An erasure-coded pin is lost with `C`. At the last background poll, only this
  * peer was up.
  */
 const components: SafetyComponents = {
@@ -29,7 +29,7 @@ const components: SafetyComponents = {
   erasure: {
     refresh: async () => healthyHolders([SELF, B, C]),
     counts: async (_, without = []) => ({
-      codedPins: without.length === 0 ? items : { ...items, critical: 2, lost: Number(without.includes(C)) },
+      codedPins: without.length === 0 ? coded : { ...coded, critical: 2, lost: Number(without.includes(C)) },
       alreadyUnavailable: 0,
       possiblyUnavailable: without.length
     })
@@ -44,7 +44,7 @@ describe('assessSafety', () => {
       unavailable: 0,
       underReplicated: 0,
       pins: { total: 8, everywhere: 5, complete: 3 },
-      erasure: items
+      erasure: coded
     })
   })
 

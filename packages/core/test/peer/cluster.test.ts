@@ -246,10 +246,10 @@ describe('changePin', () => {
     expect(kept).toMatchObject({ name: 'a', metadata: { k: 'v' } })
   })
 
-  it('changes a sharded item only as a whole, and not its replicas', async () => {
+  it('changes a sharded pin only as a whole, and not its replicas', async () => {
     const shard = testPin(testCid(1), { type: 'shard-pin', maxDepth: 1 })
-    const item = testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) })
-    for (const pin of [shard, item]) peer.consensus.state.put(pin)
+    const sharded = testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) })
+    for (const pin of [shard, sharded]) peer.consensus.state.put(pin)
     await expect(peer.cluster.changePin(testCid(1), { name: 'a' })).rejects.toThrow('Change the pin of the root CID')
     await expect(peer.cluster.changePin(testCid(2), { replicationFactorMax: 3 })).rejects.toThrow('Add it again')
     expect(await peer.cluster.changePin(testCid(2), { name: 'a' })).toMatchObject({ type: 'meta-pin', name: 'a' })
@@ -266,7 +266,7 @@ describe('unpin', () => {
     await expect(peer.cluster.pinGet(testCid(1))).rejects.toThrow('pin is not part of the pinset')
   })
 
-  it('does not unpin single child pins of a sharded item', async () => {
+  it('does not unpin single child pins of a sharded pin', async () => {
     peer.consensus.state.put(testPin(testCid(1), { type: 'shard-pin', maxDepth: 1 }))
     peer.consensus.state.put(testPin(testCid(2), { type: 'clusterdag-pin', maxDepth: 0 }))
     await expect(peer.cluster.unpin(testCid(1))).rejects.toThrow(
@@ -277,7 +277,7 @@ describe('unpin', () => {
     )
   })
 
-  it('unpins all child pins of a sharded item, including shards that are linked indirectly', async () => {
+  it('unpins all child pins of a sharded pin, including shards that are linked indirectly', async () => {
     const root = testCid(1)
     const shards = [testCid(10), testCid(11), testCid(12)]
     const clusterDag = putNode([shards[0], putNode([shards[1], shards[2]]), testCid(77)])
@@ -289,7 +289,7 @@ describe('unpin', () => {
     expect((await collect(peer.cluster.state.list())).map(({ cid }) => cid)).toEqual([testCid(50)])
   })
 
-  it('keeps shards that another sharded item has as well', async () => {
+  it('keeps shards that another sharded pin has as well', async () => {
     const [first, second] = [testCid(1), testCid(2)]
     const shards = [testCid(10), testCid(11), testCid(12)]
     for (const shard of shards) peer.consensus.state.put(testPin(shard, { type: 'shard-pin', maxDepth: 1 }))
@@ -306,7 +306,7 @@ describe('unpin', () => {
     ['missing', undefined],
     ['damaged', dagCbor.encode({ 0: testCid(11) })]
   ])(
-    'unpins a sharded item, but none of its child pins, while the cluster DAG of another one is %s',
+    'unpins a sharded pin, but none of its child pins, while the cluster DAG of another one is %s',
     async (_, block) => {
       peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
       const own = putSharded(testCid(1), [testCid(10)])
@@ -331,13 +331,13 @@ describe('unpin', () => {
   it.each([
     ['refers to no cluster DAG', null],
     ['has no pin of its cluster DAG', testCid(2)]
-  ])('removes a sharded item that %s', async (_, reference) => {
+  ])('removes a sharded pin that %s', async (_, reference) => {
     peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', maxDepth: 0, reference }))
     expect(await peer.cluster.unpin(testCid(1))).toMatchObject({ type: 'meta-pin' })
     expect(await collect(peer.cluster.state.list())).toEqual([])
   })
 
-  it('removes a sharded item whose cluster DAG is unreadable, and marks its child pins for a later scan', async () => {
+  it('removes a sharded pin whose cluster DAG is unreadable, and marks its child pins for a later scan', async () => {
     peer.consensus.state.put(testPin(testCid(10), { type: 'shard-pin', maxDepth: 1 }))
     const clusterDag = putSharded(testCid(1), [testCid(10)])
     peer.ipfs.blocks.clear()
@@ -609,7 +609,7 @@ describe('recover', () => {
     await expect(peer.cluster.recoverLocal(testCid(3))).rejects.toThrow(full)
   })
 
-  it('recovers the child pins of a sharded item', async () => {
+  it('recovers the child pins of a sharded pin', async () => {
     const shard = testCid(3)
     const clusterDag = putNode([shard])
     peer.consensus.state.put(testPin(testCid(1), { type: 'meta-pin', maxDepth: 0, reference: clusterDag }))

@@ -71,7 +71,7 @@ export class CodedPeer extends TestPeer {
     return new Map(pins.map((pin) => [cidToText(pin.cid), pin]))
   }
 
-  /** True if all blocks of an item can be read. */
+  /** True if all blocks of a pin can be read. */
   async read(root: CID, blocks: readonly Block[]): Promise<boolean> {
     const source = this.cluster.content.open(root)
     for (const { cid, data } of blocks) {

@@ -16,8 +16,8 @@ import { PEER_A, PEER_B, pinOf } from '../consensus/crdt/helpers.ts'
 /** Fields by kind of pin. */
 const KINDS = {
   data: { type: 'pin' },
-  shardedItem: { type: 'meta-pin', mode: 'direct', maxDepth: 0 },
-  codedItem: { type: 'meta-pin' },
+  sharded: { type: 'meta-pin', mode: 'direct', maxDepth: 0 },
+  coded: { type: 'meta-pin' },
   dag: { type: 'clusterdag-pin' },
   shard: { type: 'shard-pin' },
   codedShard: { type: 'shard-pin', metadata: { [controlKey('tolerance')]: '1' } }

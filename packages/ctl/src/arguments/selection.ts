@@ -8,27 +8,27 @@ import { selectionFlags } from './flags.ts'
 import { readMetadata } from './parse.ts'
 import { resolvePeer } from './peer-argument.ts'
 
-/** Items of a page. */
+/** Pins per page. */
 const PAGE_SIZE = 1000
 
 const MATCHES = ['exact', 'iexact', 'partial', 'ipartial'] as const
 
 type SelectionValues = Partial<FlagValues<typeof selectionFlags>>
 
-/** A list of items. */
+/** A list of pins. */
 export interface Listing<T> {
-  /** Returns all items. */
+  /** Returns all pins. */
   readonly all: () => AsyncIterable<T>
-  /** Returns a page of the selected items. */
+  /** Returns a page of the selected pins. */
   readonly page: (options: PageOptions) => Promise<Page<T>>
 }
 
 /**
- * Returns the items that the flags select.
+ * Returns the pins that the flags select.
  *
  * @throws ExitError if the peer cannot search, and for invalid values
  */
-export async function* selectItems<T>(
+export async function* selectPins<T>(
   client: ClusterClient,
   values: SelectionValues,
   { all, page }: Listing<T>
@@ -79,7 +79,7 @@ export function selectStatuses(
   filter: StatusFilter,
   { name, ...options }: LocalOptions & { name: string }
 ): AsyncIterable<GlobalPinInfo> {
-  return selectItems(
+  return selectPins(
     client,
     { name },
     {
@@ -89,7 +89,7 @@ export function selectStatuses(
   )
 }
 
-/** Counts the selected items on the contacted peer by status. */
+/** Counts the selected pins on the contacted peer by status. */
 export async function countStatuses(client: ClusterClient, filter: StatusFilter, name: string): Promise<PinCountsInfo> {
   if (name === '' && (await isExtended(client))) {
     const counts = await client.pinCounts()
@@ -106,13 +106,13 @@ export async function countStatuses(client: ClusterClient, filter: StatusFilter,
   return counts
 }
 
-/** @throws ExitError if there are flags that select items, which would be ignored */
+/** @throws ExitError if there are flags that select pins, which would be ignored */
 export function refuseSelection(given: ReadonlySet<string>, other: string): void {
   const flag = Object.keys(selectionFlags).find((name) => given.has(name))
   if (flag !== undefined) throw new ExitError(`error : --${flag} cannot be combined with ${other}`)
 }
 
-export async function countItems(items: AsyncIterable<unknown>): Promise<number> {
+export async function countPins(items: AsyncIterable<unknown>): Promise<number> {
   let count = 0
   for await (const _ of items) count++
   return count

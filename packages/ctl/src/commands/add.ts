@@ -418,7 +418,7 @@ async function waitUntilPinned(
   if (root === undefined || root.cid === null) return
   const { cid } = root
   const pin = await client.allocation(cid).catch(() => undefined)
-  // The shards of a sharded item are pinned already.
+  // The shards of a sharded pin are pinned already.
   if (pin?.type === 'meta-pin') return
   const limit = replicasToAwait(pin, flags.replication || flags['replication-min'])
   await waitFor(client, cid, { target: 'pinned', pin, limit, timeout: flags['wait-timeout'], line })

@@ -67,7 +67,7 @@ ${[...STATUS_FILTER_WORDS]
           ? pMapIterable(infos, (info) => withOwnerName(client, info), { concurrency: CONCURRENCY })
           : infos
       if (flags.watch) {
-        const { watchAll, watchItems } = await import('../watch.ts')
+        const { watchAll, watchPins } = await import('../watch.ts')
         const filter = this.#readFilter(flags.filter)
         const onMissed = (): void => {
           this.context.stderr.write(
@@ -75,7 +75,7 @@ ${[...STATUS_FILTER_WORDS]
           )
         }
         const infos =
-          first === undefined ? watchAll(client, filter, { local, onMissed }) : watchItems(client, cids, { local })
+          first === undefined ? watchAll(client, filter, { local, onMissed }) : watchPins(client, cids, { local })
         await output.printLive(await printer(first === undefined), named(infos))
       } else if (flags.count) {
         output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags.name))

@@ -36,11 +36,11 @@ const REPAIR_COLUMNS: Columns = {
 }
 
 /** Prints an erasure-coded pin as a row. */
-export const codedItemPrinter: Printer<CodedPinInfo> = {
+export const codedPinPrinter: Printer<CodedPinInfo> = {
   json: CodedPinInfo.toJSON,
-  view: (item) => {
-    const { cid, state, size, name } = item
-    const row = [cidToText(cid), stateCell(state), spareOf(item), codeOf(item), sizeOf(size), name, noteOf(item)]
+  view: (pin) => {
+    const { cid, state, size, name } = pin
+    const row = [cidToText(cid), stateCell(state), spareOf(pin), codeOf(pin), sizeOf(size), name, noteOf(pin)]
     return [{ columns: PIN_COLUMNS, rows: [row] }]
   }
 }

@@ -57,7 +57,7 @@ function* failureReasons({ peerMap }: GlobalPinInfo): Generator<string, void, un
   }
 }
 
-/** Prints the number of items by status. */
+/** Prints the number of pins by status. */
 export const countsPrinter: Printer<PinCountsInfo> = {
   json: PinCountsInfo.toJSON,
   view: ({ statuses }) => [

@@ -13,7 +13,7 @@ export interface Line {
   readonly text: string
 }
 
-/** Items from the arguments, or from standard input for `-`. */
+/** Lines from the arguments, or from standard input for `-`. */
 export function linesOf(argv: readonly string[], { stdin }: Io): AsyncIterable<Line> | readonly Line[] {
   return argv.length === 1 && argv[0] === '-' ? readLines(stdin) : argv.map((text) => ({ text }))
 }

@@ -52,7 +52,7 @@ async function readAllocations(client: ClusterClient, text: string): Promise<Pee
   throw new ExitError('error decoding allocations: some peer IDs could not be decoded', 1, { hints: problems })
 }
 
-/** True if a command has several items: as arguments, or on standard input. */
+/** True if a command has several pins: as arguments, or on standard input. */
 export function areMany(argv: readonly string[]): boolean {
   return argv.length > 1 || argv[0] === '-'
 }

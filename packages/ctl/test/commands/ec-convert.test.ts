@@ -4,7 +4,7 @@ import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 
-it('prints the converted item with its redundancy', async () => {
+it('prints the converted pin with its redundancy', async () => {
   const redundancy = '4 data and 2 parity shards, 1.5 times the size: any 2 peers may be lost'
   const stream = [
     { name: 'a', cid: null, bytes: 5 },

@@ -7,7 +7,7 @@ const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const SHARD = 'bafyreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const PEER = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
 
-const item = { cid: CID, name: 'film', data: 4, parity: 2, size: 6_000_000, margin: 1, state: 'endangered' }
+const coded = { cid: CID, name: 'film', data: 4, parity: 2, size: 6_000_000, margin: 1, state: 'endangered' }
 const place = { cid: CID, shard: SHARD, group: 0, index: 2, peer: PEER, peername: 'node3' }
 
 function extended(answers: Readonly<Record<string, CannedResponse>>): (request: string) => CannedResponse {
@@ -20,8 +20,8 @@ async function ask(answers: Readonly<Record<string, CannedResponse>>, ...words: 
 }
 
 describe('ec ls', () => {
-  it('shows how many losses each item tolerates', async () => {
-    const answers = { 'GET /erasure?at-risk=false': { stream: [item, { ...item, margin: -1, state: 'lost' }] } }
+  it('shows how many losses each pin tolerates', async () => {
+    const answers = { 'GET /erasure?at-risk=false': { stream: [coded, { ...coded, margin: -1, state: 'lost' }] } }
     const { status, stdout } = await ask(answers, 'ls')
     expect({ status, lines: rowsOf(stdout) }).toEqual({
       status: 0,
@@ -41,14 +41,14 @@ describe('ec ls', () => {
     ],
     [{ state: 'unknown' }, 'unknown | - | 4+2 | 6.0 MB | film | some peers do not report their shards'],
     [{ state: 'unknown', data: 0, parity: 0 }, 'unknown | - | - | 6.0 MB | film | the shard list cannot be read']
-  ])('prints an item with %j', async (fields, summary) => {
-    const { stdout } = await ask({ 'GET /erasure?at-risk=false': { stream: [{ ...item, ...fields }] } }, 'ls')
+  ])('prints a pin with %j', async (fields, summary) => {
+    const { stdout } = await ask({ 'GET /erasure?at-risk=false': { stream: [{ ...coded, ...fields }] } }, 'ls')
     expect(rowsOf(stdout)[1]).toBe(`${CID} | ${summary}`)
   })
 
-  it('has exit status 2 if items are at risk', async () => {
+  it('has exit status 2 if pins are at risk', async () => {
     const path = 'GET /erasure?at-risk=true'
-    expect(await ask({ [path]: { stream: [item] } }, 'ls', '--at-risk')).toMatchObject({ status: 2 })
+    expect(await ask({ [path]: { stream: [coded] } }, 'ls', '--at-risk')).toMatchObject({ status: 2 })
     expect(await ask({ [path]: { stream: [] } }, 'ls', '--at-risk')).toMatchObject({ status: 0, stdout: '' })
   })
 })
@@ -61,7 +61,7 @@ it('ec show shows each shard, the tolerated losses and the next step', async () 
     { ...shard, index: 4, kind: 'parity', state: 'lost', holders: [{ ...holder, peername: 'node2', status: 'down' }] },
     { ...shard, index: 6, kind: 'index', state: 'healthy', holders: [{ ...holder, damaged: 2 }] }
   ]
-  const document = { ...item, tolerated_peers: 1, tolerated_domains: 0, shards }
+  const document = { ...coded, tolerated_peers: 1, tolerated_domains: 0, shards }
   const { status, stdout } = await ask({ [`GET /erasure/${CID}`]: { document } }, 'show', CID)
   expect(status).toBe(2)
   expect(stdout).toBe(`CID:           ${CID}
@@ -84,7 +84,7 @@ Some shards are missing or damaged. Restart node2, or run "ipfs-cluster-ctl ec r
 it('ec show does not advise restarting a revoked peer', async () => {
   const holders = [{ peer: PEER, peername: 'node2', status: 'down', detail: 'revoked' }]
   const shards = [{ shard: SHARD, group: 0, size: 1, index: 0, kind: 'data', state: 'lost', holders }]
-  const { stdout } = await ask({ [`GET /erasure/${CID}`]: { document: { ...item, shards } } }, 'show', CID)
+  const { stdout } = await ask({ [`GET /erasure/${CID}`]: { document: { ...coded, shards } } }, 'show', CID)
   expect(stdout).toMatch(/node2: down, revoked\n\nSome shards are missing or damaged\. Run /)
 })
 
@@ -102,13 +102,13 @@ it('ec repair shows where shards are rebuilt, and the transferred data', async (
   ])
 })
 
-it('ec repair --all repairs all items', async () => {
+it('ec repair --all repairs all pins', async () => {
   await using peer = await cannedPeer(extended({ 'POST /erasure/repair?dry-run=true': { stream: [] } }))
   const { status, stdout } = await run(['--host', peer.host, 'ec', 'repair', '--all', '--dry-run'])
   expect({ status, stdout }).toEqual({ status: 0, stdout: 'Plan: nothing to repair\n' })
 })
 
-it.each([['repair'], ['repair', '--all', CID]])('ec %s needs an item or --all', async (...words) => {
+it.each([['repair'], ['repair', '--all', CID]])('ec %s needs a CID or --all', async (...words) => {
   const { status, stderr } = await ask({}, ...words)
   expect({ status, stderr }).toEqual({ status: 1, stderr: 'error : specify either a CID or --all\n' })
 })

@@ -80,7 +80,7 @@ describe('--count', () => {
     expect((await run(['--host', peer.host, 'pin', 'ls', '--count', '--name', 'film'])).stdout).toBe('1500\n')
   })
 
-  it('prints the number of items by status', async () => {
+  it('prints the number of pins by status', async () => {
     await using peer = await peerOf()
     const count = async (...words: string[]): Promise<string> =>
       (await run(['--host', peer.host, ...words])).stdout.replace(/ +/g, ' ')

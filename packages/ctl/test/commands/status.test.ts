@@ -9,7 +9,7 @@ const SECOND = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const THIRD = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
 const DOWN = '12D3KooWG7cNSH8CAfiCZ619K5XxHCrEMcZggvhF9M96EEBeVDo6'
 
-function item(status: string, cid = CID, more = {}): object {
+function pinInfo(status: string, cid = CID, more = {}): object {
   const entry = { peername: 'peer0', status, timestamp: '2026-11-21T09:36:40Z', error: '', ...more }
   return { cid, name: '', peer_map: { [PEER]: entry } }
 }
@@ -21,7 +21,7 @@ function line(status: string): string {
 describe('status', () => {
   it('escapes control characters in names, without changing their value in JSON', async () => {
     const name = 'a\u001b[2Jb\rc\u001b[31md\u009be'
-    await using peer = await cannedPeer(() => ({ document: { ...item('pinned'), name } }))
+    await using peer = await cannedPeer(() => ({ document: { ...pinInfo('pinned'), name } }))
     const words = ['--host', peer.host, 'status', CID]
     const shown = String.raw`a\u001b[2Jb\rc\u001b[31md\u009be`
     expect((await run(words, {}, { isTTY: true })).stdout).toContain(`| ${shown}:\n`)
@@ -32,7 +32,7 @@ describe('status', () => {
   })
 
   it('prints the same text on a terminal, with optional colors', async () => {
-    await using peer = await cannedPeer(() => ({ document: item('pin_error') }))
+    await using peer = await cannedPeer(() => ({ document: pinInfo('pin_error') }))
     const words = ['--host', peer.host, 'status', CID]
     const { stdout } = await run(words, {}, { isTTY: true })
     expect(stdout).toContain('\u001b[31mPIN_ERROR\u001b[0m')
@@ -46,7 +46,7 @@ describe('status', () => {
   })
 
   it('hints at allocated peers that did not respond', async () => {
-    const document = { ...item('pinned'), allocations: [PEER, SECOND] }
+    const document = { ...pinInfo('pinned'), allocations: [PEER, SECOND] }
     await using peer = await cannedPeer(() => ({ document }))
     const words = ['--host', peer.host, 'status']
     const { stdout, stderr } = await run([...words, CID])
@@ -67,7 +67,7 @@ describe('status', () => {
       'pinning | ?/2 | peer0,peer1 | - | peer0: pinning; peer1: no status (filtered out or down)'
     ]
   ])('accounts for an allocated peer without a status: %s %j', async (status, flags, row) => {
-    const stream = [{ ...item(status), allocations: status === 'remote' ? [DOWN] : [PEER, DOWN] }]
+    const stream = [{ ...pinInfo(status), allocations: status === 'remote' ? [DOWN] : [PEER, DOWN] }]
     await using peer = await cannedPeer((request) =>
       request === 'GET /peers/known' ? { document: [{ id: DOWN, peername: 'peer1' }] } : { stream }
     )
@@ -76,7 +76,7 @@ describe('status', () => {
   })
 
   it('keeps the replica count at 80 columns, and prints a repeated error once', async () => {
-    const failed = { ...item('cluster_error', CID, { error: `cannot dial ${PEER}` }), name: 'a'.repeat(30) }
+    const failed = { ...pinInfo('cluster_error', CID, { error: `cannot dial ${PEER}` }), name: 'a'.repeat(30) }
     await using peer = await cannedPeer(() => ({ stream: [failed, failed] }))
     const { stdout } = await run(['--host', peer.host, 'status', '--enc', 'table'], {}, { isTTY: true, columns: 80 })
     expect(stdout.match(/^ .*/gm)).toEqual([
@@ -86,7 +86,7 @@ describe('status', () => {
   })
 
   it('prints a table', async () => {
-    await using peer = await cannedPeer(() => ({ stream: [item('pinned'), item('pin_queued', OTHER)] }))
+    await using peer = await cannedPeer(() => ({ stream: [pinInfo('pinned'), pinInfo('pin_queued', OTHER)] }))
     const { stdout } = await run(['--host', peer.host, '--enc', 'table', 'status'])
     expect(rowsOf(stdout)).toEqual([
       'CID | STATUS | PINNED | PEERS | NAME',
@@ -115,7 +115,7 @@ describe('status', () => {
     const refused = 'dial tcp 127.0.0.1:5001: connect: connection refused'
     const error = `Post "http://127.0.0.1:5001/api/v0/pin/ls?stream=true&type=recursive": ${refused}`
     await using peer = await cannedPeer(() => ({
-      stream: [item('cluster_error', CID, { error }), item('cluster_error', OTHER, { error })]
+      stream: [pinInfo('cluster_error', CID, { error }), pinInfo('cluster_error', OTHER, { error })]
     }))
     const words = ['--host', peer.host, 'status']
     const text = await run(words)
@@ -132,7 +132,7 @@ describe('status', () => {
     const waits = { reason: 'number 2 of 9 that wait', queue_place: 2, queue_length: 9, last_error: 'slow' }
     const holds = { reason: 'the IPFS node of this peer holds it' }
     const refuses = { reason: 'it does not trust peer0' }
-    const document = item('pin_queued', CID, { detail: waits }) as { peer_map: Record<string, object> }
+    const document = pinInfo('pin_queued', CID, { detail: waits }) as { peer_map: Record<string, object> }
     const other = document.peer_map[PEER]
     document.peer_map[SECOND] = { ...other, peername: 'peer1', status: 'pinned', detail: holds }
     document.peer_map[THIRD] = { ...other, peername: 'peer2', status: 'cluster_error', detail: refuses }
@@ -169,13 +169,13 @@ describe('status', () => {
 })
 
 describe('status --watch', () => {
-  it('prints items again when their status changes', async () => {
+  it('prints pins again when their status changes', async () => {
     const states = ['pin_queued', 'pin_queued', 'pinning', 'pinned']
     await using peer = await cannedPeer(() => {
       const status = states.shift()
       return status === undefined
         ? { document: { code: 500, message: 'over' }, status: 500 }
-        : { stream: [item(status)] }
+        : { stream: [pinInfo(status)] }
     })
     const { stdout } = await run(['--host', peer.host, 'status', '--watch', CID])
     expect(stdout).toBe(
@@ -191,7 +191,7 @@ describe('status --watch', () => {
       const status = states.shift()
       return status === undefined
         ? { document: { code: 500, message: 'over' }, status: 500 }
-        : { stream: [item(status)] }
+        : { stream: [pinInfo(status)] }
     })
     const { stdout } = await run(['--host', peer.host, '--enc', 'table', 'status', '--watch', CID])
     const lines = stdout.split('\n').map((line) => line.split(/ {2,}/))
@@ -212,13 +212,13 @@ describe('status --watch', () => {
           end = () => response.end()
         }
       }
-      if (!request.includes(`cids=${OTHER}`)) return { stream: [item('pinned')] }
+      if (!request.includes(`cids=${OTHER}`)) return { stream: [pinInfo('pinned')] }
       setImmediate(() => end())
-      return { stream: [item('pinned', OTHER)] }
+      return { stream: [pinInfo('pinned', OTHER)] }
     })
     const { status, stdout, stderr } = await run(['--host', peer.host, 'status', '--watch'])
     expect(stdout).toBe(`${CID}:\n${line('PINNED')}${OTHER}:\n${line('PINNED')}`)
-    // Requests active operations and changed items, not the whole pinset.
+    // Requests active operations and changed pins, not the whole pinset.
     expect(peer.requests.filter((request) => request.startsWith('GET /pins?'))).toEqual([
       'GET /pins?local=false&filter=pinning%2Cunpinning&cids=',
       `GET /pins?local=false&filter=&cids=${OTHER}`

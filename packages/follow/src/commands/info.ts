@@ -103,7 +103,7 @@ running, and how much of the pinset is pinned.
       ipfs_node: config.ipfsConnector.ipfshttp.nodeMultiaddress,
       peer_online: peerOnline,
       ipfs_online: ipfsOnline,
-      items: progress === undefined ? null : { ...progress }
+      pins: progress === undefined ? null : { ...progress }
     }
     this.print(stringify(document, 2))
   }

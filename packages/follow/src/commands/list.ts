@@ -6,8 +6,8 @@ import { encodingFlag, isJson } from '../encoding.ts'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { doing, FollowCommand } from '../command.ts'
 import { PROGRAM } from '../globals.ts'
-import { formatItem } from '../pinset/item.ts'
-import type { Item } from '../pinset/item.ts'
+import { formatListedPin } from '../pinset/listed-pin.ts'
+import type { ListedPin } from '../pinset/listed-pin.ts'
 import { formatProgress, progressOf } from '../pinset/progress.ts'
 import { runningPinset } from '../pinset/running.ts'
 import { findStore, storedPinset } from '../pinset/stored.ts'
@@ -26,21 +26,21 @@ command reads the pinset from disk and shows every status as "offline".
   async run(): Promise<void> {
     const asJson = isJson(this.input(List).flags.enc)
     await this.requireInitialized()
-    const print = asJson ? printJson : formatItem
-    const show = (item: Item): Promise<void> => writeOut(this.context.stdout, `${print(item)}\n`)
+    const print = asJson ? printJson : formatListedPin
+    const show = (pin: ListedPin): Promise<void> => writeOut(this.context.stdout, `${print(pin)}\n`)
     const failure = await this.#listRunning(show)
     if (failure !== undefined) await doing('error obtaining the pinset', () => this.#listStored(show, failure))
   }
 
   /** @returns the error if the peer is offline; undefined if the list is complete */
-  async #listRunning(show: (item: Item) => Promise<void>): Promise<unknown> {
+  async #listRunning(show: (pin: ListedPin) => Promise<void>): Promise<unknown> {
     const statuses: Record<string, number> = {}
     try {
       const client = followerClient(this.directory, this.context.env)
       await client.version({ signal: AbortSignal.timeout(API_TIMEOUT) })
-      for await (const item of runningPinset(client)) {
-        await show(item)
-        statuses[item.status] = (statuses[item.status] ?? 0) + 1
+      for await (const pin of runningPinset(client)) {
+        await show(pin)
+        statuses[pin.status] = (statuses[pin.status] ?? 0) + 1
       }
       const progress = progressOf({ statuses })
       if (progress.pinned < progress.total) this.context.stderr.write(`${formatProgress(progress)}\n`)
@@ -52,7 +52,7 @@ command reads the pinset from disk and shows every status as "offline".
     }
   }
 
-  async #listStored(show: (item: Item) => Promise<void>, failure: unknown): Promise<void> {
+  async #listStored(show: (pin: ListedPin) => Promise<void>, failure: unknown): Promise<void> {
     const { location, goDatastore } = await findStore(this.directory)
     if (location !== undefined) await this.#listStore(location, show, failure)
     if (goDatastore === undefined) return
@@ -61,7 +61,7 @@ command reads the pinset from disk and shows every status as "offline".
     )
   }
 
-  async #listStore(location: string, show: (item: Item) => Promise<void>, failure: unknown): Promise<void> {
+  async #listStore(location: string, show: (pin: ListedPin) => Promise<void>, failure: unknown): Promise<void> {
     const identity = await loadIdentity(this.directory.identity)
     try {
       for await (const { cid, name } of storedPinset(location, identity?.id ?? '')) {
@@ -81,6 +81,6 @@ function refusal(err: ApiError): ExitError {
   return new ExitError(`${err.message}\n${text}`, 1, { cause: err })
 }
 
-function printJson({ cid, name, status, error }: Item): string {
+function printJson({ cid, name, status, error }: ListedPin): string {
   return stringify({ cid: cid.toString(), name, status, error })
 }

@@ -4,14 +4,14 @@ import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 
-/** Number of pinned items, of all items that the follower has to pin. */
+/** Number of pinned CIDs, of all that the follower has to pin. */
 export interface Progress {
   readonly pinned: number
   readonly failed: number
   readonly total: number
 }
 
-/** Statuses of items that this peer does not have to pin. */
+/** Statuses of pins that this peer does not have to pin. */
 const IGNORED_STATUSES = new Set(['remote', 'sharded', 'unpinning', 'unpin_queued', 'unpin_error', 'unpinned'])
 
 export function progressOf({ statuses }: Pick<PinCountsInfo, 'statuses'>): Progress {
@@ -23,7 +23,7 @@ export function progressOf({ statuses }: Pick<PinCountsInfo, 'statuses'>): Progr
   }
 }
 
-/** Formats the progress as a sentence, such as `3 of 120 items are pinned, 1 failed`. */
+/** Formats the progress as a sentence, such as `3 of 120 CIDs are pinned, 1 failed`. */
 export function formatProgress({ pinned, failed, total }: Progress): string {
   if (total === 0) return 'the cluster has nothing for this peer to pin yet'
   const failures = failed === 0 ? '' : `, ${failed} failed and will be retried`
@@ -36,8 +36,8 @@ const INTERVAL = 5_000
 /** Largest share of the time that may be spent counting a large pinset. */
 const MAX_SHARE = 0.02
 
-/** Milliseconds that counting takes for an item at most. A longer time is that of a busy machine, and will pass. */
-const MAX_TIME_PER_ITEM = 0.1
+/** Milliseconds that counting takes for a pin at most. A longer time is that of a busy machine, and will pass. */
+const MAX_TIME_PER_PIN = 0.1
 
 /** Milliseconds without a change of the counts after which the growth of the repository is logged. */
 const SIZE_INTERVAL = 60_000
@@ -93,8 +93,8 @@ export class ProgressLog implements Startable {
     const { log, client, ipfs } = this.#components
     const started = this.#now()
     const counts = await client.pinCounts(options)
-    const items = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
-    this.#duration = Math.min(this.#now() - started, items * MAX_TIME_PER_ITEM)
+    const pins = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
+    this.#duration = Math.min(this.#now() - started, pins * MAX_TIME_PER_PIN)
     const progress = progressOf(counts)
     const text = formatProgress(progress)
     const hasChanged = text !== this.#logged.text

@@ -1,21 +1,21 @@
 import { TransportError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import type { Item } from './item.ts'
+import type { ListedPin } from './listed-pin.ts'
 
-/** Milliseconds to wait for the next item. The peer may have to list many pins of its IPFS node first. */
+/** Milliseconds to wait for the next pin. The peer may have to list many pins of its IPFS node first. */
 const IDLE_TIMEOUT = 60_000
 
 /**
- * The pinset of a running peer, in its order. The time that the consumer takes for an item does not count towards the
+ * The pinset of a running peer, in its order. The time that the consumer takes for a pin does not count towards the
  * timeout.
  *
- * @param timeout - milliseconds to wait for the next item
+ * @param timeout - milliseconds to wait for the next pin
  * @throws ApiError, TransportError
  */
 export async function* runningPinset(
   client: Pick<ClusterClient, 'statusAll'>,
   timeout: number = IDLE_TIMEOUT
-): AsyncGenerator<Item, void, undefined> {
+): AsyncGenerator<ListedPin, void, undefined> {
   const controller = new AbortController()
   const abort = (): void => controller.abort(new TransportError('ERR_TIMEOUT', `no response for ${timeout / 1000} s`))
   let timer = setTimeout(abort, timeout)

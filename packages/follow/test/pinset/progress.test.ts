@@ -34,7 +34,7 @@ describe('the progress of a follower', () => {
     expect(log.interval).toBe(interval)
   })
 
-  it('is logged when it has changed, and from time to time for large items', async () => {
+  it('is logged when it has changed, and from time to time for large pins', async () => {
     const lines: string[] = []
     const state = { pinned: 0, total: 0, repoSize: 0n, now: 0 }
     const log = new ProgressLog({

@@ -31,19 +31,19 @@ afterEach(() => {
 })
 
 it('the timeout does not include the time of the consumer', async () => {
-  const items = runningPinset(peerOf(2), LIMIT)
-  await items.next()
+  const pins = runningPinset(peerOf(2), LIMIT)
+  await pins.next()
   jest.advanceTimersByTime(2 * LIMIT)
-  await expect(items.next()).resolves.toMatchObject({ done: false })
-  await items.return()
+  await expect(pins.next()).resolves.toMatchObject({ done: false })
+  await pins.return()
   expect(jest.getTimerCount()).toBe(0)
 })
 
 it('the list fails if the peer stalls', async () => {
-  const items = runningPinset(peerOf(1), LIMIT)
-  await items.next()
-  const next = items.next()
-  // The timeout starts when the next item is requested.
+  const pins = runningPinset(peerOf(1), LIMIT)
+  await pins.next()
+  const next = pins.next()
+  // The timeout starts when the next pin is requested.
   await Promise.resolve()
   jest.advanceTimersByTime(LIMIT)
   await expect(next).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })

@@ -27,7 +27,7 @@ const MAX_SEARCHES = 3
 
 type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'metrics'>
 
-/** Pinning service over a cluster. Its pins are the data pins and the erasure-coded items of the pinset. */
+/** Pinning service over a cluster. Its pins are the data pins and the erasure-coded pins of the pinset. */
 export class PinsetService implements PinningService {
   readonly #cluster: ServedCluster
   readonly #removals: KeyedQueue<string>
@@ -79,7 +79,7 @@ export class PinsetService implements PinningService {
     if (old === undefined) throw notPinned()
     const { origins = old.origins, metadata = old.metadata } = request
     const labels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
-    // An erasure-coded item is pinned again without replication options.
+    // An erasure-coded pin is pinned again without replication options.
     const pinOf = (pin: Pin): PinOptions => ({
       ...(pin.type === 'pin' ? pin : defaultPinOptions()),
       ...labels,
@@ -166,7 +166,7 @@ export class PinsetService implements PinningService {
     return new LivePeers(this.#cluster.metrics.latest('ping'))
   }
 
-  /** Shards, and sharded items without an erasure code, are not pins of the service. */
+  /** Shards, and sharded pins without an erasure code, are not pins of the service. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const pin = await this.#cluster.state.get(cid, options)
     return pin !== undefined && (typeBitsOf(pin) & ROOT_TYPES) !== 0 ? pin : undefined

@@ -74,7 +74,7 @@ export const fsyncFlag: QueryGroup<boolean> = {
   read: (query) => query.get('fsync') !== 'false'
 }
 
-/** Items to list the status of. */
+/** Pins to list the status of. */
 export type StatusSelection = { readonly cids: readonly CID[] } | { readonly filter: StatusFilter }
 
 /** CIDs take precedence over a filter, which is then not even parsed. */

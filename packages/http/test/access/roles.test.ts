@@ -34,10 +34,10 @@ const PINS =
 const PUBLISH = names('aliasPublish aliasUnpublish aliasExportKey')
 const READ_ALL =
   names(`id peers knownPeers schedulingStates connectionGraph alerts bandwidthByProtocol metrics metricNames
-  denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedItems repair peerDrainProgress retained rebalancePlan rebalanceProgress
+  denylist denylistExport overview healthChecks healthTimeline healthTrends safety replacements codedPins repair peerDrainProgress retained rebalancePlan rebalanceProgress
   sync policies untracked`)
 const LOGS = names('logs logLevels healthWorkers')
-const OPERATE = names(`repoGC logLevelsSet convert repairCodedItems repairCodedItem
+const OPERATE = names(`repoGC logLevelsSet convert repairCodedPins repairCodedPin
   deny denylistRemove peerChange peerMaintenance peerCordon peerDrain peerUncordon peerRelease rebalance rebalanceStop measure measureAll policySet
   policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
 const READ_ADMIN = names('config users webhooks backup')

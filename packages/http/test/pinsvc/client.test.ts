@@ -81,7 +81,7 @@ describe('the client of the specification, with a peer and its IPFS node', () =>
   })
 })
 
-describe('the client of the specification, with an erasure-coded item on three peers', () => {
+describe('the client of the specification, with an erasure-coded pin on three peers', () => {
   it('lists it, pins it again with its code, and replaces it', async () => {
     await using stack = new AsyncDisposableStack()
     const peers = await joinedPeers(3, {})

@@ -174,7 +174,7 @@ describe('a list of pins', () => {
     served.cluster.streams.clear()
   })
 
-  it('has no sharded items without an erasure code, nor their shards', async () => {
+  it('has no sharded pins without an erasure code, nor their shards', async () => {
     for (const type of ['meta-pin', 'shard-pin', 'clusterdag-pin'] as const) {
       served.cluster.stored.clear()
       served.cluster.put({ ...emptyPin(cidOf(1)), type, maxDepth: 0 })

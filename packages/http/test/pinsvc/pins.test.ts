@@ -138,15 +138,15 @@ describe('replacing a pin', () => {
   })
 })
 
-describe('an erasure-coded item', () => {
+describe('an erasure-coded pin', () => {
   const path = `/pins/${cidTextOf(1)}`
   const withoutReplication = { replicationFactorMin: 0, replicationFactorMax: 0 }
 
   beforeEach(() => {
-    const item = { type: 'meta-pin', name: 'film', metadata: { app: 'x' }, reference: cidOf(9) } as const
-    served.cluster.put(pinOf(1, NOW, { ...item, maxDepth: -1, replicationFactorMin: 1, replicationFactorMax: 1 }))
-    served.cluster.put(pinOf(7, NOW, { ...item, mode: 'direct', maxDepth: 0 }))
-    served.cluster.put(pinOf(8, NOW, { ...item, type: 'shard-pin', maxDepth: 1 }))
+    const coded = { type: 'meta-pin', name: 'film', metadata: { app: 'x' }, reference: cidOf(9) } as const
+    served.cluster.put(pinOf(1, NOW, { ...coded, maxDepth: -1, replicationFactorMin: 1, replicationFactorMax: 1 }))
+    served.cluster.put(pinOf(7, NOW, { ...coded, mode: 'direct', maxDepth: 0 }))
+    served.cluster.put(pinOf(8, NOW, { ...coded, type: 'shard-pin', maxDepth: 1 }))
   })
 
   it.each<Record<string, string>>([
@@ -155,7 +155,7 @@ describe('an erasure-coded item', () => {
     { meta: '{"app":"x"}' },
     { status: 'pinned' },
     { cid: [1, 7, 8].map(cidTextOf).join() }
-  ])('is listed for %j, unlike shards and sharded items without a code', async (query) => {
+  ])('is listed for %j, unlike shards and sharded pins without a code', async (query) => {
     expect(await served.list(query)).toMatchObject({
       count: 1,
       results: [{ requestid: cidTextOf(1), status: 'pinned' }]

@@ -86,7 +86,7 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
   },
   {
     reason:
-      'Lists have the correct status of direct pins. (The other item has the allocations of its last accepted pin.)',
+      'Lists have the correct status of direct pins. (The other CID has the allocations of its last accepted pin.)',
     cases: ['pins-direct'],
     correct: directPinned
   },
@@ -96,7 +96,7 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
     correct: emptyList
   },
   {
-    reason: 'An item with an active or failed operation is not unexpectedly unpinned',
+    reason: 'A pin with an active or failed operation is not unexpectedly unpinned',
     cases: ['pins-unexpected-filter', 'filter-unexpected'],
     correct: emptyList
   },
@@ -206,7 +206,7 @@ export function withErrorStatus(response: Recorded, { api }: Case): Recorded {
   return { ...response, status: 500, body_kind: 'json', body: `${JSON.stringify(error)}\n`, trailers: [] }
 }
 
-/** Line of the item with a name, with its newline. */
+/** Line of the pin with a name, with its newline. */
 function lineOf(body: string, name: string): string {
   return body.split(/(?<=\n)/).find((line) => line.includes(`"name":"${name}"`)) ?? ''
 }

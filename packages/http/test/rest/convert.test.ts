@@ -4,11 +4,11 @@ import { PEER } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
 import { HELLO } from './described-api.ts'
 
-describe('converting an item', () => {
+describe('converting a pin', () => {
   it.each([
     ['', 'standard'],
     ['?redundancy=none', 'none']
-  ])('with %j sends the progress, then the item', async (query, redundancy) => {
+  ])('with %j sends the progress, then the pin', async (query, redundancy) => {
     await using served = await serve()
     const response = await served.send({ method: 'POST', path: `/erasure/${HELLO}/convert${query}` })
     const lines = response.body.trim().split('\n')

@@ -5,16 +5,16 @@ import { PEER } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
 
-const ITEM = CID.parse('bafkqabtimvwgy3yk')
+const ROOT = CID.parse('bafkqabtimvwgy3yk')
 const SHARD = CID.parse('bafyreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy')
-const PLACE = { cid: ITEM, shard: SHARD, group: 0, index: 2, peer: PEER, peername: 'peer0' }
-const TEXTS = { ...PLACE, cid: ITEM.toString(), shard: SHARD.toString() }
+const PLACE = { cid: ROOT, shard: SHARD, group: 0, index: 2, peer: PEER, peername: 'peer0' }
+const TEXTS = { ...PLACE, cid: ROOT.toString(), shard: SHARD.toString() }
 
-function item(name: string, state: string): CodedStatusInfo {
+function coded(name: string, state: string): CodedStatusInfo {
   const holder = { peer: PEER, peername: 'peer0', domain: '', status: 'pinned', detail: '', damaged: 0 }
   const shard = { shard: SHARD, group: 0, index: 0, kind: 'data', size: 5, state: 'healthy', holders: [holder] }
   const code = { data: 4, parity: 2, size: 20, margin: 1 }
-  return { cid: ITEM, name, ...code, state, toleratedPeers: 1, promisedPeers: 2, shards: [shard] }
+  return { cid: ROOT, name, ...code, state, toleratedPeers: 1, promisedPeers: 2, shards: [shard] }
 }
 
 async function lines(served: Served, method: string, path: string): Promise<unknown[]> {
@@ -23,12 +23,12 @@ async function lines(served: Served, method: string, path: string): Promise<unkn
   return response.body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as unknown]))
 }
 
-describe('erasure-coded items', () => {
+describe('erasure-coded pins', () => {
   it('are listed, all or only those at risk', async () => {
     await using served = await serve()
-    served.cluster.erasure.known.push(item('a', 'healthy'), item('b', 'endangered'))
+    served.cluster.erasure.known.push(coded('a', 'healthy'), coded('b', 'endangered'))
     const first = {
-      cid: ITEM.toString(),
+      cid: ROOT.toString(),
       name: 'a',
       data: 4,
       parity: 2,
@@ -44,15 +44,15 @@ describe('erasure-coded items', () => {
 
   it.each(['crowded', 'repairing', 'lost', 'unknown'])('are at risk in the state %s', async (state) => {
     await using served = await serve()
-    served.cluster.erasure.known.push(item('a', 'healthy'), item('b', state))
+    served.cluster.erasure.known.push(coded('a', 'healthy'), coded('b', state))
     expect(await lines(served, 'GET', '/erasure?at-risk=true')).toMatchObject([{ name: 'b', state }])
   })
 
   it('have a status with their shards', async () => {
     await using served = await serve()
-    const path = `/erasure/${ITEM.toString()}`
+    const path = `/erasure/${ROOT.toString()}`
     expect(await served.send({ method: 'GET', path })).toMatchObject({ status: 404 })
-    served.cluster.erasure.known.push(item('a', 'healthy'))
+    served.cluster.erasure.known.push(coded('a', 'healthy'))
     const { body } = await served.send({ method: 'GET', path })
     expect(JSON.parse(body)).toMatchObject({
       tolerated_peers: 1,
@@ -65,9 +65,9 @@ describe('erasure-coded items', () => {
     const { erasure } = served.cluster
     erasure.repairs.push({ ...PLACE, reason: 'damaged', read: 20, written: 5, state: 'planned', error: '' })
     const done = { ...TEXTS, reason: 'damaged', read: 20, written: 5, state: 'planned' }
-    const one = `/erasure/${ITEM.toString()}`
+    const one = `/erasure/${ROOT.toString()}`
     expect(await lines(served, 'POST', `${one}/repair?dry-run=true`)).toEqual([done])
     expect(await lines(served, 'POST', '/erasure/repair')).toEqual([done])
-    expect(served.cluster.calls).toEqual([`erasure.repair ${ITEM.toString()} true`, 'erasure.repair all false'])
+    expect(served.cluster.calls).toEqual([`erasure.repair ${ROOT.toString()} true`, 'erasure.repair all false'])
   })
 })

@@ -38,7 +38,7 @@ const CACHE_TTL = 30_000
 const TIMEOUT = 60_000
 
 /**
- * Recovers missing blocks of erasure-coded items. So one node is enough to read an item whose blocks are distributed among
+ * Recovers missing blocks of erasure-coded pins. So one node is enough to read a pin whose blocks are distributed among
  * many, some of which may be lost. Any peer can request blocks, so concurrency and memory are limited.
  */
 export class Recovery {

@@ -51,7 +51,7 @@ export interface SwarmComponents {
   database: Database
   coded: CodedBlocks
   denylist: DenylistFiles
-  /** Absent: lost blocks of erasure-coded items stay lost. */
+  /** Absent: lost blocks of erasure-coded pins stay lost. */
   rebuildBlock?: RebuildBlock | undefined
   log: (message: string) => void
 }

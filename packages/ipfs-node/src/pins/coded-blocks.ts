@@ -5,7 +5,7 @@ import { CID } from 'multiformats/cid'
 import type { Database } from '../store/database.ts'
 import { codedKey, codedPrefix, pinKey } from '../store/rows.ts'
 
-/** Shard that a block of an erasure-coded item belongs to. */
+/** Shard that a block of an erasure-coded pin belongs to. */
 export interface CodedPlace {
   /** Index shard of the group, which lists its other shards. */
   readonly indexShard: CID
@@ -62,7 +62,7 @@ export async function codedRows(blocks: BlockReader, root: CID): Promise<{ key: 
 }
 
 /**
- * CIDs to announce as a provider of a pin: its root and, for an index shard, the root of the item. That is the last block of
+ * CIDs to announce as a provider of a pin: its root and, for an index shard, the root of the content. That is the last block of
  * an added DAG, or the first one of an imported CAR.
  */
 export async function cidsToProvide(blocks: BlockReader, root: CID): Promise<CID[]> {
@@ -70,7 +70,7 @@ export async function cidsToProvide(blocks: BlockReader, root: CID): Promise<CID
   return [root, ...new Set([...inner.slice(0, 1), ...inner.slice(-1)])]
 }
 
-/** Blocks listed by an index shard: roots and inner nodes of the item, and the nodes of the other shards. */
+/** Blocks listed by an index shard: roots and inner nodes of the pin, and the nodes of the other shards. */
 async function readIndex(blocks: BlockReader, cid: CID): Promise<{ inner: CID[]; shards: CID[] } | undefined> {
   const index = cid.code === DAG_CBOR ? await readShard(blocks, cid) : undefined
   if (index === undefined) return undefined

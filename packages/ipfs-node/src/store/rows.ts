@@ -113,7 +113,7 @@ export function pinKey({ bytes }: CID, mode: PinMode): Buffer {
   return Buffer.concat([PIN_PREFIXES[mode], bytes])
 }
 
-/** Key prefix of a block of erasure-coded items. It has one key for each group that contains it. */
+/** Key prefix of a block of erasure-coded pins. It has one key for each group that contains it. */
 export function codedPrefix(multihash: Uint8Array): Buffer {
   return Buffer.concat([CODED, multihash])
 }

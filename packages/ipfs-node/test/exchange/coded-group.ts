@@ -12,7 +12,7 @@ interface Block {
   bytes: Uint8Array
 }
 
-/** Group of an erasure-coded item: an index shard, and three other shards with two blocks each. */
+/** Group of an erasure-coded pin: an index shard, and three other shards with two blocks each. */
 export class CodedGroup {
   readonly shards: readonly (readonly [Block, Block])[]
   readonly root: Block

@@ -38,7 +38,7 @@ describe('the pin of an index shard', () => {
     expect(await codedRows({ get }, group.indexShard)).toEqual([])
   })
 
-  it('is also provided by the root of the item', async () => {
+  it('is also provided by the root of the pin', async () => {
     expect((await cidsToProvide(reader(), group.indexShard)).map(({ multihash }) => multihash)).toEqual([
       group.indexShard.multihash,
       group.root.cid.multihash

@@ -25,7 +25,7 @@ export const MAX_LISTS_BYTES = 2 * 1024 * 1024
 export const MIN_INDEX_BYTES = 256 * 1024
 export const DATA_PER_INDEX_BYTE = 64
 
-/** Maximum number of shards of an item, as many as a manifest of 2 MiB can list. */
+/** Maximum number of shards of a pin, as many as a manifest of 2 MiB can list. */
 export const MAX_CHILD_PINS = 40_000
 
 /** Format of new manifests and shards, and the highest one that this version reads. */

@@ -18,8 +18,8 @@ export interface ErasureEncoderInit {
    */
   shardSize?: number
   /**
-   * Makes the shards differ from those of any other add. Items that shared shards would lose them when a Go peer unpins
-   * one of the items.
+   * Makes the shards differ from those of any other add. Pins that shared shards would lose them when a Go peer unpins
+   * one of the pins.
    *
    * @default 16 random bytes
    */
@@ -81,7 +81,7 @@ export class ErasureEncoder {
     return this.#closeGroup()
   }
 
-  /** The manifest of the item. Valid once {@link finish} has yielded its last block. */
+  /** The manifest of the pin. Valid once {@link finish} has yielded its last block. */
   manifest(): Block {
     return encodeManifest({ code: this.#code, groups: this.#groups })
   }

@@ -10,7 +10,7 @@ export interface ShardBlock {
   readonly block: Block
 }
 
-/** A block of a shard of an item. */
+/** A block of a shard of a pin. */
 export interface CodedBlock extends ShardBlock {
   /** Index of the group. The blocks of a group precede those of the next one. */
   readonly group: number

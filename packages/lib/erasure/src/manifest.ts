@@ -6,7 +6,7 @@ import { badNode, checkVersion, decodeMap, isCode, isLink, isMap } from './check
 import { ERASURE_FORMAT } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 
-/** The shards of an erasure-coded item. */
+/** The shards of an erasure-coded pin. */
 export interface Manifest {
   readonly code: ErasureCode
   /** Shards of each group: data, parity, and last the index shard. Each of them is pinned. */
@@ -15,7 +15,7 @@ export interface Manifest {
 
 /**
  * Encodes a manifest: a cluster DAG (docs/dev/spec/wire.md#33-pin-types-and-sharding) with the additional entry
- * `erasure`. Peers without support for erasure codes use it to unpin all parts of an item, as for other sharded items.
+ * `erasure`. Peers without support for erasure codes use it to unpin all parts of a pin, as for other sharded pins.
  */
 export function encodeManifest({ code: { data, parity }, groups }: Manifest): Block {
   const shards = Object.fromEntries(groups.flat().map((cid, i) => [String(i), cid]))
@@ -25,7 +25,7 @@ export function encodeManifest({ code: { data, parity }, groups }: Manifest): Bl
 /**
  * Decodes a manifest.
  *
- * @returns undefined for the cluster DAG of an item without an erasure code
+ * @returns undefined for the cluster DAG of a pin without an erasure code
  * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {

@@ -9,14 +9,14 @@ import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { blockOf } from '../../../core/test/content/import/car/cars.ts'
 import { file, noise, runAdd } from '../../../core/test/content/import/support.ts'
-import { range, StoredItem } from './shards.ts'
+import { range, StoredContent } from './shards.ts'
 
 const KIB = 1024
 const UNIT = 256 * KIB
 const CODE = { data: 4, parity: 2 }
 
-/** Total size of the shards of an item, including all replicas of the index shard. */
-function storedBytes({ groups, manifest: { code } }: StoredItem): number {
+/** Total size of the shards of a pin, including all replicas of the index shard. */
+function storedBytes({ groups, manifest: { code } }: StoredContent): number {
   const sizes = groups.flatMap((holders) =>
     holders.map((holder, shard) => {
       const size = [...holder.values()].reduce((sum, { length }) => sum + length, 0)
@@ -30,9 +30,9 @@ describe('the shards of a file', () => {
   it('take little more space than the code requires, equally distributed', async () => {
     const size = 10 * 1024 * KIB
     const { sink } = await runAdd([file('f', noise(size))], { rawLeaves: true })
-    const item = new StoredItem(sink.blocks, CODE)
-    expect(storedBytes(item) / size).toBeLessThan(1.51)
-    for (const shard of item.groups[0]!.slice(0, 4)) {
+    const coded = new StoredContent(sink.blocks, CODE)
+    expect(storedBytes(coded) / size).toBeLessThan(1.51)
+    for (const shard of coded.groups[0]!.slice(0, 4)) {
       expect([...shard.values()].reduce((sum, { length }) => sum + length, 0) / size).toBeLessThan(0.26)
     }
   })
@@ -40,7 +40,7 @@ describe('the shards of a file', () => {
   it('have consecutive chunks in different shards, and inner nodes in the index shard', async () => {
     const { sink, outputs } = await runAdd([file('f', noise(9 * UNIT))], { rawLeaves: true })
     const root = outputs.at(-1)!.cid!
-    const { placed } = new StoredItem(sink.blocks, CODE)
+    const { placed } = new StoredContent(sink.blocks, CODE)
     const shardOf = new Map(placed.map(({ shard, block }) => [blockKey(block.cid), shard]))
     expect(sink.blocks.map(({ cid }) => shardOf.get(blockKey(cid)))).toEqual([0, 1, 2, 3, 0, 1, 2, 3, 0, 6])
     expect(shardOf.get(blockKey(root))).toBe(6)
@@ -49,15 +49,15 @@ describe('the shards of a file', () => {
   it('have the same CIDs with the same salt', () => {
     const blocks = range(1, 20).map((i) => rawBlock(noise(i * 9000, i)))
     const salt = noise(16)
-    const [a, b] = [new StoredItem(blocks, CODE, { salt }), new StoredItem(blocks, CODE, { salt })]
+    const [a, b] = [new StoredContent(blocks, CODE, { salt }), new StoredContent(blocks, CODE, { salt })]
     expect(a.manifest).toEqual(b.manifest)
   })
 
   it('differ between two adds in every group, and list the same blocks', async () => {
     const blocks = range(1, 8).map((i) => rawBlock(noise(UNIT, i)))
     const [a, b] = [
-      new StoredItem(blocks, CODE, { shardSize: UNIT }),
-      new StoredItem(blocks, CODE, { shardSize: UNIT })
+      new StoredContent(blocks, CODE, { shardSize: UNIT }),
+      new StoredContent(blocks, CODE, { shardSize: UNIT })
     ]
     const shards = [a, b].flatMap(({ manifest }) => manifest.groups.flat().map(String))
     expect(new Set(shards).size).toBe(2 * 2 * 7)
@@ -67,7 +67,7 @@ describe('the shards of a file', () => {
   it('have different CIDs, even with the same blocks', () => {
     const [a = [], b = []] = [0, 12].map((first) => range(first, 12).map((i) => rawBlock(noise(UNIT, i + 1))))
     const zeros = rawBlock(new Uint8Array(UNIT))
-    const { groups } = new StoredItem([...a, ...b, ...a, zeros], CODE, { shardSize: 3 * UNIT }).manifest
+    const { groups } = new StoredContent([...a, ...b, ...a, zeros], CODE, { shardSize: 3 * UNIT }).manifest
     expect(groups.length).toBe(4)
     expect(new Set(groups.flat().map(String)).size).toBe(groups.flat().length)
   })
@@ -79,7 +79,7 @@ it('every block is in one shard, which ends with the node that lists it; no shar
   fc.assert(
     fc.property(sizes, codes, fc.integer({ min: 300 * KIB, max: 900 * KIB }), (list, code, shardSize) => {
       const blocks = list.map((size, i) => rawBlock(noise(size, i + 1)))
-      const { placed, manifest } = new StoredItem(blocks, code, { shardSize })
+      const { placed, manifest } = new StoredContent(blocks, code, { shardSize })
       const data = placed.filter(({ shard }) => shard < code.data)
       const unique = new Set(blocks.map(({ cid }) => cid.toString()))
       expect(data.filter(({ block }) => block.pin !== true).map(({ block }) => block.cid.toString())).toEqual([
@@ -104,18 +104,18 @@ describe('the index shard', () => {
     const data = dagPb.encode(dagPb.prepare({ Links: range(0, links).map((i) => ({ Name: `${i}`, Hash: leaf.cid })) }))
     return blockOf(data, 'sha2-256', dagPb.code)
   }
-  const shardsOf = (item: StoredItem, { cid }: Block): number[] =>
-    item.placed.filter(({ block }) => blockKey(block.cid) === blockKey(cid)).map(({ shard }) => shard)
+  const shardsOf = (coded: StoredContent, { cid }: Block): number[] =>
+    coded.placed.filter(({ block }) => blockKey(block.cid) === blockKey(cid)).map(({ shard }) => shard)
 
   it('has a limited share of inner nodes, and every root', () => {
     const nodes = range(0, 60).map((i) => inner(200 + i))
-    const item = new StoredItem(nodes, CODE, { root: nodes.at(-1)?.cid })
-    const copied = nodes.filter((node) => shardsOf(item, node)[0] === 6)
+    const coded = new StoredContent(nodes, CODE, { root: nodes.at(-1)?.cid })
+    const copied = nodes.filter((node) => shardsOf(coded, node)[0] === 6)
     const bytes = copied.reduce((sum, { data }) => sum + data.length, 0)
     expect(copied.length).toBeGreaterThan(10)
     expect(copied.length).toBeLessThan(59)
     expect(bytes).toBeLessThan(300 * KIB)
-    expect(shardsOf(item, nodes.at(-1)!)).toEqual([6])
+    expect(shardsOf(coded, nodes.at(-1)!)).toEqual([6])
   })
 
   it('has a limited share of roots without links, which are content', () => {
@@ -135,9 +135,9 @@ describe('the index shard', () => {
   })
 
   it('has the lists of all others', async () => {
-    const item = new StoredItem([leaf], CODE)
-    const [shards = []] = item.manifest.groups
-    expect([...item.groups[0]![6]!.keys()].slice(0, 6)).toEqual(shards.slice(0, 6).map(blockKey))
+    const coded = new StoredContent([leaf], CODE)
+    const [shards = []] = coded.manifest.groups
+    expect([...coded.groups[0]![6]!.keys()].slice(0, 6)).toEqual(shards.slice(0, 6).map(blockKey))
   })
 })
 

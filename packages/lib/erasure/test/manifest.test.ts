@@ -11,14 +11,14 @@ import { parseShardNode, shardNode } from '../src/shard-node.ts'
 import { noise } from '../../../core/test/content/import/support.ts'
 import type { ForgedGroup } from './forged.ts'
 import { forgeGroup } from './forged.ts'
-import { range, StoredItem } from './shards.ts'
+import { range, StoredContent } from './shards.ts'
 
 const CODE = { data: 4, parity: 2 }
 const blocks = range(0, 30).map((i) => rawBlock(noise(5000 + i, i + 1)))
-const item = new StoredItem(blocks, CODE, { shardSize: 20_000 })
-const { manifest } = item
+const coded = new StoredContent(blocks, CODE, { shardSize: 20_000 })
+const { manifest } = coded
 const [shards = []] = manifest.groups
-const nodes = new Map(item.placed.map(({ block }) => [block.cid.toString(), block.data]))
+const nodes = new Map(coded.placed.map(({ block }) => [block.cid.toString(), block.data]))
 const getNode = async (cid: CID): Promise<Uint8Array> => nodes.get(cid.toString())!
 const links = Object.fromEntries(manifest.groups.flat().map((cid, i) => [i, cid]))
 const unreadable = expect.objectContaining({ code: 'ERR_BAD_ENCODING' })
@@ -29,7 +29,7 @@ describe('a manifest', () => {
     expect(decodeManifest(encodeManifest(manifest).data)).toEqual(manifest)
   })
 
-  it('differs from the cluster DAG of an item without a code', () => {
+  it('differs from the cluster DAG of a pin without a code', () => {
     expect(decodeManifest(cborBlock(links).data)).toBeUndefined()
   })
 
@@ -68,7 +68,7 @@ describe('a manifest', () => {
 })
 
 it('damaged nodes are rejected, unless they are valid by chance', async () => {
-  const nodes = [encodeManifest(manifest).data, ...[...item.groups[0]![6]!.values()].slice(0, 6)]
+  const nodes = [encodeManifest(manifest).data, ...[...coded.groups[0]![6]!.values()].slice(0, 6)]
   const damage = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { minLength: 1, maxLength: 4 })
   fc.assert(
     fc.property(fc.nat(nodes.length - 1), damage, fc.nat(), (which, changes, cut) => {
@@ -87,7 +87,7 @@ it('damaged nodes are rejected, unless they are valid by chance', async () => {
 
 describe('the lists of a group', () => {
   it('are those of its shards', async () => {
-    const lists = await item.lists(0)
+    const lists = await coded.lists(0)
     const listed = lists.slice(0, 4).flatMap(({ cids }) => cids.map(String))
     expect(listed.toSorted()).toEqual(
       blocks

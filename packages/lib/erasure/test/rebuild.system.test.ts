@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { file, noise, runAdd } from '../../../core/test/content/import/support.ts'
-import { choices, range, rebuild, StoredItem } from './shards.ts'
+import { choices, range, rebuild, StoredContent } from './shards.ts'
 
 const KIB = 1024
 const UNIT = 256 * KIB
@@ -31,14 +31,14 @@ describe('lost shards', () => {
     ['chunks larger than a unit', 5_000_000, { chunker: 'size-1048576' }]
   ])('are rebuilt, whichever they are: %s', async (_, size, params) => {
     const { sink } = await runAdd([file('f', noise(size))], { rawLeaves: true, ...params })
-    const item = new StoredItem(sink.blocks, CODE, {
+    const coded = new StoredContent(sink.blocks, CODE, {
       shardSize: params.shardSize ?? 1 << 30,
       root: sink.blocks.at(-1)?.cid
     })
     const shards = range(0, 6)
-    for (const group of item.groups.keys()) {
+    for (const group of coded.groups.keys()) {
       for (const lost of choices(shards, 2)) {
-        expect(await rebuild(await item.repair(group, lost))).toEqual(await item.listed(group, lost))
+        expect(await rebuild(await coded.repair(group, lost))).toEqual(await coded.listed(group, lost))
       }
     }
   })
@@ -55,11 +55,11 @@ describe('any blocks with any code', () => {
   it('are rebuilt when as many shards are lost as there are parity shards', async () => {
     await fc.assert(
       fc.asyncProperty(items, async ({ sizes, code, shardSize, seed }) => {
-        const item = new StoredItem(blocksOf(sizes), code, { shardSize })
+        const coded = new StoredContent(blocksOf(sizes), code, { shardSize })
         const shards = range(0, code.data + code.parity)
         const lost = shards.toSorted((a, b) => ((a * 7 + seed) % 11) - ((b * 7 + seed) % 11)).slice(0, code.parity)
-        for (const group of item.groups.keys()) {
-          expect(await rebuild(await item.repair(group, lost))).toEqual(await item.listed(group, lost))
+        for (const group of coded.groups.keys()) {
+          expect(await rebuild(await coded.repair(group, lost))).toEqual(await coded.listed(group, lost))
         }
       }),
       { numRuns: 25 }
@@ -69,11 +69,11 @@ describe('any blocks with any code', () => {
   it('are never yielded with wrong bytes when one byte of a holder has changed', async () => {
     await fc.assert(
       fc.asyncProperty(items, fc.nat(), fc.nat(), async ({ sizes, code, shardSize }, where, bit) => {
-        const item = new StoredItem(blocksOf([...sizes, 1]), code, { shardSize })
+        const coded = new StoredContent(blocksOf([...sizes, 1]), code, { shardSize })
         const [damaged, lost] = [where % (code.data + code.parity), (where + 1) % (code.data + code.parity)]
-        const expected = await item.listed(0, [lost])
-        const request = await item.repair(0, [lost])
-        const stored = [...item.groups[0]![damaged]!.values()].filter(({ length }) => length > 0)
+        const expected = await coded.listed(0, [lost])
+        const request = await coded.repair(0, [lost])
+        const stored = [...coded.groups[0]![damaged]!.values()].filter(({ length }) => length > 0)
         const block = stored[where % stored.length]!
         block[where % block.length]! ^= 1 << (bit % 8)
 
@@ -96,10 +96,10 @@ function expectShardsLost(error: unknown): void {
 
 describe('rebuilding', () => {
   const sizes = range(0, 24).map((i) => (i % 3 === 0 ? 0 : UNIT) + 1000 * i)
-  const item = new StoredItem(blocksOf(sizes), CODE)
+  const coded = new StoredContent(blocksOf(sizes), CODE)
 
   it('reads as many shards as there are data shards, only at the offsets of the lost block', async () => {
-    const request = await item.repair(0, [1])
+    const request = await coded.repair(0, [1])
     const read: number[] = []
     const readBlock: RebuildRequest['readBlock'] = (shard, cid, options) => {
       read.push(shard)
@@ -113,7 +113,7 @@ describe('rebuilding', () => {
   })
 
   it('continues with another shard when one fails, and yields each block once', async () => {
-    const request = await item.repair(0, [1])
+    const request = await coded.repair(0, [1])
     const failures: number[] = []
     let reads = 0
     const rebuilt: string[] = []
@@ -132,7 +132,7 @@ describe('rebuilding', () => {
   })
 
   it('reads the intact blocks of shards with damaged blocks', async () => {
-    const damagedItem = new StoredItem(blocksOf(range(0, 40).map(() => UNIT / 4)), CODE)
+    const damagedItem = new StoredContent(blocksOf(range(0, 40).map(() => UNIT / 4)), CODE)
     const request = await damagedItem.repair(0, [1])
     const expected = await damagedItem.listed(0, [1])
     for (const [i, shard] of [0, 2, 3].entries()) {
@@ -142,7 +142,7 @@ describe('rebuilding', () => {
   })
 
   it('fails at once if too many shards are lost', async () => {
-    const request = await item.repair(0, [0, 2, 5])
+    const request = await coded.repair(0, [0, 2, 5])
     await expect(rebuild(request)).rejects.toMatchObject({
       code: 'ERR_SHARDS_LOST',
       message: '3 shards can be read, and 4 are needed'
@@ -150,14 +150,14 @@ describe('rebuilding', () => {
   })
 
   it('fails if the lists are of different groups', async () => {
-    const request = await item.repair(0, [1])
-    const other = new StoredItem(blocksOf(sizes, 99), CODE)
+    const request = await coded.repair(0, [1])
+    const other = new StoredContent(blocksOf(sizes, 99), CODE)
     const lists = request.lists.with(1, (await other.lists(0))[1]!)
     await expect(rebuild({ ...request, lists })).rejects.toMatchObject({ code: 'ERR_BAD_ENCODING' })
   })
 
   it('ends when it is aborted', async () => {
-    const request = await item.repair(0, [1])
+    const request = await coded.repair(0, [1])
     const controller = new AbortController()
     const readBlock: RebuildRequest['readBlock'] = async () => {
       controller.abort(new Error('enough'))

@@ -19,8 +19,8 @@ export function choices<T>(items: readonly T[], count: number): T[][] {
 /** The blocks of a shard by their multihashes, like in an IPFS node. */
 export type Holder = Map<string, Uint8Array>
 
-/** An erasure-coded item in memory. */
-export class StoredItem {
+/** Erasure-coded content in memory. */
+export class StoredContent {
   readonly manifest: Manifest
   readonly placed: CodedBlock[]
   /** Holders of the shards, by group. */
@@ -67,7 +67,7 @@ export class StoredItem {
   }
 }
 
-/** Rebuilds blocks, and returns their digests like {@link StoredItem.listed}. */
+/** Rebuilds blocks, and returns their digests like {@link StoredContent.listed}. */
 export async function rebuild(request: RebuildRequest): Promise<Record<string, string>> {
   const rebuilt: Record<string, string> = {}
   for await (const { shard, block } of rebuildBlocks(request)) {

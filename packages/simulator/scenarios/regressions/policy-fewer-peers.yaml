@@ -1,4 +1,4 @@
-description: An erasure-coded item is converted to replicas, although its new policy allows too few peers to repair it.
+description: An erasure-coded pin is converted to replicas, although its new policy allows too few peers to repair it.
 peers: 5
 tags: { site: [a, b, b, c, c] }
 warmup: 30s

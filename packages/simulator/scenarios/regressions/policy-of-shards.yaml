@@ -1,4 +1,4 @@
-description: Shards follow their item to a policy with fewer replicas, and back if a concurrent change of the item wins.
+description: Shards follow their pin to a policy with fewer replicas, and back if a concurrent change of the pin wins.
 peers: 3
 tags: { site: [a, b, c] }
 warmup: 30s

@@ -238,12 +238,12 @@ export class Placement {
   }
 
   async #checkShards(pinset: Pinset): Promise<string | undefined> {
-    for (const [cid, item] of pinset) {
-      if (item.type !== 'meta-pin' || item.reference === null || !this.#isStoredUpload(item)) continue
-      const blocks = new Set(await this.#durability.index.blocksOf(item.reference))
+    for (const [cid, root] of pinset) {
+      if (root.type !== 'meta-pin' || root.reference === null || !this.#isStoredUpload(root)) continue
+      const blocks = new Set(await this.#durability.index.blocksOf(root.reference))
       const shards = pinset.values().filter((pin) => pin.type === 'shard-pin' && blocks.has(blockKey(pin.cid)))
-      const shard = shards.find(({ metadata }) => metadata?.policy !== item.metadata?.policy)
-      if (shard) return `${cid} ${describePin(item)} has the shard ${cidToText(shard.cid)} ${describePin(shard)}`
+      const shard = shards.find(({ metadata }) => metadata?.policy !== root.metadata?.policy)
+      if (shard) return `${cid} ${describePin(root)} has the shard ${cidToText(shard.cid)} ${describePin(shard)}`
     }
     return undefined
   }

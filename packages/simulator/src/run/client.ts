@@ -134,7 +134,7 @@ export class Client {
           { ...options, ...(request.do === 'replace' && { supersedes: source }) }
         )
         this.#world.events.emit('placed', pin)
-        // Pinning an erasure-coded item again only relabels it, because a concurrent unpin deletes its shards.
+        // Pinning an erasure-coded pin again only relabels it, because a concurrent unpin deletes its shards.
         if (pin.type === 'meta-pin') Object.assign(change, { kind: 'update', isRepin: true })
         return pin
       }

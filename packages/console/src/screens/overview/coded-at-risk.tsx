@@ -13,22 +13,22 @@ import { useVersions } from '../../state/versions.ts'
 
 const MAX_SHOWN = 100
 
-/** Erasure-coded items that have lost shards. @param count - when it changes, they are listed again */
+/** Erasure-coded pins that have lost shards. @param count - when it changes, they are listed again */
 export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const load = (signal: AbortSignal): Promise<CodedPinInfo[]> =>
-    take(client.value.codedItems({ signal, atRisk: true }), MAX_SHOWN)
+    take(client.value.codedPins({ signal, atRisk: true }), MAX_SHOWN)
   const loaded = useLoaded(load, [client.value, count], { isRenewed: false })
   const versionsOf = useVersions(loaded.value ?? [])
   return (
     <Card title={`${counted(count, 'erasure-coded pin')} at risk`}>
       <Data of={loaded}>
-        {(items) => (
+        {(pins) => (
           <Table
-            rows={items}
+            rows={pins}
             keyOf={({ cid }) => cidToText(cid)}
             columns={[
-              ['Name', (item) => <PinLink pin={item} versions={versionsOf(item.cid)} />, 'name'],
-              ['State', (item) => <CodedState item={item} />]
+              ['Name', (pin) => <PinLink pin={pin} versions={versionsOf(pin.cid)} />, 'name'],
+              ['State', (pin) => <CodedState pin={pin} />]
             ]}
           />
         )}
@@ -39,9 +39,9 @@ export function CodedAtRisk({ count }: { count: number }): JSX.Element {
 
 /** The remaining redundancy of an erasure-coded pin. */
 export function CodedState({
-  item: { state, margin, toleratedPeers, promisedPeers }
+  pin: { state, margin, toleratedPeers, promisedPeers }
 }: {
-  item: CodedPinInfo
+  pin: CodedPinInfo
 }): JSX.Element {
   if (state === 'unknown') return <State tone="unknown">unknown</State>
   if (state === 'crowded')

@@ -150,7 +150,7 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
   )
 }
 
-/** Replicas of an added item, until all of them are there. */
+/** Replicas of an added pin, until all of them are there. */
 function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
   const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
   return value === undefined ? <>Loading…</> : <Replicas info={value} />

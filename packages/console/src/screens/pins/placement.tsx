@@ -62,7 +62,7 @@ export function ShardPlacement({ cid }: { cid: CID }): JSX.Element {
             <span>
               {status.data} data and {status.parity} parity shards per group
             </span>
-            <CodedState item={status} />
+            <CodedState pin={status} />
             {can('cluster:write') && status.shards.some(({ state }) => state === 'lost' || state === 'reduced') && (
               <RebuildShards cid={cid} />
             )}

@@ -5,10 +5,10 @@ import { blockKey } from '@ipfs-cluster/dag'
 import type { IpfsConnector } from '../../../src/ipfs/interface.ts'
 import { choices } from '../../../../lib/erasure/test/shards.ts'
 import { testCid } from '../../tracker/fakes.ts'
-import { openItem, wrongBlocks } from './reading.ts'
+import { openContent, wrongBlocks } from './reading.ts'
 import { CodedCluster, HOLDERS, ROOT } from './support.ts'
 
-describe('the blocks of a coded item', () => {
+describe('the blocks of a coded pin', () => {
   it('can be read whichever two peers are lost', async () => {
     for (const lost of choices(HOLDERS, 2)) {
       const cluster = new CodedCluster({ blocks: 12 })
@@ -19,10 +19,10 @@ describe('the blocks of a coded item', () => {
 
   it('can be read while peers are lost', async () => {
     const cluster = new CodedCluster({ blocks: 60 })
-    const item = await openItem(cluster)
-    await item!.getBlock(cluster.blocks[0]!.cid)
+    const coded = await openContent(cluster)
+    await coded!.getBlock(cluster.blocks[0]!.cid)
     for (const peer of ['b', 'c']) cluster.live.delete(peer)
-    expect(await wrongBlocks(cluster, item)).toEqual([])
+    expect(await wrongBlocks(cluster, coded)).toEqual([])
     expect(cluster.lines).toHaveLength(2)
     expect(cluster.asked.filter((peer) => peer === 'b').length).toBeLessThan(15)
   })
@@ -48,22 +48,22 @@ describe('the blocks of a coded item', () => {
       if (state === 'down') cluster.live.delete(peer)
       else cluster.unresponsive.add(peer)
     }
-    const item = await openItem(cluster)
-    await expect(item!.getBlock(cluster.blocks[1]!.cid)).rejects.toMatchObject({
+    const coded = await openContent(cluster)
+    await expect(coded!.getBlock(cluster.blocks[1]!.cid)).rejects.toMatchObject({
       code: 'ERR_SHARDS_LOST',
       message: '3 of 6 shards can be read, and 4 are needed: restart one of these peers: peer b, peer c, peer d'
     })
     // Some blocks are left, but concurrent requests fail together.
     const [first, second] = cluster.blocks
-    expect(await item!.getBlock(first!.cid)).toHaveLength(first!.data.length)
-    const both = await Promise.allSettled([item!.getBlock(first!.cid), item!.getBlock(second!.cid)])
+    expect(await coded!.getBlock(first!.cid)).toHaveLength(first!.data.length)
+    const both = await Promise.allSettled([coded!.getBlock(first!.cid), coded!.getBlock(second!.cid)])
     expect(both.map(({ status }) => status)).toEqual(['rejected', 'rejected'])
   })
 
   it('are lost with the index shard, whose peers the error names', async () => {
     const cluster = new CodedCluster()
     for (const peer of ['a', 'b', 'c']) cluster.live.delete(peer)
-    await expect((await openItem(cluster))!.getBlock(cluster.blocks[3]!.cid)).rejects.toMatchObject({
+    await expect((await openContent(cluster))!.getBlock(cluster.blocks[3]!.cid)).rejects.toMatchObject({
       code: 'ERR_SHARDS_LOST',
       message: '3 of 6 shards can be read, and 4 are needed: restart one of these peers: peer a, peer b, peer c'
     })
@@ -78,20 +78,20 @@ describe('the blocks of a coded item', () => {
       if (left-- > 0) return found!
       return new Promise((_resolve, reject) => signal!.addEventListener('abort', () => reject(signal!.reason as Error)))
     }
-    const item = await openItem(cluster, { usesNode: true, getBlock })
-    await item!.getBlock(cluster.blocks[0]!.cid)
+    const coded = await openContent(cluster, { usesNode: true, getBlock })
+    await coded!.getBlock(cluster.blocks[0]!.cid)
     const asked = cluster.asked.length
-    for (const { cid, data } of cluster.blocks.slice(0, 4)) expect(await item!.getBlock(cid)).toHaveLength(data.length)
+    for (const { cid, data } of cluster.blocks.slice(0, 4)) expect(await coded!.getBlock(cid)).toHaveLength(data.length)
     expect(cluster.asked).toHaveLength(asked)
-    expect(await wrongBlocks(cluster, item)).toEqual([])
+    expect(await wrongBlocks(cluster, coded)).toEqual([])
     expect(cluster.asked.length).toBeGreaterThan(asked)
   })
 
   it('do not include blocks of other pins', async () => {
     const cluster = new CodedCluster()
-    expect(await (await openItem(cluster))!.getBlock(testCid(2))).toBeUndefined()
-    expect(await openItem(cluster, { root: testCid(2) })).toBeUndefined()
-    expect(await openItem(cluster, { root: ROOT.toV0() })).toBeDefined()
+    expect(await (await openContent(cluster))!.getBlock(testCid(2))).toBeUndefined()
+    expect(await openContent(cluster, { root: testCid(2) })).toBeUndefined()
+    expect(await openContent(cluster, { root: ROOT.toV0() })).toBeDefined()
   })
 })
 
@@ -104,7 +104,7 @@ describe('the read-ahead', () => {
     const { readBlock } = cluster.components()
     const gate = Promise.withResolvers<void>()
     const waiting: string[] = []
-    const item = await openItem(cluster, {
+    const coded = await openContent(cluster, {
       readBlock: async (peer, cid, options) => {
         if (isLate(cluster, cid)) {
           waiting.push(peer)
@@ -113,11 +113,11 @@ describe('the read-ahead', () => {
         return readBlock(peer, cid, options)
       }
     })
-    for (const { cid } of cluster.blocks.slice(0, 4)) await item!.getBlock(cid)
+    for (const { cid } of cluster.blocks.slice(0, 4)) await coded!.getBlock(cid)
     expect(new Set(waiting)).toEqual(new Set(['a', 'b', 'c', 'd']))
     expect(waiting.length).toBeLessThanOrEqual(32)
     gate.resolve()
-    expect(await wrongBlocks(cluster, item)).toEqual([])
+    expect(await wrongBlocks(cluster, coded)).toEqual([])
     expect(cluster.asked.length).toBeLessThan(120)
   })
 
@@ -126,7 +126,7 @@ describe('the read-ahead', () => {
     const { readBlock } = cluster.components()
     const ended: unknown[] = []
     const reader = new AbortController()
-    const item = await openItem(cluster, {
+    const coded = await openContent(cluster, {
       signal: reader.signal,
       readBlock: async (peer, cid, { signal }) => {
         signal!.throwIfAborted()
@@ -137,13 +137,13 @@ describe('the read-ahead', () => {
         })
       }
     })
-    for (const i of [3, 1]) await item!.getBlock(cluster.blocks[i]!.cid)
+    for (const i of [3, 1]) await coded!.getBlock(cluster.blocks[i]!.cid)
     const asked = cluster.asked.length
     await nextTurn()
     expect(cluster.asked).toHaveLength(asked)
-    for (const i of [2, 3]) await item!.getBlock(cluster.blocks[i]!.cid)
+    for (const i of [2, 3]) await coded!.getBlock(cluster.blocks[i]!.cid)
     reader.abort(new Error('the client went away'))
     expect(ended.length).toBeGreaterThan(0)
-    await expect(item!.getBlock(cluster.blocks[50]!.cid)).rejects.toThrow('went away')
+    await expect(coded!.getBlock(cluster.blocks[50]!.cid)).rejects.toThrow('went away')
   })
 })

@@ -12,9 +12,9 @@ function layoutOn(data: string, parity: string): CodedLayout {
   return { code: { data: 1, parity: 1 }, promisedPeers: 1, groups: [shards] }
 }
 
-it('counts the shards of each peer once, even if items share them', () => {
+it('counts the shards of each peer once, even if pins share them', () => {
   const risks = new CodedRisks()
-  for (const item of ['first', 'second']) risks.set(item, layoutOn('a', 'b'))
+  for (const coded of ['first', 'second']) risks.set(coded, layoutOn('a', 'b'))
   expect(Object.fromEntries(risks.shardsPerPeer)).toEqual({ a: 2, b: 2 })
   risks.set('first', layoutOn('a', 'c'))
   risks.delete('second')

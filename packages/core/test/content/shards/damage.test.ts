@@ -77,7 +77,7 @@ describe('one changed byte of any holder, and a lost peer', () => {
         const shard = HOLDERS.indexOf(accident.lost)
         await cluster.rebuildLost(cluster.shards[shard]!)
         const stored = cluster.blocksOf(SPARE)
-        for (const [key, data] of cluster.item.groups[0]![shard]!) {
+        for (const [key, data] of cluster.coded.groups[0]![shard]!) {
           expect(Buffer.compare(stored.get(key)!, data)).toBe(0)
         }
       }),

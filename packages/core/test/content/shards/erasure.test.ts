@@ -26,7 +26,7 @@ const statuses = new Map<string, TrackerStatus>()
 
 beforeEach(() => {
   cluster = new CodedCluster()
-  cluster.pinItem()
+  cluster.pinContent()
   events = new EventBus()
   maintained.clear()
   replaced.length = 0
@@ -75,21 +75,21 @@ beforeEach(() => {
 
 afterEach(async () => erasure.stop())
 
-describe('coded items', () => {
+describe('coded pins', () => {
   it('are listed with their margin, without other pins', async () => {
     cluster.state.put(testPin(testCid(2)))
     const data = cluster.shards.slice(0, 4).map((cid) => cluster.state.now(cid)!.shardSize)
     const size = data.reduce((sum, each) => sum + each, 0)
-    const item = { cid: ROOT, name: 'film', data: 4, parity: 2, size, promisedPeers: 2 }
-    const whole = { ...item, margin: 2, toleratedPeers: 2, state: 'healthy' }
+    const coded = { cid: ROOT, name: 'film', data: 4, parity: 2, size, promisedPeers: 2 }
+    const whole = { ...coded, margin: 2, toleratedPeers: 2, state: 'healthy' }
     expect(await Array.fromAsync(erasure.codedPins())).toEqual([whole])
     cluster.live.delete('e')
     expect(await Array.fromAsync(erasure.codedPins())).toEqual([
-      { ...item, margin: 1, toleratedPeers: 1, state: 'endangered' }
+      { ...coded, margin: 1, toleratedPeers: 1, state: 'endangered' }
     ])
     cluster.lose('e')
     expect(await Array.fromAsync(erasure.codedPins())).toEqual([
-      { ...item, margin: 1, toleratedPeers: 1, state: 'repairing' }
+      { ...coded, margin: 1, toleratedPeers: 1, state: 'repairing' }
     ])
   })
 
@@ -100,7 +100,7 @@ describe('coded items', () => {
   })
 })
 
-describe('an item with a newer manifest', () => {
+describe('a pin with a newer manifest', () => {
   const newer = `has format ${ERASURE_FORMAT + 1}, but version`
 
   beforeEach(() => {
@@ -128,7 +128,7 @@ describe('an item with a newer manifest', () => {
   })
 })
 
-describe('the status of an item', () => {
+describe('the status of a pin', () => {
   it('has the peers of each shard, and the tolerated losses', async () => {
     const status = await erasure.status(ROOT)
     expect(status).toMatchObject({ state: 'healthy', margin: 2, toleratedPeers: 2, toleratedDomains: 0 })
@@ -166,7 +166,7 @@ describe('the status of an item', () => {
 
 describe('a check and a repair', () => {
   it('report damaged blocks with their peer, and rebuild them', async () => {
-    const [key] = [...cluster.item.groups[0]![2]!.keys()]
+    const [key] = [...cluster.coded.groups[0]![2]!.keys()]
     cluster.blocksOf('c').delete(key!)
     const { shard } = (await erasure.status(ROOT)).shards[2]!
     expect(await localOf('c').check(shard)).toMatchObject({ damaged: [{ state: 'missing' }] })
@@ -223,7 +223,7 @@ describe('the overview', () => {
     await assessed()
   })
 
-  it('counts items by remaining redundancy, with an event when that is used up', async () => {
+  it('counts pins by remaining redundancy, with an event when that is used up', async () => {
     expect(await overview()).toEqual(HEALTHY)
     cluster.live.delete('e')
     await assessed()
@@ -258,7 +258,7 @@ describe('the overview', () => {
     expect(await without('d')).toMatchObject({ codedPins: { lost: 1 }, alreadyUnavailable: 1 })
   })
 
-  it('counts an item as possibly unavailable if it depends on peers that do not respond', async () => {
+  it('counts a pin as possibly unavailable if it depends on peers that do not respond', async () => {
     cluster.unresponsive.add('f')
     expect(await without('d')).toMatchObject({ possiblyUnavailable: 0 })
     expect(await without('d', 'e')).toMatchObject({ codedPins: { lost: 0, unknown: 1 }, possiblyUnavailable: 1 })
@@ -280,7 +280,7 @@ describe('the overview', () => {
     cluster.state.delete(ROOT)
     events.emit('pin:delete', { cid: ROOT })
     expect((await overview())?.total).toBe(0)
-    cluster.pinItem()
+    cluster.pinContent()
     events.emit('pin:put', { pin: cluster.state.now(ROOT)! })
     expect(await overview()).toEqual({ ...HEALTHY, unknown: 1 })
     await erasure.refresh()

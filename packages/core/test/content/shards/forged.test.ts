@@ -8,7 +8,7 @@ import { noise } from '../import/support.ts'
 import type { ForgedGroup, ForgedLink } from '../../../../lib/erasure/test/forged.ts'
 import { forgeGroup } from '../../../../lib/erasure/test/forged.ts'
 import { range } from '../../../../lib/erasure/test/shards.ts'
-import { openItem } from './reading.ts'
+import { openContent } from './reading.ts'
 import { CodedCluster, HOLDERS, SPARE } from './support.ts'
 
 /** Blocks that all holders have. */
@@ -61,9 +61,9 @@ describe('a forged group', () => {
         const cluster = clusterOf(group)
         if (isOneLost) cluster.live.delete('a')
         const manifest = encodeManifest({ code, groups: [group.nodes.map(({ cid }) => cid)] })
-        const item = await orDocumentedError(openItem(cluster, { manifest }))
+        const coded = await orDocumentedError(openContent(cluster, { manifest }))
         for (const { cid } of lists.flat()) {
-          const data = await orDocumentedError(item?.getBlock(cid) ?? Promise.resolve(undefined))
+          const data = await orDocumentedError(coded?.getBlock(cid) ?? Promise.resolve(undefined))
           if (data !== undefined) verifyBlock({ cid, data })
         }
       }),

@@ -26,21 +26,21 @@ function damage(
   { corrupt = [], missing = [] }: { corrupt?: number[]; missing?: number[] }
 ): void {
   const blocks = cluster.blocksOf(peer)
-  const keys = [...cluster.item.groups[0]![index]!.keys()]
+  const keys = [...cluster.coded.groups[0]![index]!.keys()]
   for (const i of corrupt) blocks.set(keys[i]!, Buffer.from(blocks.get(keys[i]!)!).fill(7, 10, 11))
   for (const i of missing) blocks.delete(keys[i]!)
 }
 
 /** True if a peer has all blocks of a shard. */
 function isIntact(peer: string, index: number): boolean {
-  const blocks = [...cluster.item.groups[0]![index]!]
+  const blocks = [...cluster.coded.groups[0]![index]!]
   return blocks.every(([key, data]) => Buffer.compare(cluster.blocksOf(peer).get(key) ?? new Uint8Array(), data) === 0)
 }
 
 describe('a check of a shard', () => {
   it('reads all its blocks, and none from other peers', async () => {
     const { blocks, size, damaged } = await shards.check(shard)
-    expect({ blocks, damaged }).toEqual({ blocks: cluster.item.groups[0]![1]!.size, damaged: [] })
+    expect({ blocks, damaged }).toEqual({ blocks: cluster.coded.groups[0]![1]!.size, damaged: [] })
     expect(size).toBe(cluster.state.now(shard)!.shardSize)
     expect(cluster.read).toBe(0)
   })
@@ -88,7 +88,7 @@ describe('a repair of a shard', () => {
   })
 
   it('reads the list of blocks from the index shard if it is corrupt', async () => {
-    const last = cluster.item.groups[0]![1]!.size - 1
+    const last = cluster.coded.groups[0]![1]!.size - 1
     damage('b', 1, { corrupt: [last, 0] })
     expect(await shards.repair(shard)).toBe(2)
     expect(isIntact('b', 1)).toBe(true)

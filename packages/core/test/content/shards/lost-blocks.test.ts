@@ -40,7 +40,7 @@ describe('lost blocks', () => {
   it('include parity blocks, but none of other groups', async () => {
     const cluster = new CodedCluster()
     cluster.live.delete('e')
-    const parity = [...cluster.item.groups[0]![4]!]
+    const parity = [...cluster.coded.groups[0]![4]!]
     expect(parity.length).toBeGreaterThan(0)
     const read = reader(cluster)
     for (const [key, data] of parity) {

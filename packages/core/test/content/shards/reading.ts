@@ -14,14 +14,14 @@ export interface OpenOptions {
   /** Returns blocks other than the manifest from the IPFS node. By default, it has none. */
   getBlock?: IpfsConnector['getBlock']
   readBlock?: ShardsComponents['readBlock']
-  /** @default the manifest of the item in the cluster */
+  /** @default the manifest of the pin in the cluster */
   manifest?: Block
   /** @default ROOT */
   root?: CID
 }
 
-/** Opens an item for reading. */
-export async function openItem(
+/** Opens a pin for reading. */
+export async function openContent(
   cluster: CodedCluster,
   { readBlock, getBlock, manifest = cluster.manifest, root = ROOT, ...options }: OpenOptions = {}
 ): Promise<CodedBlocks | undefined> {
@@ -35,9 +35,9 @@ export async function openItem(
   return CodedBlocks.open({ ...components, ipfs, finder: new ShardFinder(components) }, root, options)
 }
 
-/** Reads all blocks of the item in the cluster. @returns CIDs of missing and wrong blocks */
-export async function wrongBlocks(cluster: CodedCluster, item?: CodedBlocks): Promise<CID[]> {
-  const reader = item ?? (await openItem(cluster))
+/** Reads all blocks of the pin in the cluster. @returns CIDs of missing and wrong blocks */
+export async function wrongBlocks(cluster: CodedCluster, coded?: CodedBlocks): Promise<CID[]> {
+  const reader = coded ?? (await openContent(cluster))
   const wrong: CID[] = []
   for (const { cid, data } of cluster.blocks) {
     const read = await reader?.getBlock(cid)

@@ -48,7 +48,7 @@ describe('a shard', () => {
   })
 })
 
-describe('an item of 4 + 2 shards', () => {
+describe('a pin of 4 + 2 shards', () => {
   /**
    * @param changes - the nodes that are not up with all of their shards
    * @param peers - the peer of each shard, whose key is its position

@@ -11,7 +11,7 @@ beforeEach(() => {
 /** True if the spare peer has all blocks of a shard. */
 function isIntact(shard: number): boolean {
   const found = cluster.blocksOf(SPARE)
-  const lost = [...cluster.item.groups[0]![shard]!]
+  const lost = [...cluster.coded.groups[0]![shard]!]
   return lost.every(([key, data]) => Buffer.compare(found.get(key) ?? new Uint8Array(), data) === 0)
 }
 
@@ -22,7 +22,7 @@ describe('a lost shard', () => {
     await cluster.rebuildLost(cid, { onProgress: (blocks) => progress.push(blocks) })
     expect(isIntact(1)).toBe(true)
     expect(cluster.pinned).toContain(`${SPARE} ${cid.toString()}`)
-    const size = [...cluster.item.groups[0]![1]!.values()].reduce((sum, { length }) => sum + length, 0)
+    const size = [...cluster.coded.groups[0]![1]!.values()].reduce((sum, { length }) => sum + length, 0)
     // It also reads the lists of the shards, which are large compared to these shards.
     expect(cluster.read).toBeLessThan(4.5 * size)
     expect(progress).toEqual(Array.from({ length: progress.length }, (_, i) => i + 1))
@@ -56,7 +56,7 @@ describe('a lost shard', () => {
     let rebuilt = 0
     await cluster.rebuildLost(cid, { onProgress: (blocks) => (rebuilt = blocks) })
     expect(isIntact(1)).toBe(true)
-    expect(rebuilt + before).toBe(cluster.item.groups[0]![1]!.size - 1)
+    expect(rebuilt + before).toBe(cluster.coded.groups[0]![1]!.size - 1)
   })
 
   it('stays lost while too many others are', async () => {
@@ -90,8 +90,8 @@ describe('nothing is rebuilt', () => {
     expect(cluster.read).toBe(0)
   })
 
-  it('for a sharded item without an erasure code', async () => {
-    const [first, second] = cluster.item.placed.map(({ block }) => block.cid)
+  it('for a sharded pin without an erasure code', async () => {
+    const [first, second] = cluster.coded.placed.map(({ block }) => block.cid)
     cluster.state.put(testPin(first!, { type: 'shard-pin', maxDepth: 1, allocations: ['a'] }))
     const pin = { type: 'shard-pin' as const, maxDepth: 1, allocations: [SPARE], reference: first! }
     cluster.state.put(testPin(second!, pin))

@@ -4,7 +4,7 @@ import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
-import { range, StoredItem } from '../../../../lib/erasure/test/shards.ts'
+import { range, StoredContent } from '../../../../lib/erasure/test/shards.ts'
 import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import { Holders } from '../../../src/content/replicas/index.ts'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
@@ -23,17 +23,17 @@ export const CODE = { data: 4, parity: 2 }
 export const HOLDERS = ['a', 'b', 'c', 'd', 'e', 'f'] as const
 export const SPARE = 'g'
 
-/** CID of the item. */
+/** CID of the pin. */
 export const ROOT: CID = CID.createV1(dagPb.code, testCid(1).multihash)
 
 export interface CodedClusterInit {
-  /** Blocks of the item, the root last; or a number of blocks without links. */
+  /** Blocks of the pin, the root last; or a number of blocks without links. */
   blocks?: readonly Block[] | number
   seed?: number
   shardSize?: number
 }
 
-/** An erasure-coded item in a simulated cluster of seven peers. */
+/** An erasure-coded pin in a simulated cluster of seven peers. */
 export class CodedCluster {
   readonly state = new FakeState()
   /** Peers under maintenance. */
@@ -48,9 +48,9 @@ export class CodedCluster {
   /** Pins that the pin trackers were asked to recover. */
   readonly recovered: string[] = []
   readonly lines: string[]
-  /** Blocks of the item. */
+  /** Blocks of the pin. */
   readonly blocks: readonly Block[]
-  readonly item: StoredItem
+  readonly coded: StoredContent
   readonly manifest: Block
   /** Shards of the first group, the index shard last. */
   readonly shards: readonly CID[]
@@ -64,19 +64,19 @@ export class CodedCluster {
     this.lines = this.#log.lines
     const isDag = typeof blocks !== 'number'
     this.blocks = isDag ? blocks : range(0, blocks).map((i) => rawBlock(noise(5000 + i, seed + i)))
-    this.item = new StoredItem(this.blocks, CODE, { shardSize, root: isDag ? blocks.at(-1)?.cid : undefined })
-    this.shards = this.item.manifest.groups[0]!
-    this.manifest = encodeManifest(this.item.manifest)
-    for (const [group, shards] of this.item.manifest.groups.entries()) {
+    this.coded = new StoredContent(this.blocks, CODE, { shardSize, root: isDag ? blocks.at(-1)?.cid : undefined })
+    this.shards = this.coded.manifest.groups[0]!
+    this.manifest = encodeManifest(this.coded.manifest)
+    for (const [group, shards] of this.coded.manifest.groups.entries()) {
       for (const [i, cid] of shards.entries()) {
         const allocations = i === 6 ? ['a', 'b', 'c'] : [HOLDERS[i]!]
-        this.hold(cid, allocations, i === 6 ? null : shards[6]!, this.item.groups[group]![i])
+        this.hold(cid, allocations, i === 6 ? null : shards[6]!, this.coded.groups[group]![i])
       }
     }
   }
 
-  /** Pins the item. Its shards are pinned from the start. */
-  pinItem(): void {
+  /** Pins the root. Its shards are pinned from the start. */
+  pinContent(): void {
     this.state.put(testPin(ROOT, { type: 'meta-pin', name: 'film', reference: this.manifest.cid }))
   }
 
@@ -119,7 +119,7 @@ export class CodedCluster {
     const stateOf = (peer: PeerId): HolderState => {
       if (this.unresponsive.has(peer)) return { node: 'unknown' }
       if (this.stoppedNodes.has(peer)) return { node: 'down' }
-      const shards = this.item.manifest.groups.flat()
+      const shards = this.coded.manifest.groups.flat()
       const missing = shards.filter((cid) => this.#isAllocated(peer, cid) && !this.#isPinned(peer, cid))
       const retained = shards.filter((cid) => !this.#isAllocated(peer, cid) && this.#isPinned(peer, cid))
       return nodeUp({ missing: new Set(missing.map(pinKey)), retained: new Set(retained.map(pinKey)) })
@@ -192,7 +192,7 @@ export class CodedCluster {
 
   /** Fails if blocks are missing, for which a real IPFS node would wait. */
   #pin(peer: PeerId, cid: CID): void {
-    const shard = this.item.groups[0]![this.shards.findIndex((each) => each.equals(cid))] ?? new Map<string, never>()
+    const shard = this.coded.groups[0]![this.shards.findIndex((each) => each.equals(cid))] ?? new Map<string, never>()
     if ([...shard.keys()].some((key) => !this.blocksOf(peer).has(key))) throw new Error('blocks are missing')
     this.pinned.add(`${peer} ${cid.toString()}`)
   }

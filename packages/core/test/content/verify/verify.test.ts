@@ -161,7 +161,7 @@ describe('verifyPins', () => {
   })
 
   it('rebuilds erasure-coded shards, and reports child pins that are missing', async () => {
-    cluster.pinItem()
+    cluster.pinContent()
     damage('d', cluster.shards[3]!, 'flipped')
     const checks = await Array.fromAsync(verifyPins(components(), ROOT))
     expect(checks.filter(({ state }) => state !== 'intact')).toMatchObject([

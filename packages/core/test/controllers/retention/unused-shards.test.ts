@@ -16,7 +16,7 @@ import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 const GRACE_PERIOD = 60_000
 /** Milliseconds in which each candidate is checked during its grace period. */
 const CHECK = 2500
-const [ITEM, SECOND_ROOT] = [testCid(1), testCid(2)]
+const [ROOT, SECOND_ROOT] = [testCid(1), testCid(2)]
 const SHARDS = [testCid(11), testCid(12)] as const
 const BLOCK = cborBlock({ ...SHARDS })
 const CHILD_PINS = [...SHARDS, BLOCK.cid]
@@ -65,16 +65,16 @@ afterEach(async () => {
 })
 
 /** Pins an erasure-coded form with its roots, and returns its cluster DAG. */
-function putForm(roots: readonly CID[] = [ITEM]): Pin {
+function putForm(roots: readonly CID[] = [ROOT]): Pin {
   const { state } = consensus
   state.put(testPin(SHARDS[0], { type: 'shard-pin' }))
   state.put(testPin(SHARDS[1], { type: 'shard-pin', reference: SHARDS[0] }))
   for (const root of roots) state.put(testPin(root, { type: 'meta-pin', reference: BLOCK.cid }))
-  return state.put(withOwnShards(testPin(BLOCK.cid, { type: 'clusterdag-pin', reference: ITEM }), roots.length))
+  return state.put(withOwnShards(testPin(BLOCK.cid, { type: 'clusterdag-pin', reference: ROOT }), roots.length))
 }
 
-/** Stores an item in replicas, as a conversion does. */
-async function convert(root = ITEM): Promise<Pin> {
+/** Stores content in replicas, as a conversion does. */
+async function convert(root = ROOT): Promise<Pin> {
   await childPins.recordConverted(BLOCK.cid, [root])
   return consensus.state.put(testPin(root))
 }
@@ -91,7 +91,7 @@ describe('a replaced form', () => {
     const current = await convert()
     expect(await childPinsAfter(GRACE_PERIOD - 2 * CHECK)).toBe(3)
     expect(await childPinsAfter(CHECK)).toBe(0)
-    expect(consensus.state.now(ITEM)).toEqual(current)
+    expect(consensus.state.now(ROOT)).toEqual(current)
   })
 
   it('stays until the current form is confirmed', async () => {
@@ -106,25 +106,25 @@ describe('a replaced form', () => {
 
   it('keeps its child pins and loses its mark if a concurrent change restores it', async () => {
     const clusterDag = putForm()
-    const item = consensus.state.now(ITEM)!
+    const rootPin = consensus.state.now(ROOT)!
     await convert()
-    consensus.state.put(item)
+    consensus.state.put(rootPin)
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     expect(consensus.state.now(BLOCK.cid)).toEqual(clusterDag)
   })
 
-  it('is removed at once when the item is unpinned', async () => {
+  it('is removed at once when the pin is unpinned', async () => {
     isConfirmed = false
     putForm()
     await convert()
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     expect(await childPinsAfter(0)).toBe(0)
   })
 
   it('stays while changes are missing, or another peer is responsible', async () => {
     putForm()
     await convert()
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     consensus.progress.missing = 1
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     consensus.progress.missing = 0
@@ -155,7 +155,7 @@ describe('a replaced form', () => {
 describe('an unmarked form', () => {
   it('is removed after the grace period if its conversion lost against another form', async () => {
     const clusterDag = putForm()
-    const current = consensus.state.put(testPin(ITEM))
+    const current = consensus.state.put(testPin(ROOT))
     consensus.hooks.onPut(clusterDag)
     expect(await childPinsAfter(GRACE_PERIOD - 2 * CHECK)).toBe(3)
     expect(await childPinsAfter(CHECK)).toBe(0)
@@ -164,15 +164,15 @@ describe('an unmarked form', () => {
 
   it('is removed after the grace period if its conversion lost against an unpin', async () => {
     const clusterDag = putForm()
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     consensus.hooks.onPut(clusterDag)
     expect(await childPinsAfter(GRACE_PERIOD - 2 * CHECK)).toBe(3)
     expect(await childPinsAfter(CHECK)).toBe(0)
   })
 
-  it('stays if its item arrives within the grace period', async () => {
+  it('stays if its pin arrives within the grace period', async () => {
     const clusterDag = putForm()
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     consensus.hooks.onPut(clusterDag)
     await childPinsAfter(0)
     putForm()
@@ -184,9 +184,9 @@ describe('an unmarked form', () => {
     ['is being added by another peer', (pin) => withAddLease(pin, OTHER_PEER)],
     ['was added by a Go peer', (pin) => ({ ...pin, metadata: null })],
     ['only has similar metadata of a user', (pin) => ({ ...pin, metadata: { roots: '1', 'ipfs-cluster.roots': '1' } })]
-  ])('stays without an item if it %s', async (_, change) => {
+  ])('stays without a pin if it %s', async (_, change) => {
     const clusterDag = consensus.state.put(change(putForm()))
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     consensus.hooks.onPut(clusterDag)
     expect(await childPinsAfter(10 * GRACE_PERIOD)).toBe(3)
   })
@@ -194,14 +194,14 @@ describe('an unmarked form', () => {
 
 describe('a form with several roots', () => {
   it('stays when the root that it refers to is unpinned', async () => {
-    const clusterDag = putForm([ITEM, SECOND_ROOT])
-    consensus.state.delete(ITEM)
+    const clusterDag = putForm([ROOT, SECOND_ROOT])
+    consensus.state.delete(ROOT)
     consensus.hooks.onPut(clusterDag)
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
   })
 
   it('stays until its last root is converted', async () => {
-    putForm([ITEM, SECOND_ROOT])
+    putForm([ROOT, SECOND_ROOT])
     await convert()
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     expect(convertedPinsOf(consensus.state.now(BLOCK.cid)!)).toEqual([])
@@ -211,28 +211,28 @@ describe('a form with several roots', () => {
   })
 
   it('waits for each root that was converted within the grace period', async () => {
-    putForm([ITEM, SECOND_ROOT])
+    putForm([ROOT, SECOND_ROOT])
     await convert()
     expect(await childPinsAfter(GRACE_PERIOD - 2 * CHECK)).toBe(3)
     await convert(SECOND_ROOT)
     expect(await childPinsAfter(GRACE_PERIOD - 2 * CHECK)).toBe(3)
     expect(await childPinsAfter(CHECK)).toBe(0)
-    expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
+    expect(checked.map(({ cid }) => cid)).toEqual([ROOT, SECOND_ROOT])
   })
 
   it('waits for each converted root after a restart', async () => {
     await runtime.stop()
-    putForm([ITEM, SECOND_ROOT])
+    putForm([ROOT, SECOND_ROOT])
     await convert()
     await convert(SECOND_ROOT)
     start()
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)
-    expect(checked.map(({ cid }) => cid)).toEqual([ITEM, SECOND_ROOT])
+    expect(checked.map(({ cid }) => cid)).toEqual([ROOT, SECOND_ROOT])
   })
 
   it('stays for an unconfirmed root when the last root that uses it is unpinned', async () => {
     isConfirmed = false
-    putForm([ITEM, SECOND_ROOT])
+    putForm([ROOT, SECOND_ROOT])
     await convert()
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     await childPins.removeWith(consensus.state.now(SECOND_ROOT)!, () => consensus.logUnpin(testPin(SECOND_ROOT)), {})
@@ -244,10 +244,10 @@ describe('a form with several roots', () => {
 
   it('stays for a converted root when another one is unpinned', async () => {
     isConfirmed = false
-    putForm([ITEM, SECOND_ROOT])
+    putForm([ROOT, SECOND_ROOT])
     await convert()
     await convert(SECOND_ROOT)
-    consensus.state.delete(ITEM)
+    consensus.state.delete(ROOT)
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(3)
     consensus.state.delete(SECOND_ROOT)
     expect(await childPinsAfter(GRACE_PERIOD)).toBe(0)

@@ -149,11 +149,11 @@ it('confirms a pin for every peer by one replica on a trusted peer', async () =>
   expect(await reasonOf(pin)).toBe('no trusted peer has a replica (A: pinning)')
 })
 
-describe('a sharded item', () => {
+describe('a sharded pin', () => {
   const shards = [testCid(11), testCid(12)] as const
   const block = cborBlock({ ...shards })
-  const item = testPin(testCid(1), { type: 'meta-pin', reference: block.cid })
-  const clusterDag = testPin(block.cid, { type: 'clusterdag-pin', reference: item.cid })
+  const sharded = testPin(testCid(1), { type: 'meta-pin', reference: block.cid })
+  const clusterDag = testPin(block.cid, { type: 'clusterdag-pin', reference: sharded.cid })
   const putShard = (cid: CID, peer: PeerId): Pin => state.put({ ...allocated(1, [peer], cid), type: 'shard-pin' })
 
   beforeEach(async () => {
@@ -165,25 +165,25 @@ describe('a sharded item', () => {
 
   it('is confirmed only when all of its shards are', async () => {
     answers.c = { status: 'pinning' }
-    expect(await reasonOf(item)).toBe(`shard ${cidToText(shards[1])}: 0 of 1 (C: pinning)`)
+    expect(await reasonOf(sharded)).toBe(`shard ${cidToText(shards[1])}: 0 of 1 (C: pinning)`)
     answers = {}
-    expect(await reasonOf(item)).toBeUndefined()
+    expect(await reasonOf(sharded)).toBeUndefined()
   })
 
   it('can be confirmed by fewer replicas than the minimum of its shards', async () => {
     state.put({ ...allocated(3, ['b', 'down', 'lost'], shards[0]), type: 'shard-pin' })
-    expect(await reasonOf(item)).toContain('3 needed, 1 up')
-    expect(await confirmations.confirm(item, { replicas: 1 })).toBeUndefined()
+    expect(await reasonOf(sharded)).toContain('3 needed, 1 up')
+    expect(await confirmations.confirm(sharded, { replicas: 1 })).toBeUndefined()
   })
 
   it('is not confirmed if a shard is missing from the pinset', async () => {
     state.delete(shards[1])
-    expect(await reasonOf(item)).toContain('block was not found locally')
+    expect(await reasonOf(sharded)).toContain('block was not found locally')
     const leaf = cborBlock({})
     const listing = cborBlock({ 0: shards[0], 1: leaf.cid })
     await ipfs.putBlocks([leaf, listing])
     state.put({ ...clusterDag, cid: listing.cid })
-    expect(await reasonOf({ ...item, reference: listing.cid })).toBe(`shard ${cidToText(leaf.cid)}: not pinned`)
+    expect(await reasonOf({ ...sharded, reference: listing.cid })).toBe(`shard ${cidToText(leaf.cid)}: not pinned`)
   })
 
   it('is not confirmed without a replica of its cluster DAG on a trusted peer', async () => {
@@ -195,27 +195,27 @@ describe('a sharded item', () => {
       })
     }
     live = ['follower']
-    expect(await reasonOf(item)).toBe('no trusted peer has a replica')
+    expect(await reasonOf(sharded)).toBe('no trusted peer has a replica')
   })
 
   it('is not confirmed if its cluster DAG is unreadable or not pinned', async () => {
     ipfs.blocks.clear()
-    expect(await reasonOf(item)).toContain('error reading clusterDAG block')
+    expect(await reasonOf(sharded)).toContain('error reading clusterDAG block')
     state.delete(block.cid)
-    expect(await reasonOf(item)).toBe('its list of shards is not pinned')
+    expect(await reasonOf(sharded)).toBe('its list of shards is not pinned')
   })
 
   it.each([
-    ['replaced', withConvertedPins(clusterDag, [item.cid])],
+    ['replaced', withConvertedPins(clusterDag, [sharded.cid])],
     ['being removed', withRemovalLease(clusterDag, removalLease('a'))]
   ])('is not confirmed by a form that is marked as %s', async (_, marked) => {
     state.put(marked)
-    expect(await reasonOf(item)).toBe('its shards are marked for removal')
+    expect(await reasonOf(sharded)).toBe('its shards are marked for removal')
   })
 
   it('reports the refusal of a peer that holds a shard', async () => {
     answers.b = REFUSAL
-    expect(await confirmations.confirm(item)).toMatchObject({ isRefused: true })
+    expect(await confirmations.confirm(sharded)).toMatchObject({ isRefused: true })
   })
 })
 

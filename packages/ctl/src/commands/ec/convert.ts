@@ -37,19 +37,19 @@ is replicated instead, with the same fault tolerance.
       await requireExtended(client, 'convert pins')
       const line = new LiveLine(stderr)
       const transfer = new TransferLine(line, undefined)
-      let item: AddedOutput | undefined
+      let converted: AddedOutput | undefined
       try {
         for await (const output of client.convert(cid, redundancy)) {
           if (output.cid === null) transfer.show(output)
-          else item = output
+          else converted = output
         }
       } finally {
         line.clear()
       }
-      if (item === undefined) return
-      output.print(addedPrinter, item)
+      if (converted === undefined) return
+      output.print(addedPrinter, converted)
       output.end()
-      stderr.write(`${escapeControls(item.redundancy ?? 'stored as replicas')}\n`)
+      stderr.write(`${escapeControls(converted.redundancy ?? 'stored as replicas')}\n`)
     })
   }
 }

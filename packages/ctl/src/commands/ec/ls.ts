@@ -2,7 +2,7 @@ import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
-import { codedItemPrinter } from '../../output/erasure.ts'
+import { codedPinPrinter } from '../../output/erasure.ts'
 
 export class EcLsCommand extends CtlCommand {
   static override summary = 'List erasure-coded pins'
@@ -29,11 +29,11 @@ if it finds any.
     return this.ask(async (client, output) => {
       await requireExtended(client, 'list erasure-coded pins')
       let count = 0
-      for await (const item of client.codedItems({ atRisk })) {
-        output.print(codedItemPrinter, item)
+      for await (const pin of client.codedPins({ atRisk })) {
+        output.print(codedPinPrinter, pin)
         count++
       }
-      if (count === 0 && output.isTable) output.printAll(codedItemPrinter, [])
+      if (count === 0 && output.isTable) output.printAll(codedPinPrinter, [])
       return atRisk && count > 0 ? EXIT.refused : 0
     })
   }

@@ -65,7 +65,7 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
         await poll(
           'the repair',
           { timeout: flags['wait-timeout'], line: new LiveLine(stderr), interval: POLL_INTERVAL },
-          () => (cid === undefined ? countItems(client) : countShards(client, cid)),
+          () => (cid === undefined ? countPins(client) : countShards(client, cid)),
           (left) => (left === 0 ? undefined : `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
         )
       return failed > 0 ? EXIT.refused : 0
@@ -73,9 +73,9 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
   }
 }
 
-async function countItems(client: ClusterClient): Promise<number> {
+async function countPins(client: ClusterClient): Promise<number> {
   let count = 0
-  for await (const { state } of client.codedItems({ atRisk: true })) if (state === 'repairing') count++
+  for await (const { state } of client.codedPins({ atRisk: true })) if (state === 'repairing') count++
   return count
 }
 

@@ -6,7 +6,7 @@ import { selectionFlags } from '../../arguments/flags.ts'
 import { pinPrinter, sizedPinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
-import { countItems, refuseSelection, selectItems } from '../../arguments/selection.ts'
+import { countPins, refuseSelection, selectPins } from '../../arguments/selection.ts'
 
 const TYPES: readonly PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']
 
@@ -48,11 +48,11 @@ select pins by type, use --filter with these values:
         return
       }
       const types = this.#readTypes(flags.filter)
-      const pins = selectItems(client, flags, {
+      const pins = selectPins(client, flags, {
         all: () => client.allocations(types, details),
         page: (options) => client.allocationPage(types, { ...options, ...details })
       })
-      if (flags.count) output.raw(`${await countItems(pins)}\n`)
+      if (flags.count) output.raw(`${await countPins(pins)}\n`)
       else await output.printEach(printer, pins)
     })
   }

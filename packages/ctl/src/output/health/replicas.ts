@@ -1,7 +1,7 @@
 import type { CodedOverview, PinsOverview } from '@ipfs-cluster/api'
 import { countOf } from '../text/humanize.ts'
 
-const NO_ITEMS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
+const NO_CODED_PINS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 
 /** Number of pins by their replicas. */
 export function pinsSummary(pins: PinsOverview): string[] {
@@ -27,8 +27,8 @@ function untrustedSummary({ untrusted: { replicas, only, counted } }: PinsOvervi
   ]
 }
 
-/** Number of erasure-coded items by their state; empty if there are none. */
-export function erasureSummary({ total, reduced, critical, lost, unknown }: CodedOverview = NO_ITEMS): string[] {
+/** Number of erasure-coded pins by their state; empty if there are none. */
+export function erasureSummary({ total, reduced, critical, lost, unknown }: CodedOverview = NO_CODED_PINS): string[] {
   if (total === 0) return []
   const healthy = total - reduced - critical - lost - unknown
   const counts = listCounts([

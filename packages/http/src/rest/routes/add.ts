@@ -125,7 +125,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: { 400: BAD_ARGUMENT, 404: 'The CID is not pinned', 500: FAILED },
     handle: async (cluster, { cid, redundancy }, { signal }) => {
-      // Errors of the item get a status of their own, as nothing was sent yet.
+      // Errors of the content get a status of their own, as nothing was sent yet.
       const outputs = await awaitFirst(cluster.convert(cid, redundancy, { signal }))
       return outputs === undefined ? empty() : lines(mapStream(outputs, AddedOutput.toLine))
     }

@@ -23,10 +23,10 @@ const REPAIRS: readonly ResponseDoc[] = [
 const atRiskFlag = flag('at-risk', 'Omit healthy pins')
 const dryRunFlag = flag('dry-run', 'List the repairs without starting them')
 
-/** Routes that list and repair erasure-coded items. */
+/** Routes that list and repair erasure-coded pins. */
 export const erasureRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
-    name: 'codedItems',
+    name: 'codedPins',
     method: 'GET',
     path: '/erasure',
     access: 'cluster:read',
@@ -38,8 +38,8 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'A stream of erasure-coded pins', type: CodedPinInfo, form: 'lines' }, NONE],
     errors: { 500: FAILED },
     handle: ({ erasure }, { atRisk }, { signal }) => {
-      const items = erasure.codedPins({ signal })
-      return lines(mapStream(atRisk ? withoutHealthy(items) : items, CodedPinInfo.toLine))
+      const pins = erasure.codedPins({ signal })
+      return lines(mapStream(atRisk ? withoutHealthy(pins) : pins, CodedPinInfo.toLine))
     }
   }),
   clusterRoute({
@@ -58,7 +58,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
       document(CodedStatusInfo.toText(await erasure.status(cid, { signal })))
   }),
   clusterRoute({
-    name: 'repairCodedItems',
+    name: 'repairCodedPins',
     method: 'POST',
     path: '/erasure/repair',
     access: ACTIONS['repair-shards'],
@@ -71,7 +71,7 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
       lines(mapStream(erasure.repair(undefined, { signal, isDryRun }), ShardRepairInfo.toLine))
   }),
   clusterRoute({
-    name: 'repairCodedItem',
+    name: 'repairCodedPin',
     method: 'POST',
     path: '/erasure/{cid}/repair',
     access: ACTIONS['repair-shards'],
@@ -86,6 +86,6 @@ export const erasureRoutes: readonly Route<Cluster>[] = [
   })
 ]
 
-async function* withoutHealthy(items: AsyncIterable<CodedPinInfo>): AsyncGenerator<CodedPinInfo, void, undefined> {
-  for await (const item of items) if (item.state !== 'healthy') yield item
+async function* withoutHealthy(pins: AsyncIterable<CodedPinInfo>): AsyncGenerator<CodedPinInfo, void, undefined> {
+  for await (const pin of pins) if (pin.state !== 'healthy') yield pin
 }

@@ -85,7 +85,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     access: 'status:read',
     summary: 'Lists the status of each pin on each peer',
     query: {
-      items: statusSelection,
+      wanted: statusSelection,
       local: localFlag,
       selected: selection,
       hidesShards: flag('hide-shards', 'Omit shards and cluster DAGs, so that sharded content has only one entry')
@@ -103,13 +103,13 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       { status: 204, doc: 'No pins match' }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (shared, { items, local, hidesShards, selected: given }, { signal }) => {
+    handle: async (shared, { wanted, local, hidesShards, selected: given }, { signal }) => {
       const types = PinTypeBits.pin | PinTypeBits['meta-pin']
       const selected: Selection | undefined = hidesShards ? { order: 'key', ...given, types } : given
       const cluster = viewFor(shared, selected)
       const fetch = (cid: CID): Promise<GlobalPinInfo> => statusOf(cluster, cid, local, signal)
-      if ('cids' in items) return infoLines(mapUnordered(items.cids, fetch))
-      const { filter } = items
+      if ('cids' in wanted) return infoLines(mapUnordered(wanted.cids, fetch))
+      const { filter } = wanted
       const list = (keys?: readonly string[]): AsyncIterable<readonly StatusEntry[]> =>
         local ? cluster.local.list(filter, { signal, keys }) : cluster.listStatuses(filter, { signal, keys })
       return selected === undefined

@@ -20,7 +20,7 @@ export const TARGET_MESSAGE_SIZE = 256 << 10
 export const MAX_WANTS = 1024
 /** Erasure-coded blocks that are recovered concurrently for one peer. */
 export const MAX_RECOVERED = 16
-/** Milliseconds in which the peers that store a block of an erasure-coded item should send it, before it is recovered. */
+/** Milliseconds in which the peers that store a block of an erasure-coded pin should send it, before it is recovered. */
 export const RECOVERY_DELAY = 500
 /** Like {@link RECOVERY_DELAY}, for a peer that is still receiving other blocks. */
 export const MAX_RECOVERY_DELAY = 10_000

@@ -41,7 +41,7 @@ export interface BitswapComponents {
   store: ServedStore
   reputation: Reputation
   log: LimitLog
-  /** Recovers missing blocks of erasure-coded items. */
+  /** Recovers missing blocks of erasure-coded pins. */
   recovery?: Recovery
   /** Content routing. If absent, only connected peers are asked for blocks. */
   providers?: Pick<ProviderSearch, 'search'> | undefined
@@ -166,7 +166,7 @@ export class BitswapExchange implements BlockBroker {
     return this.#wantManager.request(cid, signal)
   }
 
-  /** Recovers a block of an erasure-coded item that no peer sends in time. */
+  /** Recovers a block of an erasure-coded pin that no peer sends in time. */
   async #recover(cid: CID, signal: AbortSignal): Promise<void> {
     const { recovery } = this.#components
     const place = await recovery?.find(cid)

@@ -12,7 +12,7 @@ export type PeerRecovery = Pick<Recovery, 'find' | 'isLost' | 'get'>
 export type Offer = 'have' | 'pending' | 'dont-have'
 
 /**
- * Offers missing blocks of erasure-coded items to one peer. Peers that store them are faster, so blocks of a shard are
+ * Offers missing blocks of erasure-coded pins to one peer. Peers that store them are faster, so blocks of a shard are
  * only offered if the shard is lost, or if the peer did not receive one of them in time.
  */
 export class RecoveryOffers {

@@ -14,7 +14,7 @@ import type { PeerRecovery } from './recovery-offers.ts'
 
 export interface ResponderComponents {
   store: ServedStore
-  /** Recovers missing blocks of erasure-coded items. */
+  /** Recovers missing blocks of erasure-coded pins. */
   recovery?: PeerRecovery | undefined
   /** Called for each want that is dropped because the peer has too many. */
   onOverflow?: () => void

@@ -7,7 +7,7 @@ export interface ShardSite {
   readonly domains: readonly string[]
   /** True if the user has requested this peer. */
   readonly isPreferred?: boolean
-  /** Number of shards of the same item on this peer, in any group. */
+  /** Number of shards of the same pin on this peer, in any group. */
   readonly load?: number
 }
 

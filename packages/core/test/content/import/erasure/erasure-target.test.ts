@@ -76,7 +76,7 @@ async function run(entries: AddEntry[], { params = {}, code = CODE, onGroup, fai
         result.pins.push(pin)
         return true
       },
-      pinRootPins: async (items) => void result.pins.push(...items),
+      pinRootPins: async (rootPins) => void result.pins.push(...rootPins),
       unpinChildren: async (pins) => void result.unpinned.push(...pins)
     }
   })

@@ -45,9 +45,9 @@ async function run(
         result.pins.push(pin)
         return !known(pin)
       },
-      pinRootPins: async (items) => {
-        for (const item of items) fail?.(item)
-        result.pins.push(...items)
+      pinRootPins: async (rootPins) => {
+        for (const rootPin of rootPins) fail?.(rootPin)
+        result.pins.push(...rootPins)
       },
       unpinChildren: async (pins) => void result.unpinned.push(...pins)
     }
@@ -90,13 +90,13 @@ describe('a sharded add', () => {
     expect(pins.slice(0, -2).map(({ cid }) => cid.toString())).toEqual(shards)
   })
 
-  it('pins each of several items, which share the cluster DAG', async () => {
+  it('pins each of several roots, which share the cluster DAG', async () => {
     const { outputs, pins, error } = await run([file('a', 'one'), file('b', 'two')])
     expect(error).toBeUndefined()
     const dag = pins.find(({ type }) => type === 'clusterdag-pin')
-    const items = pins.filter(({ type }) => type === 'meta-pin')
-    expect(items.map(({ cid }) => cid)).toEqual(outputs.slice(0, 2).map(({ cid }) => cid))
-    expect(items.map(({ reference }) => reference)).toEqual([dag?.cid, dag?.cid])
+    const rootPins = pins.filter(({ type }) => type === 'meta-pin')
+    expect(rootPins.map(({ cid }) => cid)).toEqual(outputs.slice(0, 2).map(({ cid }) => cid))
+    expect(rootPins.map(({ reference }) => reference)).toEqual([dag?.cid, dag?.cid])
   })
 
   it('creates the same pins as a Go peer', async () => {
@@ -104,7 +104,7 @@ describe('a sharded add', () => {
       replicationFactorMin: 1,
       replicationFactorMax: 2
     })
-    const [first, second, dag, item] = pins
+    const [first, second, dag, rootPin] = pins
     const common = { replicationFactorMin: 1, replicationFactorMax: 2 }
     const size = (index: number): number =>
       sinks[index]!.blocks.slice(0, -1).reduce((sum, { data }) => sum + data.length, 0)
@@ -138,7 +138,7 @@ describe('a sharded add', () => {
         maxDepth: 0,
         shardSize: 100_000,
         allocations: [],
-        reference: item!.cid
+        reference: rootPin!.cid
       },
       {
         ...common,
@@ -155,7 +155,7 @@ describe('a sharded add', () => {
       { name: 'shard-1', cid: second!.cid, bytes: 0, size: size(1), allocations: ['peer1'] },
       { name: 'big-clusterDAG', cid: dag!.cid, bytes: 0, size: size(0) + size(1), allocations: [] }
     ])
-    expect(outputs.find(({ name }) => name === 'f')?.cid).toEqual(item!.cid)
+    expect(outputs.find(({ name }) => name === 'f')?.cid).toEqual(rootPin!.cid)
   })
 
   it('reports the number of shards on each peer to the allocation', async () => {

@@ -21,7 +21,7 @@ afterEach(async () => {
   await peer.stop()
 })
 
-it('restores child pins of a new item that another peer removes', async () => {
+it('restores child pins of a new pin that another peer removes', async () => {
   const before = await peer.pinsOf(...CHILD_PINS)
   const childPins = [...before.values()]
   const first = childPins.find(({ type, reference }) => type === 'shard-pin' && reference === null)!
@@ -42,7 +42,7 @@ it('restores child pins of a new item that another peer removes', async () => {
   }
 })
 
-it('does not restore the child pins of an unpinned item', async () => {
+it('does not restore the child pins of a removed pin', async () => {
   await peer.cluster.unpin(root)
   await peer.scanned()
   expect((await peer.pinsOf()).size).toBe(0)

@@ -43,7 +43,7 @@ async function untilPins(count: number): Promise<void> {
   await until(`${count} pins are left`, async () => (await peer.pinsOf()).size === count)
 }
 
-/** Shards without an erasure code, which items can share. */
+/** Shards without an erasure code, which pins can share. */
 const SHARDED = { shard: true, shardSize: MIB } as const
 
 /** Two files whose first shards are the same. */
@@ -180,7 +180,7 @@ describe('small content', () => {
 })
 
 describe('a conversion', () => {
-  it('does nothing if the item is stored that way already', async () => {
+  it('does nothing if the pin is stored that way already', async () => {
     await peer.add(big())
     expect(await peer.convert(root, 'none')).toMatchObject({ redundancy: 'unchanged: stored as replicas' })
     await peer.convert(root, 'max')
@@ -199,7 +199,7 @@ describe('a conversion', () => {
     expect(await peer.read(root, blocks)).toBe(true)
   })
 
-  it('keeps the old shards during the grace period, unless the item is unpinned', async () => {
+  it('keeps the old shards during the grace period, unless the pin is unpinned', async () => {
     await peer.stop()
     peer = await new CodedPeer({ repair: {} }).start()
     peer.ipfs.up()
@@ -233,7 +233,7 @@ describe('a conversion', () => {
     }
   })
 
-  it('keeps concurrent changes, and does not restore an item that is unpinned', async () => {
+  it('keeps concurrent changes, and does not restore a pin that is unpinned', async () => {
     await peer.add(big(), { name: 'before' })
     const changed = peer.cluster.convert(root, 'standard')
     for await (const { cid } of changed) if (cid === null) await peer.cluster.changePin(root, { name: 'changed' })
@@ -252,7 +252,7 @@ describe('a conversion', () => {
   })
 })
 
-describe('adding a pinned item', () => {
+describe('adding pinned content', () => {
   it.each([
     ['standard', 'standard', 8],
     ['standard', 'strong', 9],
@@ -296,7 +296,7 @@ describe('an add whose shards are removed concurrently', () => {
 })
 
 describe('an add of shards that are being removed', () => {
-  /** Calls `work` once, after a search for the items that reference shards. */
+  /** Calls `work` once, after a search for the pins that reference shards. */
   function afterSearch(work: () => Promise<unknown>): Promise<unknown> {
     const { state } = peer.consensus
     const list = state.list.bind(state)
@@ -322,7 +322,7 @@ describe('an add of shards that are being removed', () => {
     expect([...(await peer.pinsOf()).keys()]).toEqual([...before.keys()])
   })
 
-  it('keeps shards of an item that is unpinned', async () => {
+  it('keeps shards of a pin that is unpinned', async () => {
     const [one, two] = alike()
     const { cid } = await peer.add(one, SHARDED)
     const first = await peer.pinsOf('shard-pin')
@@ -334,7 +334,7 @@ describe('an add of shards that are being removed', () => {
     expect(left.filter((shard) => first.has(shard))).toHaveLength(2)
   })
 
-  it('keeps no shards if all items that share them are unpinned in parallel', async () => {
+  it('keeps no shards if all pins that share them are unpinned in parallel', async () => {
     const [one, two] = alike()
     const roots = [await peer.add(one, SHARDED), await peer.add(two, SHARDED)].map(({ cid }) => cid!)
     expect((await peer.pinsOf('shard-pin')).size).toBe(4)
@@ -345,7 +345,7 @@ describe('an add of shards that are being removed', () => {
 })
 
 describe('an add that fails in its last step', () => {
-  it('keeps the shards if the item is pinned nevertheless, and removes them if not', async () => {
+  it('keeps the shards if the root is pinned nevertheless, and removes them if not', async () => {
     const { logPin } = peer.consensus
     for (const isPinned of [true, false]) {
       peer.consensus.logPin = async (pin) => {
@@ -362,7 +362,7 @@ describe('an add that fails in its last step', () => {
   })
 })
 
-describe('a lost item', () => {
+describe('a lost pin', () => {
   it('can be added again, with any redundancy', async () => {
     for (const redundancy of ['standard', 'strong', 'none'] as const) {
       await peer.add(big(), { redundancy: 'standard' })
@@ -375,7 +375,7 @@ describe('a lost item', () => {
   })
 })
 
-describe('unpinning an erasure-coded item', () => {
+describe('unpinning an erasure-coded pin', () => {
   it('keeps all shards of other content with the same prefix', async () => {
     const params = { redundancy: 'standard', shardSize: MIB } as const
     const start = noise(6 * MIB)
@@ -477,10 +477,10 @@ describe('a peer that is killed', () => {
     for (const moment of moments) {
       await restart(moment)
       const isWhole = async (): Promise<boolean> => {
-        const item = peer.consensus.state.now(root)
+        const rootPin = peer.consensus.state.now(root)
         const parts = [...(await peer.pinsOf(...PARTS)).values()]
         const isSettled = parts.every(({ metadata }) => metadata?.['ipfs-cluster.adding'] === undefined)
-        return isSettled && parts.length === (item?.type === 'meta-pin' ? 8 : 0)
+        return isSettled && parts.length === (rootPin?.type === 'meta-pin' ? 8 : 0)
       }
       await until('either all parts are left or none', isWhole)
       if (before !== 'none' && work.toString().includes('convert')) expect(peer.consensus.state.now(root)).toBeDefined()
@@ -491,11 +491,11 @@ describe('a peer that is killed', () => {
 describe("orphaned shards from another peer's operation", () => {
   it('are kept while that peer may continue', async () => {
     await peer.add(big(), { redundancy: 'standard' })
-    const anchor = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)!
-    const pending = peer.consensus.state.put(withAddLease(anchor, HOLDERS[0]!))
+    const indexShard = [...(await peer.pinsOf('shard-pin')).values()].find(({ reference }) => reference === null)!
+    const pending = peer.consensus.state.put(withAddLease(indexShard, HOLDERS[0]!))
     peer.consensus.state.delete(root)
     await peer.scanned()
-    expect(peer.consensus.state.now(anchor.cid)).toEqual(pending)
+    expect(peer.consensus.state.now(indexShard.cid)).toEqual(pending)
   })
 
   it('are removed if that peer is not expected back', async () => {
@@ -522,7 +522,7 @@ describe('an unreadable list of shards', () => {
   })
 })
 
-describe('the expiry of an item', () => {
+describe('the expiry of a pin', () => {
   const inSeconds = (seconds: number): Time => new Time(Math.floor(Date.now() / 1000) + seconds)
 
   it('applies to all of its shards', async () => {
@@ -544,7 +544,7 @@ describe('the expiry of an item', () => {
   })
 })
 
-describe('changing the pin of an erasure-coded item', () => {
+describe('changing an erasure-coded pin', () => {
   beforeEach(async () => {
     await peer.add(big(), { redundancy: 'standard', name: 'n' })
   })
@@ -606,19 +606,19 @@ describe('changing the pin of an erasure-coded item', () => {
     expect(await peer.pinsOf(...PARTS)).toEqual(parts)
   })
 
-  it('to another CID stores that in replicas, and keeps the item', async () => {
-    const item = await peer.cluster.pinGet(root)
+  it('to another CID stores that in replicas, and keeps the pin', async () => {
+    const rootPin = await peer.cluster.pinGet(root)
     expect(await update(root, testCid(2))).toMatchObject({
       type: 'pin',
       reference: null,
       name: 'n',
       allocations: { length: 3 }
     })
-    expect(await peer.cluster.pinGet(root)).toEqual(item)
+    expect(await peer.cluster.pinGet(root)).toEqual(rootPin)
   })
 })
 
-describe('the status of an erasure-coded item', () => {
+describe('the status of an erasure-coded pin', () => {
   const { pinned, pin_error: pinError, sharded } = TrackerStatusBits
 
   beforeEach(async () => {
@@ -661,7 +661,7 @@ describe('the status of an erasure-coded item', () => {
     expect(await peer.cluster.local.status(root)).toMatchObject({ status: 'sharded' })
   })
 
-  it('does not apply to items without an erasure code', async () => {
+  it('does not apply to pins without an erasure code', async () => {
     const { cid } = await peer.add(big(2), SHARDED)
     const infos = await Array.fromAsync(peer.cluster.statusAll(sharded))
     expect(infos.map((info) => [info.cid, info.peerMap[PEER]?.status])).toEqual([[cid, 'sharded']])

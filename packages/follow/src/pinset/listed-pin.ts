@@ -1,8 +1,8 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
-/** An item of the pinset with its status on this peer. */
-export interface Item {
+/** A pin with its status on this peer. */
+export interface ListedPin {
   readonly cid: CID
   readonly name: string
   /** A status as in `ipfs-cluster-ctl`, or `offline` if the peer is not running. */
@@ -14,7 +14,7 @@ export interface Item {
 const STATUS_WIDTH = 20
 
 /** Formats a line of the list as the Go release does. */
-export function formatItem({ cid, name, status, error }: Item): string {
+export function formatListedPin({ cid, name, status, error }: ListedPin): string {
   const reason = error === '' ? '' : ` (${escapeControls(error)})`
   return `${status.padEnd(STATUS_WIDTH)} ${cid.toString()} ${escapeControls(name)}${reason}`
 }

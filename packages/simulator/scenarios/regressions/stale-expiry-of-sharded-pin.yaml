@@ -1,4 +1,4 @@
-description: An isolated peer with an outdated pinset does not remove a sharded item that a user has requested again.
+description: An isolated peer with an outdated pinset does not remove a sharded pin that a user has requested again.
 seed: 1144259661
 peers: 3
 duration: 3m

@@ -23,13 +23,13 @@ import { NO_ACCEPTED } from '../helpers/accepted.ts'
 /** Shards of a group, the index shard first. */
 const SHARDS = 3
 
-/** CIDs of the shards of a group, which are the same in all items that have it. */
+/** CIDs of the shards of a group, which are the same in all pins that have it. */
 export function shardsOf(group: number): CID[] {
   return Array.from({ length: SHARDS }, (_, i) => testCid(group * 100 + i))
 }
 
-/** CID of the item that consists of these groups. */
-export function itemOf(groups: readonly number[]): CID {
+/** CID of the pin that consists of these groups. */
+export function shardedCid(groups: readonly number[]): CID {
   return testCid(Number(`9${groups.join('')}`))
 }
 
@@ -38,9 +38,9 @@ export function clusterDagOf(groups: readonly number[]): Block {
 }
 
 /**
- * A peer that adds and unpins items of shards without content. It learns of the changes of others by {@link pull} only.
+ * A peer that adds and removes pins of shards without content. It learns of the changes of others by {@link pull} only.
  */
-export class ItemPeer {
+export class ShardingPeer {
   readonly peerId: PeerId
   readonly consensus: CrdtConsensus
   readonly ipfs = new FakeIpfsNode()
@@ -94,8 +94,8 @@ export class ItemPeer {
       {
         putLocal: (blocks) => this.ipfs.putBlocks(blocks),
         pinChild: (pin, options) => pinning.pinChild(pin, options),
-        pinRootPins: (items, childPins, options) => pinning.pinRootPins(items, childPins, options),
-        unpinChildren: (created, anchors) => this.#childPins.rollBack(created, anchors)
+        pinRootPins: (rootPins, childPins, options) => pinning.pinRootPins(rootPins, childPins, options),
+        unpinChildren: (created, dagPins) => this.#childPins.rollBack(created, dagPins)
       },
       defaultAddParams()
     )
@@ -106,26 +106,26 @@ export class ItemPeer {
         await pins.pinShard({ ...shard, cid: reference!, reference: null }, { isIndexPin: true })
         for (const cid of others) await pins.pinShard({ ...shard, cid, reference }, {})
       }
-      await pins.complete(clusterDagOf(groups), [itemOf(groups)], {})
+      await pins.complete(clusterDagOf(groups), [shardedCid(groups)], {})
     } finally {
       await pins.revert()
     }
   }
 
   async unpin(groups: readonly number[]): Promise<void> {
-    const pin = await this.#pinning.get(itemOf(groups))
+    const pin = await this.#pinning.get(shardedCid(groups))
     await this.#childPins.removeWith(pin, () => this.consensus.logUnpin(pin), {})
   }
 
   /** Merges the changes that another peer knows. */
-  async pull(other: ItemPeer): Promise<void> {
+  async pull(other: ShardingPeer): Promise<void> {
     const heads = Object.keys(await dump(other.#replica.datastore, '/c/h/'))
     const data = encodeBroadcast(heads.map((key) => cidOfBlockId(key.slice('/c/h/'.length))))
     this.#topic.deliver({ from: other.peerId, data })
     await this.consensus.set.settled()
   }
 
-  /** Does with items what a walk over the pinset does. */
+  /** Does with pins what a scan of the pinset does. */
   async walk(): Promise<void> {
     const pins = await this.pins()
     const left = pins.filter((pin) => leaseHolderOf(pin) === this.peerId && !this.#childPins.isActive(pin.cid))
@@ -138,10 +138,10 @@ export class ItemPeer {
     return Array.fromAsync(this.consensus.state.list())
   }
 
-  /** Child pins of pinned items that are not pinned, and child pins that no item needs. */
-  async faults(items: readonly (readonly number[])[]): Promise<string[]> {
+  /** Missing child pins of sharded pins, and child pins that no pin needs. */
+  async faults(groupLists: readonly (readonly number[])[]): Promise<string[]> {
     const pins = new Map((await this.pins()).map((pin) => [cidToText(pin.cid), pin]))
-    const pinned = items.filter((groups) => pins.has(cidToText(itemOf(groups))))
+    const pinned = groupLists.filter((groups) => pins.has(cidToText(shardedCid(groups))))
     const needed = pinned.flatMap((groups) => [...groups.flatMap(shardsOf), clusterDagOf(groups).cid]).map(cidToText)
     const lost = needed.filter((childPin) => !pins.has(childPin)).map((childPin) => `lost: ${childPin}`)
     const unused = Array.from(pins.values())

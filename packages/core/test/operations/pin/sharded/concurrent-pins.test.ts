@@ -3,15 +3,15 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { pinOf, TestBlocks } from '../../../consensus/crdt/helpers.ts'
 import { testCid } from '../../../tracker/fakes.ts'
 import { HOLDERS } from '../../../peer/coded-peer.ts'
-import { clusterDagOf, ItemPeer } from '../../../peer/replicated-items.ts'
+import { clusterDagOf, ShardingPeer } from '../../../peer/sharding-peer.ts'
 
-let peers: ItemPeer[]
+let peers: ShardingPeer[]
 
-async function startPeers(): Promise<[ItemPeer, ItemPeer]> {
+async function startPeers(): Promise<[ShardingPeer, ShardingPeer]> {
   const deltas = new TestBlocks()
-  peers = HOLDERS.slice(0, 2).map((peer) => new ItemPeer(peer, deltas))
+  peers = HOLDERS.slice(0, 2).map((peer) => new ShardingPeer(peer, deltas))
   for (const peer of peers) await peer.start()
-  return peers as [ItemPeer, ItemPeer]
+  return peers as [ShardingPeer, ShardingPeer]
 }
 
 afterEach(async () => {
@@ -19,11 +19,11 @@ afterEach(async () => {
   for (const peer of peers) await peer.stop()
 })
 
-it('restores shards of a new item that another peer has removed with an old one', async () => {
+it('restores shards of a new pin that another peer has removed with an old one', async () => {
   // On a slow machine, the timer of the reconciler would merge the concurrent changes before the shards are lost.
   jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate', 'Date', 'performance'] })
   const [one, other] = await startPeers()
-  const items = [[1, 2], [3], [1]]
+  const groupLists = [[1, 2], [3], [1]]
   await one.add([1, 2])
   await one.add([3])
   await other.pull(one)
@@ -46,11 +46,11 @@ it('restores shards of a new item that another peer has removed with an old one'
   crossed.resolve()
   await removed
   await other.pull(one)
-  expect((await other.faults(items)).filter((fault) => fault.startsWith('lost'))).not.toEqual([])
+  expect((await other.faults(groupLists)).filter((fault) => fault.startsWith('lost'))).not.toEqual([])
 
   await other.walk()
   await one.pull(other)
-  for (const peer of [one, other]) expect(await peer.faults(items)).toEqual([])
+  for (const peer of [one, other]) expect(await peer.faults(groupLists)).toEqual([])
 })
 
 /** Pseudo-random numbers from 0 to 1, the same for the same seed. */
@@ -59,15 +59,15 @@ function randomOf(seed: number): () => number {
   return () => (state = (state * 48271 + 11) % 2147483647) / 2147483647
 }
 
-it.each([1, 2, 3, 12])('keeps all items intact while one peer unpins and another adds, seed %i', async (seed) => {
+it.each([1, 2, 3, 12])('keeps all pins intact while one peer unpins and another adds, seed %i', async (seed) => {
   const random = randomOf(seed)
   const pause = async (turns: number): Promise<void> => {
     for (let left = random() * turns; left > 1; left--) await nextTurn()
   }
   const [one, other] = await startPeers()
-  const items = [[1], [1, 2], [1, 2, 3], [2, 3], [4, 1]]
+  const groupLists = [[1], [1, 2], [1, 2, 3], [2, 3], [4, 1]]
   for (const { ipfs } of peers) {
-    await ipfs.putBlocks(items.map(clusterDagOf))
+    await ipfs.putBlocks(groupLists.map(clusterDagOf))
     const getBlock = ipfs.getBlock.bind(ipfs)
     ipfs.getBlock = async (cid) => {
       await pause(100)
@@ -78,10 +78,10 @@ it.each([1, 2, 3, 12])('keeps all items intact while one peer unpins and another
     await one.pull(other)
     await other.pull(one)
     for (let i = 0; i < 20; i++) await one.consensus.logPin(pinOf(testCid(i)))
-    // Fails if the item is not pinned.
-    const removed = one.unpin(items[Math.floor(random() * items.length)]!).catch(() => {})
+    // Fails if the root is not pinned.
+    const removed = one.unpin(groupLists[Math.floor(random() * groupLists.length)]!).catch(() => {})
     await pause(20)
-    const added = other.add(items[Math.floor(random() * items.length)]!)
+    const added = other.add(groupLists[Math.floor(random() * groupLists.length)]!)
     for (let i = 0; i < 4; i++) {
       await pause(60)
       await one.pull(other)
@@ -98,5 +98,5 @@ it.each([1, 2, 3, 12])('keeps all items intact while one peer unpins and another
     }
   }
   await one.pull(other)
-  for (const peer of [one, other]) expect(await peer.faults(items)).toEqual([])
+  for (const peer of [one, other]) expect(await peer.faults(groupLists)).toEqual([])
 })
