@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { Server } from 'node:http'
@@ -43,6 +43,19 @@ needs('curl', 'tar').describe('a release', () => {
         .digest('hex')
     const lines = files.sort().map((name) => `${hash(name)}  ${name}\n`)
     expect(readFileSync(join(RELEASE, 'SHA256SUMS'), 'utf8')).toBe(lines.join(''))
+  })
+
+  it.each([
+    ['ipfs-cluster-service', ['leveldb', 'snappy', 'cargo/quinn@', 'cargo/crc32c@', 'npm/preact@'], 'LevelDB Authors'],
+    ['ipfs-cluster-follow', ['leveldb', 'snappy', 'cargo/quinn@', 'cargo/crc32c@'], 'LevelDB Authors'],
+    ['ipfs-cluster-ctl', ['javascriptcore', 'boringssl'], 'GNU LIBRARY GENERAL PUBLIC LICENSE']
+  ])('has the notices of all code in %s, and lists that code in the SBOM', async (program, purls, notice) => {
+    const [sbom = ''] = globSync(join(RELEASE, `${program}_*_${PLATFORM}.cdx.json`))
+    const { components } = JSON.parse(readFileSync(sbom, 'utf8')) as { components: { purl: string }[] }
+    expect(purls.filter((part) => !components.some(({ purl }) => purl.includes(part)))).toEqual([])
+    const archive = sbom.replace('.cdx.json', '.tar.gz')
+    const { stdout } = await runProgram('tar', ['-xzOf', archive, `${program}/LICENSES-THIRD-PARTY.txt`])
+    expect(stdout.includes(notice)).toBe(true)
   })
 
   /** What public roles for Ansible do with the archives of the Go release. */

@@ -1,13 +1,13 @@
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { root, run, toolPath } from './project.ts'
 
 export const CONTAINERS_CONF = join(root, 'e2e/deploy/image/containers.conf')
 
-/** Name of the image that {@link buildClusterImage} builds. */
+/** Name of the image that {@link prepareClusterImage} provides. */
 export const IMAGE = 'localhost/ipfs-cluster-test'
 
 /** Milliseconds in which the images must be built. */
@@ -20,20 +20,32 @@ interface Bases {
 }
 
 /**
- * Builds the image of the Dockerfile. Without access to a container registry, creates a Debian base image from
- * packages, which is kept for later runs.
+ * Loads the OCI archive in `IPFS_CLUSTER_IMAGE_ARCHIVE`, or else builds the image of the Dockerfile.
  *
- * @returns name of the base image
  * @throws Error if podman fails
  */
-export async function buildClusterImage(): Promise<string> {
+export async function prepareClusterImage(): Promise<void> {
+  const archive = process.env['IPFS_CLUSTER_IMAGE_ARCHIVE']
+  if (archive === undefined) {
+    const bases = await findBases()
+    log(`Building ${IMAGE} on ${bases.BASE}`)
+    await build(IMAGE, root, { args: { ...bases } })
+  } else {
+    const options = { env: { ...process.env, CONTAINERS_CONF }, encoding: 'utf8' } as const
+    const id = execFileSync('podman', ['pull', '--quiet', `oci-archive:${resolve(root, archive)}`], options)
+    await check('podman', ['tag', id.trim(), IMAGE])
+  }
+}
+
+/** Without access to a container registry, creates the same Debian release from packages, and keeps it for later runs. */
+async function findBases(): Promise<Bases> {
   const official = officialBases()
-  const isReached = Object.values(official).every(pull)
-  if (!isReached) log('No container registry can be reached: using a local Debian base image instead of Alpine')
-  const bases = isReached ? official : await makeBases()
-  log(`Building ${IMAGE} on ${bases.BASE}`)
-  await build(IMAGE, root, { args: { ...bases } })
-  return bases.BASE
+  if (Object.values(official).every(pull)) return official
+  log('No container registry can be reached: using a local Debian base image')
+  const [, suite] = /\/debian:([a-z]+)/.exec(official.BASE) ?? []
+  if (suite === undefined)
+    throw new Error(`cannot create ${official.BASE} locally. Use a tag of debian with a codename`)
+  return await makeBases(suite)
 }
 
 /** Default base images of the Dockerfile. */
@@ -47,13 +59,13 @@ function officialBases(): Bases {
   return { BASE: nameOf('BASE'), NODE: nameOf('NODE') }
 }
 
-async function makeBases(): Promise<Bases> {
-  const bases = { BASE: 'localhost/ipfs-cluster-test-debian', NODE: 'localhost/ipfs-cluster-test-node' }
+async function makeBases(suite: string): Promise<Bases> {
+  const bases = { BASE: `localhost/ipfs-cluster-test-debian:${suite}`, NODE: 'localhost/ipfs-cluster-test-node' }
   if (!exists(bases.BASE)) {
     log('Creating a Debian base image with mmdebstrap, which takes several minutes')
     await using directory = await mkdtempDisposable(join(tmpdir(), 'ipfs-cluster-image-'))
     const files = join(directory.path, 'debian.tar')
-    await check('mmdebstrap', ['--variant=minbase', 'bookworm', files])
+    await check('mmdebstrap', ['--variant=minbase', suite, files])
     await check('podman', ['import', files, bases.BASE])
   }
   const npm = dirname(dirname(process.env['npm_execpath'] ?? '/usr/lib/node_modules/npm/bin/npm-cli.js'))
@@ -67,12 +79,12 @@ async function makeBases(): Promise<Bases> {
 }
 
 /** Builds an image with the Kubo of this machine. Returns its name. */
-export async function buildKuboImage(base: string, program: string): Promise<string> {
+export async function buildKuboImage(program: string): Promise<string> {
   if (basename(program) !== 'ipfs') throw new Error(`IPFS_KUBO_BIN is ${program}, but the file must be named ipfs`)
   const image = 'localhost/ipfs-cluster-test-kubo'
   await build(image, join(root, 'e2e/deploy/image'), {
     file: 'kubo.Containerfile',
-    args: { BASE: base },
+    args: { BASE: (await findBases()).BASE },
     contexts: { kubo: dirname(program) }
   })
   return image

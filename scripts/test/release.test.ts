@@ -106,12 +106,22 @@ it('tarOf sorts the files, and normalizes their modes, owners and times', async 
 
 describe('sbom', () => {
   it('lists each package once, with the hash of its tarball', () => {
-    const subject = { name: 'prog', version: '1.0.0', license: 'MIT', time: 0 }
+    const subject = { name: 'prog', version: '1.0.0', time: 0 }
     const part = { name: '@a/b', version: '2.0.0', license: 'MIT OR Apache-2.0', integrity: 'sha512-AQID' }
-    expect(JSON.parse(sbom(subject, [part, part]))).toMatchObject({
+    expect(JSON.parse(sbom(subject, { packages: [part, part], embedded: [] }))).toMatchObject({
       metadata: { timestamp: '1970-01-01T00:00:00.000Z', component: { type: 'application', name: 'prog' } },
-      components: [{ purl: 'pkg:npm/%40a/b@2.0.0', hashes: [{ alg: 'SHA-512', content: '010203' }] }]
+      components: [{ name: '@a/b', purl: 'pkg:npm/%40a/b@2.0.0', hashes: [{ alg: 'SHA-512', content: '010203' }] }]
     })
+  })
+
+  it('lists the components of native code, without a version if that is unknown', () => {
+    const embedded = ['pkg:cargo/a@1.0.0', 'pkg:cargo/b', 'pkg:cargo/b'].map((purl) => ({ purl, license: 'ISC' }))
+    const { components } = JSON.parse(sbom({ name: 'prog', version: '1.0.0' }, { packages: [], embedded }))
+    expect(components).toMatchObject([
+      { name: 'a', version: '1.0.0', licenses: [{ expression: 'ISC' }] },
+      { name: 'b' }
+    ])
+    expect(components[1]).not.toHaveProperty('version')
   })
 })
 

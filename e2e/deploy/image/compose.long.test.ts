@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../../scripts/jest/needs.ts'
 import { root } from '../../../scripts/lib/project.ts'
-import { BUILD_TIMEOUT, buildClusterImage, buildKuboImage, IMAGE } from '../../../scripts/lib/test-images.ts'
+import { BUILD_TIMEOUT, buildKuboImage, IMAGE, prepareClusterImage } from '../../../scripts/lib/test-images.ts'
 import { Compose } from '../../harness/compose.ts'
 import { Containers } from '../../harness/containers.ts'
 import { until } from '../../harness/until.ts'
@@ -15,7 +15,8 @@ needs('podman', 'kubo', 'curl').describe('three peers with Kubo', () => {
   let kubo: string
 
   beforeAll(async () => {
-    kubo = await buildKuboImage(await buildClusterImage(), pathOf('kubo'))
+    await prepareClusterImage()
+    kubo = await buildKuboImage(pathOf('kubo'))
   }, BUILD_TIMEOUT)
 
   it('run from a compose file written for the Go release', async () => {
@@ -37,7 +38,7 @@ needs('podman', 'kubo', 'curl').describe('three peers with Kubo', () => {
 })
 
 needs('podman', 'curl').describe('three peers with embedded IPFS nodes', () => {
-  beforeAll(buildClusterImage, BUILD_TIMEOUT)
+  beforeAll(prepareClusterImage, BUILD_TIMEOUT)
 
   const file = join(root, 'deploy/docker/compose.embedded.yaml')
 

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { unpackFixtures } from '../../../packages/lib/go-datastores/test-suites/fixtures.ts'
-import { BUILD_TIMEOUT, buildClusterImage, IMAGE } from '../../../scripts/lib/test-images.ts'
+import { BUILD_TIMEOUT, IMAGE, prepareClusterImage } from '../../../scripts/lib/test-images.ts'
 import type { Container } from '../../harness/containers.ts'
 import { Containers } from '../../harness/containers.ts'
 import { until } from '../../harness/until.ts'
@@ -14,7 +14,7 @@ const EMBEDDED = '--env=IPFS_CLUSTER_EMBEDDED_IPFS=true'
 const CID = 'bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi'
 
 needs('podman').describe('a container', () => {
-  beforeAll(buildClusterImage, BUILD_TIMEOUT)
+  beforeAll(prepareClusterImage, BUILD_TIMEOUT)
 
   it('runs a peer as a non-root user and restarts on the same volume', async () => {
     await using containers = await Containers.open()
@@ -136,6 +136,20 @@ needs('podman').describe('a container', () => {
       programs.map((path) => `test -x ${path}`).join('; ')
     )
     expect(code).toBe(0)
+  })
+
+  it('includes the notices and the SBOM', async () => {
+    await using containers = await Containers.open()
+    const expected = [
+      ['LICENSE-MIT', 'Permission is hereby granted'],
+      ['LICENSES-THIRD-PARTY.txt', 'Copyright Node.js contributors'],
+      ['LICENSES-THIRD-PARTY.txt', 'The LevelDB Authors'],
+      ['sbom.cdx.json', 'pkg:cargo/quinn@'],
+      ['sbom.cdx.json', 'pkg:npm/preact@']
+    ]
+    const script = expected.map(([file, text]) => `grep -qF '${text}' ${file} || echo '${text}'`).join('; ')
+    const options = ['--entrypoint=sh', '--workdir=/usr/local/lib/ipfs-cluster']
+    expect(await containers.run(options, IMAGE, '-c', script)).toMatchObject({ code: 0, stdout: '' })
   })
 
   it('is healthy while its API responds on any configured address', async () => {

@@ -1,11 +1,7 @@
 # Stands in for the official Node image where no registry of images can be reached; scripts/lib/test-images.ts builds it.
 ARG BASE
 FROM ${BASE}
-RUN apt-get update \
-    && apt-get install -y --no-install-recommends g++ make python3 \
-    && rm -rf /var/lib/apt/lists/*
 COPY --from=node bin /usr/local/bin
-COPY --from=node include /usr/local/include
 COPY --from=npm . /usr/local/lib/node_modules/npm
 RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
 # Such a network may have a package registry with a certificate of its own.

@@ -1,9 +1,11 @@
-import { cpSync, readFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
 import { lockedPackage } from '../lockfile.ts'
 import type { LockedPackage } from '../lockfile.ts'
 import { root, toolPath } from '../project.ts'
 import { fetchPackage } from './platforms.ts'
+import type { BundledPackage } from './sbom.ts'
+import { strip } from './strip.ts'
 
 interface ProgramFiles {
   /** Directory in `packages`. */
@@ -39,13 +41,13 @@ const UNUSED = /^(deps|test|types)$|\.(cc|gyp|h|d\.ts)$|^(?!licen[cs]e).*\.md$/i
  *
  * @param platform - name in Node, such as `linux-x64`
  */
-export function platformAddons(program: ProgramName, platform: string, libc: 'gnu' | 'musl' = 'gnu'): LockedPackage[] {
+export function platformAddons(program: ProgramName, platform: string): LockedPackage[] {
   const { packages, hasNode } = programFiles(program)
   const names = [
     ...packages.filter((name) => name === '@node-rs/crc32'),
     ...(hasNode ? ['@chainsafe/libp2p-quic'] : [])
   ]
-  const suffix = platform.startsWith('linux') ? `${platform}-${libc}` : platform
+  const suffix = platform.startsWith('linux') ? `${platform}-gnu` : platform
   return names.map((name) => lockedPackage(`node_modules/${name}-${suffix}`))
 }
 
@@ -59,14 +61,12 @@ export function programFiles(program: ProgramName): ProgramFiles {
  * PATH. For ctl, copies the Node bundle, not the executable.
  *
  * @param platform - platform of the native addons by its name in Node, such as `linux-x64`
- * @param libc - C library of that platform, for Linux
  * @default platform - the one of this machine
  */
 export function copyProgram(
   program: ProgramName,
   directory: string,
-  platform = `${process.platform}-${process.arch}`,
-  libc?: 'gnu' | 'musl'
+  platform = `${process.platform}-${process.arch}`
 ): void {
   copyBundle(program, directory)
   for (const dependency of withDependencies(programFiles(program).packages)) {
@@ -76,9 +76,16 @@ export function copyProgram(
       filter: (path) => path === from || isUsed(relative(from, path), platform)
     })
   }
-  for (const addon of platformAddons(program, platform, libc)) {
+  for (const addon of platformAddons(program, platform)) {
     cpSync(fetchPackage(addon), join(directory, 'node_modules', addon.name), { recursive: true })
   }
+}
+
+/** Adds Node to a directory of {@link copyProgram}. Returns its entry for the SBOM. */
+export function copyNode(node: LockedPackage, directory: string): BundledPackage {
+  const executable = readFileSync(join(fetchPackage(node), 'bin/node'))
+  writeFileSync(join(directory, 'bin/node'), strip(executable), { mode: 0o755 })
+  return { ...node, cpe: `cpe:2.3:a:nodejs:node.js:${node.version}:*:*:*:*:*:*:*` }
 }
 
 /** Copies a program without the packages that it loads at run time. */
