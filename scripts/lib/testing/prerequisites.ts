@@ -9,6 +9,9 @@ import { findBun, installTool, isInstalled, toolDirectory } from '../tools.ts'
 /** Directory, relative to the repository, for tools that Debian does not package. Each has a subdirectory. */
 const TOOLS = '.tools'
 
+/** The Kubo of the tests, the Helm chart and the Compose file. */
+export const KUBO_VERSION = '0.40.1'
+
 const GO_VERSION = '1.1.6'
 const GO_PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
 
@@ -289,11 +292,13 @@ function locatePinningServiceSpec(): string | Missing {
 
 function locateKubo(): string | Missing {
   const given = process.env['IPFS_KUBO_BIN'] ?? ''
-  const path = given === '' ? findProgram('ipfs') : resolve(given)
-  if (path !== undefined && versionLine(path).startsWith('ipfs version ')) return path
-  return given === ''
-    ? { problem: 'Kubo (ipfs) is not on PATH', ...condaForge('kubo', 'kubo=0.40.1') }
-    : { problem: `IPFS_KUBO_BIN is ${given}, which is not Kubo's ipfs program`, advice: 'correct or unset it' }
+  if (given === '') {
+    const path = findProgram('ipfs')
+    if (path !== undefined && versionLine(path) === `ipfs version ${KUBO_VERSION}`) return path
+    return { problem: `Kubo ${KUBO_VERSION} (ipfs) is not on PATH`, ...condaForge('kubo', `kubo=${KUBO_VERSION}`) }
+  }
+  if (versionLine(resolve(given)).startsWith('ipfs version ')) return resolve(given)
+  return { problem: `IPFS_KUBO_BIN is ${given}, which is not Kubo's ipfs program`, advice: 'correct or unset it' }
 }
 
 /** Output of `--version`. Empty if the program cannot be run. */
