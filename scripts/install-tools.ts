@@ -1,20 +1,22 @@
 /**
- * `npm run install-tools -- SUITE ...`: installs the missing prerequisites of test suites on Debian or Ubuntu. Debian
- * packages need root; all other tools stay in the repository.
+ * `npm run install-tools -- SUITE ... [PATTERN ...]`: installs the missing prerequisites of test suites on Debian or
+ * Ubuntu, or only those of the files that match a pattern. Debian packages need root; all other tools stay in the repository.
  */
 import { failWith, restoreOwner, run } from './lib/project.ts'
 import type { Missing } from './lib/testing/prerequisites.ts'
 import { describeMissing, findMissing, findProgram, installPackages } from './lib/testing/prerequisites.ts'
+import type { Command } from './lib/testing/selection.ts'
 import { COMMANDS, selectFiles } from './lib/testing/selection.ts'
 import { needsOf } from './lib/testing/suites.ts'
 
 const names = new Set(process.argv.slice(2))
 const suites = COMMANDS.filter((command) => names.has(command))
-if (names.size === 0 || suites.length < names.size) {
-  failWith(`usage: npm run install-tools -- SUITE ...\nSuites: ${COMMANDS.join(', ')}`)
+const patterns = [...names.difference(new Set(suites))]
+if (suites.length === 0) {
+  failWith(`usage: npm run install-tools -- SUITE ... [PATTERN ...]\nSuites: ${COMMANDS.join(', ')}`)
 }
 
-const needs = needsOf(suites.flatMap((suite) => selectFiles(suite, {})))
+const needs = needsOf(suites.flatMap(select))
 process.on('exit', restoreOwner)
 await installPackages(needs)
 const missing = findMissing(needs)
@@ -36,6 +38,14 @@ for (const command of commands) {
 const left = findMissing(needs)
 if (left.length > 0) failWith(describeMissing(left))
 process.stderr.write(`All prerequisites are installed: ${needs.join(', ')}\n`)
+
+function select(suite: Command): string[] {
+  try {
+    return selectFiles(suite, { patterns })
+  } catch (err) {
+    failWith(err)
+  }
+}
 
 /** Reasons why the commands cannot run on this machine. */
 function findObstacles(): Missing[] {

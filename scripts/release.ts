@@ -2,7 +2,8 @@
  * `npm run release -- --dry-run`: creates the files of a release in `dist/release`, and prints the publishing commands.
  * `--platform linux-amd64`, which can be repeated, creates only the archives of that platform.
  *
- * `npm run release`: publishes those files unchanged, on npm and as a draft release on GitHub, and the container image.
+ * `npm run release`: publishes those files unchanged, on npm and as a draft release on GitHub, and pushes the image in
+ * `dist/image.tar`.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { buildPrograms } from './lib/build.ts'
 import { git, releaseTime } from './lib/git.ts'
 import { failWith, root } from './lib/project.ts'
 import { makeRelease } from './lib/release/make.ts'
+import { NAMES } from './lib/release/names.ts'
 import { releaseNotes } from './lib/release/notes.ts'
 import { PLATFORMS } from './lib/release/platforms.ts'
 import { publish, publishCommands } from './lib/release/publish.ts'
@@ -29,13 +31,8 @@ if (!isDryRun && wanted.length < PLATFORMS.length)
 
 const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) as { version: string }
 const notes = releaseNotes(version)
-const repository = process.env['GITHUB_REPOSITORY']
-if (!isDryRun) {
-  if (repository === undefined)
-    failWith('GITHUB_REPOSITORY is not set. Set it to the GitHub repository, in the form <owner>/<repository>')
-  if (!git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
-    failWith(`this commit does not have the tag v${version}`)
-}
+if (!isDryRun && !git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
+  failWith(`this commit does not have the tag v${version}`)
 
 const release = {
   version,
@@ -43,8 +40,8 @@ const release = {
   destination: join(root, 'dist/release')
 }
 const publication = {
-  repository: repository ?? '<owner>/<repository>',
-  revision: git('rev-parse', 'HEAD'),
+  ...NAMES,
+  imageArchive: join(root, 'dist/image.tar'),
   notes: join(root, 'dist/release-notes.md')
 }
 mkdirSync(join(root, 'dist'), { recursive: true })

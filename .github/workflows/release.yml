@@ -6,8 +6,10 @@ on:
 permissions:
   contents: read
 jobs:
-  system:
-    uses: ./.github/workflows/system.yml
+  test:
+    uses: ./.github/workflows/test.yml
+  long:
+    uses: ./.github/workflows/long.yml
   make:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -44,8 +46,63 @@ jobs:
       - run: npm run test:long -- release
         env:
           IPFS_CLUSTER_RELEASE: dist/tried
+  # Three machines install the archives, and follow the guides from the deployment to a restore.
+  try-guides:
+    needs: make
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: dist/tried
+      - run: chmod o+x "$HOME"
+      - run: npm ci --ignore-scripts
+      - run: sudo env "PATH=$PATH" npm run install-tools -- system guides-backups
+      - run: sudo env "PATH=$PATH" IPFS_CLUSTER_RELEASE=dist/tried npm run test:system -- guides-backups
+  # The only build of the image. The other jobs test and push this file.
+  make-image:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - run: >-
+          docker buildx build --platform=linux/amd64,linux/arm64 --provenance=mode=max --sbom=true
+          --build-arg="VERSION=${GITHUB_REF_NAME#v}" --build-arg="REVISION=$GITHUB_SHA"
+          --label="org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+          --output="type=oci,dest=$RUNNER_TEMP/image.tar" .
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image
+          path: ${{ runner.temp }}/image.tar
+          compression-level: 0
+  try-image:
+    needs: make-image
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-latest, tests: e2e/deploy/image }
+          # The other tests need Kubo, which is installed only on x64.
+          - { os: ubuntu-24.04-arm, tests: e2e/deploy/image/entrypoint }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - uses: actions/download-artifact@v4
+        with:
+          name: image
+          path: dist
+      - run: npm ci --ignore-scripts
+      - run: sudo env "PATH=$PATH" npm run install-tools -- long ${{ matrix.tests }}
+      - run: sudo env "PATH=$PATH" IPFS_CLUSTER_IMAGE_ARCHIVE=dist/image.tar npm run test:long -- ${{ matrix.tests }}
   publish:
-    needs: [try, system]
+    needs: [test, long, try, try-guides, try-image]
     runs-on: ubuntu-latest
     timeout-minutes: 120
     environment: release
@@ -63,8 +120,10 @@ jobs:
         with:
           name: release
           path: dist/release
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: actions/download-artifact@v4
+        with:
+          name: image
+          path: dist
       - uses: docker/login-action@v3
         with:
           registry: ghcr.io

@@ -1,5 +1,5 @@
 name: system
-# All of `npm run test:system`, in shards of about ten minutes. The workflows `test` and `release` call it.
+# All of `npm run test:system`, in shards of about ten minutes. The workflow `test` calls it.
 on:
   workflow_call:
 permissions:

@@ -3,6 +3,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # For the workflow `release`.
+  workflow_call:
 permissions:
   contents: read
 concurrency:
@@ -12,7 +14,7 @@ jobs:
   # The static checks, `npm test` and `npm run test:gate`. Namespaces and mounts need root.
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
@@ -40,6 +42,10 @@ jobs:
           cache: npm
       - run: npm test
   go:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     env:
@@ -62,7 +68,7 @@ jobs:
       - run: chmod o+x "$HOME"
       - run: npm ci --ignore-scripts
       - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run install-tools -- go
-      - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run test:go
+      - run: sudo --preserve-env=IPFS_CLUSTER_GO_BINS env "PATH=$PATH" npm run test:go -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
   coverage:
     runs-on: ubuntu-latest
     timeout-minutes: 30

@@ -8,20 +8,7 @@ permissions:
   contents: read
 jobs:
   long:
-    strategy:
-      fail-fast: false
-      matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
-    runs-on: ubuntu-latest
-    timeout-minutes: 240
-    steps:
-      - uses: actions/checkout@v4
-      - uses: ./.github/actions/setup
-      # Some tests run the programs as another user, who must be able to reach the checkout.
-      - run: chmod o+x "$HOME"
-      - run: npm ci --ignore-scripts
-      - run: sudo env "PATH=$PATH" npm run install-tools -- long
-      - run: sudo env "PATH=$PATH" npm run test:long -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
+    uses: ./.github/workflows/long.yml
   # Other runs of `npm test` use a fixed seed.
   random-seed:
     runs-on: ubuntu-latest

@@ -10,6 +10,7 @@ import { dirname, join, resolve } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { releaseTime } from '../../scripts/lib/git.ts'
 import { root } from '../../scripts/lib/project.ts'
+import { NAMES } from '../../scripts/lib/release/names.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
@@ -88,7 +89,7 @@ needs('curl', 'tar').describe('a release', () => {
     await addSomething(join(project, 'node_modules/.bin'), withNode)
     const guide = readFileSync(join(root, 'docs/how-to/embedding.md'), 'utf8')
     const [example = ''] = /\/\/ single\.ts\n.*?(?=```)/s.exec(guide) ?? []
-    writeFileSync(join(project, 'single.ts'), `import '@ipfs-cluster/client/libp2p'\n${example}`)
+    writeFileSync(join(project, 'single.ts'), `import '${NAMES.scope}/client/libp2p'\n${example}`)
     const outcome = await runProgram(process.execPath, ['single.ts'], { cwd: project })
     expect(outcome).toEqual({ code: 0, stdout: expect.stringContaining(' greeting '), stderr: '' })
   }, 300_000)

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root, toolPath } from '../../scripts/lib/project.ts'
+import { NAMES } from '../../scripts/lib/release/names.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { installPacked } from '../harness/installed.ts'
 import type { Outcome } from '../harness/process.ts'
@@ -58,14 +59,14 @@ needs('tar').describe('a program of a user', () => {
   })
 
   it('gets the license texts with each library', () => {
-    const scope = join(project.path, 'node_modules/@ipfs-cluster')
+    const scope = join(project.path, 'node_modules', NAMES.scope)
     for (const name of readdirSync(scope)) {
       expect(readdirSync(join(scope, name))).toEqual(expect.arrayContaining(['LICENSE-APACHE', 'LICENSE-MIT']))
     }
   })
 
   it('gets an install command if it imports the libp2p client without libp2p', async () => {
-    const outcome = await node('--eval', "import('@ipfs-cluster/client/libp2p')")
+    const outcome = await node('--eval', `import('${NAMES.scope}/client/libp2p')`)
     expect(outcome.stderr).toMatch(/^ClusterError: .* Run: npm install libp2p /m)
   })
 

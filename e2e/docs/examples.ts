@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import MarkdownIt from 'markdown-it'
 import { root } from '../../scripts/lib/project.ts'
+import { NAMES, SOURCE_SCOPE } from '../../scripts/lib/release/names.ts'
 
 const LANGUAGES = ['ts', 'js', 'sh', 'json', 'yaml'] as const
 
@@ -110,7 +111,9 @@ export function parseExamples(page: string, text: string): Example[] {
     const notRun = /^<!-- not run: (\S.*) -->$/.exec(tokens[index - 1]?.content.trim() ?? '')?.[1]
     const section = tokens.findLast((_, at) => at < index && tokens[at - 1]?.type === 'heading_open')?.content ?? ''
     const machines = language === 'sh' ? machinesOf(content, text) : []
-    return [{ page, line, place, section, machines, language, code: content, output, notRun }]
+    // The examples run in this repository, not with the published packages.
+    const code = content.replaceAll(`'${NAMES.scope}/`, `'${SOURCE_SCOPE}/`)
+    return [{ page, line, place, section, machines, language, code, output, notRun }]
   })
 }
 

@@ -13,8 +13,11 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { linksOf } from './docs/markdown.ts'
 import { npm } from './npm.ts'
 import { root, runNode, toolPath } from './project.ts'
+import { NAMES, SOURCE_SCOPE } from './release/names.ts'
+import type { Names } from './release/names.ts'
 import { copyBundle, LICENSES, programFiles, PROGRAMS } from './release/program-files.ts'
 import type { ProgramName } from './release/program-files.ts'
 
@@ -33,7 +36,8 @@ export interface Manifest {
 
 type Dependencies = Readonly<Record<string, string>>
 
-const SCOPE = '@ipfs-cluster/'
+const SCOPE = `${SOURCE_SCOPE}/`
+const UNSTABLE_NOTICE = '**This library is unstable.** Any release can change its API, so depend on an exact version.'
 const INTERNAL_NOTICE = 'Internal code of IPFS Cluster. Do not import it: any release can change or remove it.'
 
 const programs = new Map(PROGRAMS.map((program) => [programFiles(program).directory, program]))
@@ -47,7 +51,7 @@ const workspace = new Map(
 /**
  * Manifests as they are published, by their directory in `packages`. A library follows its dependencies.
  *
- * A private library is published only if a public one needs it, and then as `@ipfs-cluster/internal-NAME`. Bundling it
+ * A private library is published only if a public one needs it, and then as `SCOPE/internal-NAME`. Bundling it
  * into each public library instead would duplicate its classes, which breaks `instanceof` and their types.
  */
 export function manifests(): Map<string, Manifest> {
@@ -116,39 +120,57 @@ async function stage(name: string, manifest: Manifest, directory: string): Promi
     const included = readManifest(source).files?.filter((path) => !path.startsWith('!')) ?? []
     for (const path of included) cpSync(join(source, path), join(directory, path), { recursive: true })
     for (const path of globSync('**/*.{js,ts}', { cwd: directory })) {
-      writeFileSync(join(directory, path), renamePrivate(readFileSync(join(directory, path), 'utf8')))
+      writeFileSync(join(directory, path), rename(readFileSync(join(directory, path), 'utf8'), NAMES))
     }
   } else {
     copyBundle(program, directory)
     writeFileSync(join(directory, 'oclif.manifest.json'), JSON.stringify(await oclifManifest(source)))
   }
-  const readme = isPrivate(name) ? `${INTERNAL_NOTICE}\n` : readFileSync(join(source, 'README.md'))
-  writeFileSync(join(directory, 'README.md'), readme)
+  writeFileSync(join(directory, 'README.md'), publishedReadme(name))
   for (const license of LICENSES) copyFileSync(join(root, license), join(directory, license))
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
   return directory
 }
 
+/**
+ * The README of `packages/NAME` for npm, where relative links lead nowhere. They become links to the tag of this version,
+ * or plain text if no repository is set.
+ */
+export function publishedReadme(name: string, names = NAMES): string {
+  if (isPrivate(name)) return `${INTERNAL_NOTICE}\n`
+  const directory = join('packages', name)
+  const { version } = readManifest(join(root, directory))
+  const page = readFileSync(join(root, directory, 'README.md'), 'utf8')
+  const linked = linksOf(page).reduceRight((result, { text, path, hash, start, end }) => {
+    if (path === '') return result
+    const url = `https://github.com/${names.repository}/blob/v${version}/${join(directory, path)}${hash}`
+    return result.slice(0, start) + (names.repository === undefined ? text : `[${text}](${url})`) + result.slice(end)
+  }, page)
+  return rename(programs.has(name) ? linked : linked.replace(/^# .*\n/, `$&\n${UNSTABLE_NOTICE}\n`), names)
+}
+
 /** The published manifest of a library. */
-export function libraryManifest(source: Manifest): Manifest {
+export function libraryManifest(source: Manifest, names = NAMES): Manifest {
   // lerna does not update peer dependencies, so the source accepts any version of our own packages.
   const peers = Object.entries(source.peerDependencies ?? {}).map(
     ([name, range]) => [name, name.startsWith(SCOPE) ? source.version : range] as const
   )
   const manifest = {
     ...without(source, ['private', 'devDependencies']),
-    ...(source.private === true && { description: INTERNAL_NOTICE }),
+    ...repositoryField(names),
+    description: source.private === true ? INTERNAL_NOTICE : `${source.description} (unstable API)`,
     ...(peers.length > 0 && { peerDependencies: Object.fromEntries(peers) }),
     files: [...(source.files ?? []), ...LICENSES]
   }
-  return JSON.parse(renamePrivate(JSON.stringify(manifest))) as Manifest
+  return JSON.parse(rename(JSON.stringify(manifest), names)) as Manifest
 }
 
 /** The published manifest of a program: it exports nothing, and omits the dependencies that are in the bundle. */
-export function programManifest(program: ProgramName, source: Manifest): Manifest {
+export function programManifest(program: ProgramName, source: Manifest, names = NAMES): Manifest {
   const { packages, hasNode } = programFiles(program)
   return {
     ...without(source, ['exports', 'files', 'sideEffects', 'devDependencies']),
+    ...repositoryField(names),
     dependencies: Object.fromEntries(packages.map((each) => [each, readManifest(toolPath(each)).version])),
     // npm installs the one addon that fits the machine.
     ...(hasNode && { optionalDependencies: readManifest(toolPath('@chainsafe/libp2p-quic')).optionalDependencies })
@@ -159,10 +181,17 @@ function without(manifest: Manifest, fields: readonly string[]): Manifest {
   return Object.fromEntries(Object.entries(manifest).filter(([field]) => !fields.includes(field))) as Manifest
 }
 
-/** Replaces the names of private libraries with their published names. */
-function renamePrivate(text: string): string {
-  return text.replaceAll(/(?<=@ipfs-cluster\/)[\w-]+/g, (name) =>
-    isPrivate(directoryOf(name)) ? `internal-${name}` : name
+/** npm requires this field for provenance. */
+function repositoryField({ repository }: Names): Pick<Manifest, 'repository'> {
+  return repository === undefined
+    ? {}
+    : { repository: { type: 'git', url: `git+https://github.com/${repository}.git` } }
+}
+
+/** Replaces the names of libraries with their published names. */
+function rename(text: string, { scope }: Names): string {
+  return text.replaceAll(new RegExp(`${SCOPE}([\\w-]+)`, 'g'), (_, name: string) =>
+    isPrivate(directoryOf(name)) ? `${scope}/internal-${name}` : `${scope}/${name}`
   )
 }
 

@@ -1,8 +1,9 @@
 import { expect, it } from '@jest/globals'
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 import { root } from '../lib/project.ts'
+import { NAMES } from '../lib/release/names.ts'
 import { KUBO_VERSION } from '../lib/testing/prerequisites.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -19,4 +20,22 @@ it('the chart and the Compose file use the Kubo of the tests', () => {
   expect(chart.ipfs.image).toMatchObject({ repository: 'ipfs/kubo', tag: `v${KUBO_VERSION}` })
   const images = imagesOf('compose.yaml').filter((image) => image.includes('kubo'))
   expect(images).toEqual([`\${KUBO_IMAGE:-ipfs/kubo:v${KUBO_VERSION}}`])
+})
+
+it('the chart uses the published image', () => {
+  expect(chart.image.repository).toBe(NAMES.image)
+})
+
+it.each(['compose.yaml', 'deploy/docker/compose.embedded.yaml'])('%s uses the published image', (path) => {
+  expect(imagesOf(path).filter((image) => !image.includes('kubo'))).toEqual([`\${IPFS_CLUSTER_IMAGE:-${NAMES.image}}`])
+})
+
+it.each([
+  ['image', /(?<=docker build -t )\S+|(?<=docker run (?:.*\\\n)+ +)\S+$/gm, NAMES.image],
+  ['npm scope', /@[\w-]+(?=\/(?:client|core|ipfs-node)\b)/g, NAMES.scope]
+])('the guides use the published %s', (_name, pattern, expected) => {
+  const pages = globSync(['README.md', 'docs/{get-started,concepts,how-to,reference}/*.md'], { cwd: root })
+  const found = pages.flatMap((page) => Array.from(read(page).matchAll(pattern), ([name]) => ({ page, name })))
+  expect(found).not.toEqual([])
+  expect(found.filter(({ name }) => name !== expected)).toEqual([])
 })

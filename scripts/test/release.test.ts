@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { needs } from '../jest/needs.ts'
 import { verifyRelease, writeSums } from '../lib/release/make.ts'
 import { releaseNotes } from '../lib/release/notes.ts'
-import { publishCommands } from '../lib/release/publish.ts'
+import { publish, publishCommands } from '../lib/release/publish.ts'
 import { sbom } from '../lib/release/sbom.ts'
 import { strip } from '../lib/release/strip.ts'
 import { tarOf } from '../lib/tar.ts'
@@ -39,27 +39,42 @@ describe('releaseNotes', () => {
 })
 
 describe('publishCommands', () => {
-  const publication = { repository: 'Some/Name', revision: 'abc', notes: '/notes.md' }
+  const publication = {
+    image: 'ghcr.io/some/name',
+    repository: 'Some/Name',
+    imageArchive: '/no/image.tar',
+    notes: '/notes.md'
+  }
 
-  it('creates a draft with all files, then publishes the missing npm packages', () => {
+  it('pushes the tested image, creates a draft with all files, then publishes the missing npm packages', () => {
     const calls = callsFor('1.3.0', (name) => name !== 'ipfs-cluster-ctl')
-    expect(calls.map(([program]) => program)).toEqual(['docker', 'gh', 'npm'])
-    expect(calls[0]).toEqual(
-      expect.arrayContaining(['--tag=ghcr.io/some/name:v1.3.0', '--tag=ghcr.io/some/name:latest', '.'])
-    )
-    expect(calls[1]).toEqual(expect.arrayContaining(['v1.3.0', '--draft', expect.stringMatching(/a\.tar\.gz$/)]))
-    expect(calls[1]).not.toContainEqual(expect.stringMatching(/npm$/))
-    expect(calls[2]).toEqual(
+    expect(calls.map(([program]) => program)).toEqual(['skopeo', 'skopeo', 'gh', 'npm'])
+    expect(calls.slice(0, 2).map((call) => call.slice(-2))).toEqual([
+      ['oci-archive:/no/image.tar', 'docker://ghcr.io/some/name:v1.3.0'],
+      ['oci-archive:/no/image.tar', 'docker://ghcr.io/some/name:latest']
+    ])
+    expect(calls[2]).toEqual(expect.arrayContaining(['v1.3.0', '--draft', expect.stringMatching(/a\.tar\.gz$/)]))
+    expect(calls[2]).not.toContainEqual(expect.stringMatching(/npm$/))
+    expect(calls[3]).toEqual(
       expect.arrayContaining(['--tag=latest', expect.stringMatching(/ipfs-cluster-ctl-1\.3\.0\.tgz$/)])
     )
   })
 
   it('does not tag a prerelease as latest', () => {
-    const [image = [], draft, ...packages] = callsFor('1.3.0-rc.1', () => false)
-    expect(image).not.toContain('--tag=ghcr.io/some/name:latest')
+    const [image, draft, ...packages] = callsFor('1.3.0-rc.1', () => false)
+    expect(image).toContain('docker://ghcr.io/some/name:v1.3.0-rc.1')
     expect(draft).toContain('--prerelease')
     expect(packages.every((call) => call.includes('--tag=next'))).toBe(true)
     expect(packages.length).toBeGreaterThan(10)
+  })
+
+  it.each([
+    [{ repository: undefined }, 'names.ts'],
+    [{ image: 'name' }, 'names.ts'],
+    [{}, '/no/image.tar is missing']
+  ])('are not run with %p', async (change, message) => {
+    const release = { version: '1.3.0', time: 0, destination: '/no/release' }
+    await expect(publish(release, { ...publication, ...change })).rejects.toThrow(message)
   })
 
   function callsFor(version: string, isPublished: (name: string) => boolean): string[][] {

@@ -1,21 +1,20 @@
 import { spawnSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { manifests } from '../pack.ts'
 import { run } from '../project.ts'
 import type { Release } from './archive.ts'
 import { PACKAGES_DIRECTORY, verifyRelease } from './make.ts'
+import type { Names } from './names.ts'
 import { PLATFORMS } from './platforms.ts'
 
 /** A command with its arguments. */
 type Command = readonly [program: string, ...args: string[]]
 
 /** Destination and description of a release. */
-export interface Publication {
-  /** Repository on GitHub: `<owner>/<repository>`. */
-  readonly repository: string
-  /** Hash of the commit. */
-  readonly revision: string
+export interface Publication extends Pick<Names, 'image' | 'repository'> {
+  /** Path of the OCI archive with the tested image for all platforms. */
+  readonly imageArchive: string
   /** Path of the release notes. */
   readonly notes: string
 }
@@ -27,25 +26,15 @@ export interface Publication {
  */
 export function publishCommands(
   { version, destination }: Release,
-  { repository, revision, notes }: Publication,
+  { image, repository = 'OWNER/NAME', imageArchive, notes }: Publication,
   isPublished: (name: string) => boolean
 ): Command[] {
   // Prereleases must not become the default version.
   const isPrerelease = version.includes('-')
   const tag = `v${version}`
-  const image = `ghcr.io/${repository.toLowerCase()}`
-  const tags = [tag, ...(isPrerelease ? [] : ['latest'])].map((name) => `--tag=${image}:${name}`)
-  const build = [
-    '--platform=linux/amd64,linux/arm64',
-    '--provenance=mode=max',
-    '--sbom=true',
-    ...tags,
-    `--build-arg=VERSION=${version}`,
-    `--build-arg=REVISION=${revision}`,
-    // Links the image to the repository on GitHub.
-    `--label=org.opencontainers.image.source=https://github.com/${repository}`
-  ]
+  const images = [tag, ...(isPrerelease ? [] : ['latest'])].map((name) => `docker://${image}:${name}`)
   const draft = [
+    `--repo=${repository}`,
     '--draft',
     '--verify-tag',
     ...(isPrerelease ? ['--prerelease'] : []),
@@ -55,7 +44,14 @@ export function publishCommands(
   const files = readdirSync(destination, { withFileTypes: true }).filter((entry) => entry.isFile())
   const names = [...manifests().values()].map(({ name }) => name).filter((name) => !isPublished(name))
   return [
-    ['docker', 'buildx', 'build', '--push', ...build, '.'],
+    ...images.map((name): Command => [
+      'skopeo',
+      'copy',
+      '--all',
+      '--preserve-digests',
+      `oci-archive:${imageArchive}`,
+      name
+    ]),
     ['gh', 'release', 'create', tag, ...draft, ...files.map(({ name }) => join(destination, name)).sort()],
     ...names.map((name): Command => {
       const tarball = `${name.replace('@', '').replace('/', '-')}-${version}.tgz`
@@ -71,12 +67,15 @@ export function publishCommands(
  * @throws Error before publishing anything if the release is incomplete, or at the first command that fails
  */
 export async function publish(release: Release, publication: Publication): Promise<void> {
-  verifyRelease(release, PLATFORMS)
-  for (const { name, repository } of manifests().values()) {
-    if (repository === undefined) {
-      throw new Error(`${name} has no repository field, which npm requires for provenance. See docs/dev/releasing.md`)
-    }
+  const { image, repository, imageArchive } = publication
+  // The workflow has credentials only for this registry.
+  if (repository === undefined || !image.startsWith('ghcr.io/')) {
+    throw new Error(
+      'cannot publish without a repository and an image on ghcr.io. Set both in scripts/lib/release/names.ts'
+    )
   }
+  if (!existsSync(imageArchive)) throw new Error(`${imageArchive} is missing. The release workflow builds and tests it`)
+  verifyRelease(release, PLATFORMS)
   const isPublished = (name: string): boolean =>
     spawnSync('npm', ['view', `${name}@${release.version}`, 'version'], { encoding: 'utf8' }).stdout.trim() !== ''
   for (const [program, ...args] of publishCommands(release, publication, isPublished)) {

@@ -1,0 +1,36 @@
+import { expect, it } from '@jest/globals'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parse } from 'yaml'
+import { root } from '../lib/project.ts'
+
+interface Job {
+  readonly needs?: string | readonly string[]
+  readonly uses?: string
+  readonly steps?: readonly { readonly run?: string }[]
+}
+
+const jobsOf = (path: string): Record<string, Job> => parse(readFileSync(join(root, path), 'utf8')).jobs
+const release = jobsOf('.github/workflows/release.yml')
+
+/** Commands of a job, or of the workflow that it calls. */
+function commandsOf({ uses, steps = [] }: Job): string[] {
+  return uses === undefined ? steps.flatMap(({ run }) => run ?? []) : Object.values(jobsOf(uses)).flatMap(commandsOf)
+}
+
+/** Commands that must succeed before a job of the release starts. */
+function commandsBefore(name: string): string[] {
+  return [release[name]?.needs ?? []].flat().flatMap((each) => [...commandsBefore(each), ...commandsOf(release[each]!)])
+}
+
+it.each([
+  /\.ci\/run$/,
+  /test:system -- --shard=/,
+  /test:go -- --shard=/,
+  /test:long -- --shard=/,
+  /test:long -- release/,
+  /IPFS_CLUSTER_RELEASE=.* test:system -- guides/,
+  /IPFS_CLUSTER_IMAGE_ARCHIVE=.* test:long/
+])('a tag is published only after %s', (command) => {
+  expect(commandsBefore('publish')).toContainEqual(expect.stringMatching(command))
+})
