@@ -90,7 +90,10 @@ let machines: GuideMachines
 /** Prerequisites and faults that a guide describes only in prose, by the section before which they apply. */
 const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promise<unknown>>>>> = {
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
-  'get-started/install': { 'Install the archives': () => machines.destroy('node1') },
+  'get-started/install': {
+    'Install the archives': () => machines.destroy('node1'),
+    Uninstall: () => machines.run('node1', 'cp /opt/ipfs-cluster/*/*/systemd/*.{service,timer} /etc/systemd/system')
+  },
   'how-to/snapshots': {
     'Create the recovery kit': () => installWorkstation('node4', 'erin'),
     'Restore on an empty machine': async () => {
@@ -220,6 +223,8 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
 
 /** Checks of the result of a guide that its own commands do not make. */
 const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
+  'get-started/install': async () =>
+    expect(await machines.run('node1', 'ls /opt /usr/local/bin /etc/systemd/system')).not.toContain('ipfs-cluster'),
   [DEPLOYMENT_GUIDE]: checkHealth,
   'how-to/gateway': () => until(async () => (await machines.run('node5', 'ipfs swarm peers')).includes('/p2p/')),
   'how-to/snapshots': () =>
