@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { pinKeyToCid } from '@ipfs-cluster/core/codec'
+import { pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'

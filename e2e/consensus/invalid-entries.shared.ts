@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { emptyPin } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { addRawEntries } from '../../packages/core/test/helpers/raw-entries.ts'
 import { rawCid } from '../harness/cids.ts'

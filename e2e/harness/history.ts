@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { HealthCheck } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import { blockIdOf } from '@ipfs-cluster/merkle-crdt'

@@ -1,5 +1,5 @@
-import { clusterChecks, comparisons, deadlinesCheck, peerChecks } from '@ipfs-cluster/core/health'
-import type { PeerCheck } from '@ipfs-cluster/core/health'
+import { clusterChecks, comparisons, deadlinesCheck, peerChecks } from '@ipfs-cluster/core/internal/health'
+import type { PeerCheck } from '@ipfs-cluster/core/internal/health'
 
 const HEADING = `# Health checks
 

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each part has its own entry point,
+ * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each replaceable part has its own entry point,
  * such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone and you
  * can replace it. docs/how-to/embedding.md has whole programs.
  *
@@ -33,7 +33,8 @@ export type { Adder, AdderComponents, BlockSink } from './content/import/index.t
 export { adder } from './content/import/index.ts'
 export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './allocation/allocator/index.ts'
 export { metricsAllocator } from './allocation/allocator/index.ts'
-export * from './peer/index.ts'
+export type * from './peer/index.ts'
+export { createPeer, loadPlugins, peerInitFromConfig } from './peer/index.ts'
 export type { CrdtComponents, CrdtInit } from './consensus/crdt/index.ts'
 export { crdt } from './consensus/crdt/index.ts'
 export type { Consensus, ConsensusHooks, SyncProgress } from './consensus/interface.ts'

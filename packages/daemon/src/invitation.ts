@@ -5,7 +5,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { createIdentity, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { PeerDirectory } from '@ipfs-cluster/config'
-import type { InvitationToken, Joined } from '@ipfs-cluster/core/peer'
+import type { InvitationToken, Joined } from '@ipfs-cluster/core'
 import { during } from './failure.ts'
 
 const STEP = 'joining the cluster'
@@ -39,7 +39,7 @@ export async function openInvitation(
   { isFollower, env, peers = '' }: Pick<Io, 'env'> & { isFollower: boolean; peers?: string | undefined }
 ): Promise<PendingInvitation> {
   // Loads libp2p, which the other commands do not need.
-  const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/peer')
+  const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/internal/peer')
   const token = await during(STEP, () => parseInvitation(tokenText))
   if (token.isFollower !== isFollower) {
     const other = isFollower

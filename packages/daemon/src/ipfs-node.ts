@@ -17,7 +17,7 @@ import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/cha
 import { REFUSAL, UNSUPPORTED_FORMAT, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
-import type { NodeNetwork } from '@ipfs-cluster/core/peer'
+import type { NodeNetwork } from '@ipfs-cluster/core'
 import { describeHolder, hasVariable, portHolder } from './port-holder.ts'
 
 export interface IpfsNodeProcessInit {

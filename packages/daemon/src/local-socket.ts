@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { LOCAL_SOCKET } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { PeerDirectory } from '@ipfs-cluster/config'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 

@@ -1,7 +1,7 @@
 import { isReleased, parseCid, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { NodeChannel } from '@ipfs-cluster/core/ipfs'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from '@jest/glo
 import { defaultServiceConfig, formatServiceConfig, parseServiceConfig, peerDirectory } from '@ipfs-cluster/config'
 import type { PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
-import { exportState } from '@ipfs-cluster/core/state'
+import { exportState } from '@ipfs-cluster/core/internal/state'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { unpackFixtures } from '../../lib/go-datastores/test-suites/fixtures.ts'

@@ -29,7 +29,7 @@ import type {
   RetainedPinInfo,
   TrackerStatus
 } from '@ipfs-cluster/api'
-import { statusEntryOf } from '@ipfs-cluster/core/peer'
+import { statusEntryOf } from '@ipfs-cluster/core/internal/peer'
 import type {
   AddEntry,
   ChangeOptions,
@@ -40,13 +40,13 @@ import type {
   StatusEntry,
   PinCidOptions,
   PinExplanation
-} from '@ipfs-cluster/core/peer'
-import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
+} from '@ipfs-cluster/core'
+import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
 import { IpfsContent } from '@ipfs-cluster/core/ipfs'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
 import { detailedEntry } from '@ipfs-cluster/core/pintracker'
-import { Holders } from '@ipfs-cluster/core/replicas'
-import type { HolderState } from '@ipfs-cluster/core/replicas'
+import { Holders } from '@ipfs-cluster/core/internal/content/replicas'
+import type { HolderState } from '@ipfs-cluster/core/internal/content/replicas'
 import {
   creationTime,
   isPinnedEverywhere,
@@ -57,7 +57,7 @@ import {
   shortIdOfPeer,
   storedPinTypeBit,
   typeBitsOf
-} from '@ipfs-cluster/core/state'
+} from '@ipfs-cluster/core/internal/state'
 import type {
   AllocationCounts,
   AllocationSet,
@@ -68,7 +68,7 @@ import type {
   PinLines,
   PinState,
   StoredPin
-} from '@ipfs-cluster/core/state'
+} from '@ipfs-cluster/core/internal/state'
 import { EventBus, WorkerRegistry } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { FakeErasure } from './fake-erasure.ts'

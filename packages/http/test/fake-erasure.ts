@@ -1,7 +1,7 @@
 import type { CodedPinInfo, CodedStatusInfo, ShardRepairInfo } from '@ipfs-cluster/api'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
-import type { ClusterErasure } from '@ipfs-cluster/core/peer'
-import { Holders } from '@ipfs-cluster/core/replicas'
+import type { ClusterErasure } from '@ipfs-cluster/core'
+import { Holders } from '@ipfs-cluster/core/internal/content/replicas'
 import type { CID } from 'multiformats/cid'
 
 /** Returns the pins, checks and repairs that a test adds. */

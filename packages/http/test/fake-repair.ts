@@ -6,7 +6,7 @@ import type {
   RebalancePlan,
   RebalanceProgress,
   RepairProgress
-} from '@ipfs-cluster/core/peer'
+} from '@ipfs-cluster/core'
 
 /** Stores scheduling states and plans without acting on them. */
 export class FakeRepair implements ClusterRepair {

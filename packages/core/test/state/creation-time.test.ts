@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
-import { pinKey } from '@ipfs-cluster/core/codec'
-import { creationTime } from '@ipfs-cluster/core/state'
+import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { creationTime } from '@ipfs-cluster/core/internal/state'
 import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
 
 const SECOND = new Time(1_795_253_828)

@@ -1,6 +1,6 @@
 import { appendFile } from 'node:fs/promises'
 import { escapeControls, redactTokens, UserSettings } from '@ipfs-cluster/api'
-import type { AuditEvent, AuditLog, Caller } from '@ipfs-cluster/core/peer'
+import type { AuditEvent, AuditLog, Caller } from '@ipfs-cluster/core'
 import { messageOf, RepeatingTask, WorkerStats } from '@ipfs-cluster/runtime'
 import type { CounterGroup, Logger, Startable } from '@ipfs-cluster/runtime'
 import { during } from '../failure.ts'

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
-import type { Caller } from '@ipfs-cluster/core/peer'
+import type { Caller } from '@ipfs-cluster/core'
 
 /** Returns the context of a caller for a request. */
 export type CallerContexts<C> = (caller: Caller, request: IncomingMessage) => C

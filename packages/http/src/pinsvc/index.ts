@@ -10,7 +10,7 @@
  * await api.start()
  * console.log(api.addresses)
  */
-import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
 import { HttpServer } from '../server/http-server.ts'

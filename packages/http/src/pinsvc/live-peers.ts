@@ -1,5 +1,5 @@
 import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/peer'
+import { parsePing } from '@ipfs-cluster/core/internal/peer'
 
 /** Peers with a valid `ping` metric. */
 export class LivePeers {

@@ -1,6 +1,6 @@
 import { ClusterError, labelsSize, Time } from '@ipfs-cluster/api'
-import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
-import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core/peer'
+import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
+import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { decodeStatusEntry } from '@ipfs-cluster/core/peer'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import { decodeStatusEntry } from '@ipfs-cluster/core/internal/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { LivePeers } from './live-peers.ts'
 import { pinsvcStatusOf, UNSETTLED } from './pinsvc-status.ts'

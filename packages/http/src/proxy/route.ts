@@ -1,6 +1,6 @@
 import { cidToText, ClusterError, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Permission } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { cidEncoder, parseTimeout } from '@ipfs-cluster/ipfs-node/content'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'

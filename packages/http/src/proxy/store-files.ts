@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { ClusterError, encodeQuery, readableSize } from '@ipfs-cluster/api'
-import type { Reservation } from '@ipfs-cluster/core/peer'
+import type { Reservation } from '@ipfs-cluster/core'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
 import type { PartToEncode } from '@ipfs-cluster/multipart'
 import type { Reply } from '../reply/reply.ts'

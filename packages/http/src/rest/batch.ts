@@ -1,6 +1,6 @@
 import { BatchResult, ClusterError, isDefined, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PinChanges } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'

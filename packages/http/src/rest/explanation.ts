@@ -1,7 +1,7 @@
 import type { AllocationInfo, ExplainedPinInfo, GlobalPinInfo, PeerVerdictInfo } from '@ipfs-cluster/api'
 import { verdictReason } from '@ipfs-cluster/core/allocator'
 import type { AllocationExplanation, PeerVerdict } from '@ipfs-cluster/core/allocator'
-import type { PinExplanation } from '@ipfs-cluster/core/peer'
+import type { PinExplanation } from '@ipfs-cluster/core'
 
 /** Status of a pin, with the explanation of its allocation. */
 export function explainedInfo({ info, allocation, policy, neverStored }: PinExplanation): ExplainedPinInfo {

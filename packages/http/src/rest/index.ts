@@ -10,7 +10,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
-import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { ApiHandler } from '../server/api-handler.ts'
 import { restErrorBody } from '../reply/failure.ts'

@@ -1,7 +1,7 @@
 import { ClusterError, isDefined, parseJSON, RebalancePlanInfo, Time } from '@ipfs-cluster/api'
 import type { KnownPeerInfo, PeerId, SchedulingStateInfo } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/peer'
-import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core/peer'
+import { parsePing } from '@ipfs-cluster/core/internal/peer'
+import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 

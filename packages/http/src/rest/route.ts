@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { route } from '../routing/route.ts'
 
 /** Defines a route of the REST API, whose handler works on the cluster. */

@@ -1,5 +1,5 @@
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import type { Route } from '../routing/route.ts'
 import type { EventFeed } from './events/index.ts'

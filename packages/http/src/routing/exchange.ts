@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import type { Caller } from '@ipfs-cluster/core/peer'
+import type { Caller } from '@ipfs-cluster/core'
 import type { Reply } from '../reply/reply.ts'
 import type { HttpRequest } from './request.ts'
 import type { Route, RouteDoc } from './route.ts'

@@ -3,7 +3,7 @@
  * too many. Uploads and downloads then charge what depends on their content.
  */
 import type { ClusterError } from '@ipfs-cluster/api'
-import type { Caller } from '@ipfs-cluster/core/peer'
+import type { Caller } from '@ipfs-cluster/core'
 import { memoryBudget, responseAccount, shareOfHeap } from '@ipfs-cluster/runtime'
 import type { Budget } from '@ipfs-cluster/runtime'
 import { isLingering } from '../reply/linger.ts'

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { Multiaddr } from '@ipfs-cluster/api'
-import type { Caller, Cluster } from '@ipfs-cluster/core/peer'
+import type { Caller, Cluster } from '@ipfs-cluster/core'
 import { continueAs, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { redactingLogger } from '../auth/redacting-logger.ts'

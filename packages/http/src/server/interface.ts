@@ -1,6 +1,6 @@
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { Network } from '@ipfs-cluster/core/network'
-import type { ServedCertificate } from '@ipfs-cluster/core/peer'
+import type { ServedCertificate } from '@ipfs-cluster/core'
 import type { ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { CorsInit } from '../auth/cors.ts'
 import type { MemoryBudgets } from '../routing/request-memory.ts'

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { ClusterFacts, VERSION } from '@ipfs-cluster/api'
-import type { PeerInit } from '@ipfs-cluster/core/peer'
+import type { PeerInit } from '@ipfs-cluster/core'
 import { describe, expect, it } from '@jest/globals'
 import { ServedPeer } from './served-peer.ts'
 

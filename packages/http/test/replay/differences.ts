@@ -1,4 +1,4 @@
-import { VERSION } from '@ipfs-cluster/core/peer'
+import { VERSION } from '@ipfs-cluster/core/internal/peer'
 import type { Difference } from './replay.ts'
 import type { Case, Recorded } from './vectors.ts'
 

@@ -1,4 +1,4 @@
-import type { PeerInit } from '@ipfs-cluster/core/peer'
+import type { PeerInit } from '@ipfs-cluster/core'
 import type { RaftInit } from '@ipfs-cluster/core/consensus/raft'
 import type { ReplayPeer } from './replay-peer.ts'
 import { SlowIpfs } from './slow-ipfs.ts'

@@ -1,6 +1,6 @@
 import { expiryWarning } from '@ipfs-cluster/api'
-import { decodePin } from '@ipfs-cluster/core/codec'
-import type { PinState, StoredPin } from '@ipfs-cluster/core/state'
+import { decodePin } from '@ipfs-cluster/core/internal/state/codec'
+import type { PinState, StoredPin } from '@ipfs-cluster/core/internal/state'
 
 const MAX_WARNINGS = 10
 

@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Cut } from '../network/fabric.ts'
 import type { Fault } from '../scenario/steps.ts'

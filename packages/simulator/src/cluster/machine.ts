@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Cluster, Peer } from '@ipfs-cluster/core/peer'
+import type { Cluster, Peer } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { VirtualNode } from '../ipfs/virtual-node.ts'
 import type { Host } from '../network/fabric.ts'

@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { PeerOverrides } from '@ipfs-cluster/core/peer'
+import type { PeerOverrides } from '@ipfs-cluster/core'
 import type { Timeline } from './timeline.ts'
 
 /** Fails the run if a plugin fails. A peer would survive that, but the measurements would be misleading. */

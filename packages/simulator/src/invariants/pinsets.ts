@@ -2,7 +2,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { dagBlocks } from '@ipfs-cluster/core/adder'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { blockKey } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { BackupEntry, cidToText, ClusterError, parseJSON } from '@ipfs-cluster/api'
 import type { BackupContent } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'

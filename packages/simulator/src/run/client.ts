@@ -1,7 +1,7 @@
 import { createCipheriv, hash } from 'node:crypto'
 import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, REDUNDANCY_CODES } from '@ipfs-cluster/api'
 import type { AddParams, PinOptions } from '@ipfs-cluster/api'
-import type { AddEntry, Cluster } from '@ipfs-cluster/core/peer'
+import type { AddEntry, Cluster } from '@ipfs-cluster/core'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'

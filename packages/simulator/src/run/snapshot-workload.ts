@@ -1,6 +1,6 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'

@@ -1,6 +1,6 @@
 import { controlKey, emptyPin, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import { describe, expect, it } from '@jest/globals'
 import { World } from '../../src/cluster/world.ts'

@@ -1,6 +1,6 @@
 import { controlOf, defaultPinOptions, Time, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { decodePin, encodePin } from '@ipfs-cluster/core/codec'
+import { decodePin, encodePin } from '@ipfs-cluster/core/internal/state/codec'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { until } from '../../../../lib/runtime/test/helpers/until.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import { addRawEntries } from '../../helpers/raw-entries.ts'

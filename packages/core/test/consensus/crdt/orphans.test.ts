@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { pinKey } from '@ipfs-cluster/core/codec'
+import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'

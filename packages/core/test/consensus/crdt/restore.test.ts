@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { exportState, importState } from '@ipfs-cluster/core/state'
+import { exportState, importState } from '@ipfs-cluster/core/internal/state'
 import { testCid } from '../../tracker/fakes.ts'
 import { PEER_A, PEER_B, pinOf, testReplica, TestBlocks, TestTopic } from './helpers.ts'
 import type { TestReplica } from './helpers.ts'

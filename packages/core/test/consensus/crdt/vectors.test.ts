@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { parseCid } from '@ipfs-cluster/api'
-import { decodePin, encodePin } from '@ipfs-cluster/core/codec'
+import { decodePin, encodePin } from '@ipfs-cluster/core/internal/state/codec'
 import { crdtTopic } from '@ipfs-cluster/core/consensus/crdt'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'

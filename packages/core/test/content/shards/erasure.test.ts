@@ -105,7 +105,7 @@ describe('a pin with a newer manifest', () => {
 
   beforeEach(() => {
     Object.assign(cluster, { manifest: cborBlock({ erasure: { version: ERASURE_FORMAT + 1 } }) })
-    cluster.pinItem()
+    cluster.pinContent()
   })
 
   it('is listed as unknown, and is not repaired', async () => {

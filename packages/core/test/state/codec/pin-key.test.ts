@@ -1,6 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import { cidFromBytes, encodeBase32Upper } from '@ipfs-cluster/api'
-import { cidTextOfKey, isPinKey, keyOfCidText, keyToText, pinKey, pinKeyToCid } from '@ipfs-cluster/core/codec'
+import {
+  cidTextOfKey,
+  isPinKey,
+  keyOfCidText,
+  keyToText,
+  pinKey,
+  pinKeyToCid
+} from '@ipfs-cluster/core/internal/state/codec'
 import fc from 'fast-check'
 
 const sha256 = fc.uint8Array({ minLength: 32, maxLength: 32 })

@@ -1,6 +1,6 @@
 import { Denial, emptyPin, PinRequest, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'

@@ -1,6 +1,6 @@
 import { ACTIONS, addParamsFromQuery, ClusterError, getStoredText, quote } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import type { Route } from '../../routing/route.ts'

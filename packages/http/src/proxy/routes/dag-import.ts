@@ -1,5 +1,5 @@
 import { ACTIONS, cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
-import type { Reservation } from '@ipfs-cluster/core/peer'
+import type { Reservation } from '@ipfs-cluster/core'
 import { ROOT_BYTES } from '@ipfs-cluster/dag'
 import { DagCounter, readCar } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'

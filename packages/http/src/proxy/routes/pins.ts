@@ -1,6 +1,6 @@
 import { ACTIONS, cidToText, ClusterError, defaultPinOptions, getStoredText } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
-import type { ResolveOptions } from '@ipfs-cluster/core/peer'
+import type { ResolveOptions } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
 import { failure } from '../../reply/failure.ts'
 import { document } from '../../reply/reply.ts'

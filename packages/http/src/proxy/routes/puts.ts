@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { ACTIONS, ClusterError, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
-import type { Reservation } from '@ipfs-cluster/core/peer'
+import type { Reservation } from '@ipfs-cluster/core'
 import { ROOT_BYTES } from '@ipfs-cluster/dag'
 import { assertPinnable, decoding } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'

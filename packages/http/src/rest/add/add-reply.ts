@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
-import type { AddEntry, Cluster } from '@ipfs-cluster/core/peer'
+import type { AddEntry, Cluster } from '@ipfs-cluster/core'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'

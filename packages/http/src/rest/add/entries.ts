@@ -1,6 +1,6 @@
 import { MIMEType } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { AddEntry } from '@ipfs-cluster/core/peer'
+import type { AddEntry } from '@ipfs-cluster/core'
 import type { Part } from '@ipfs-cluster/multipart'
 import { metadataOfField, pathOfFileName, unescapeBytes } from '@ipfs-cluster/dag'
 import { decodeEscapes } from '../../routing/escapes.ts'

@@ -1,6 +1,6 @@
 import { expiryWarning } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
 
 /** Reports an add that shortens the expiry of an existing pin. Clients learn the CID too late to check that. */

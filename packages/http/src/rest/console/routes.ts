@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { empty } from '../../reply/reply.ts'
 import { route } from '../../routing/route.ts'
 import type { Route, RouteDoc } from '../../routing/route.ts'

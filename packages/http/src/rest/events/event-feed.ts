@@ -1,5 +1,5 @@
 import { ClusterError, ResetEvent } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import {
   DEFAULT_BUFFER_SIZE,
   DEFAULT_BUFFER_TTL,

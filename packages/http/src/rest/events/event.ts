@@ -9,8 +9,8 @@ import {
   PinResultEvent,
   PinStatusEvent
 } from '@ipfs-cluster/api'
-import type { ClusterEvents } from '@ipfs-cluster/core/peer'
-import type { ErasureEvents } from '@ipfs-cluster/core/shards'
+import type { ClusterEvents } from '@ipfs-cluster/core'
+import type { ErasureEvents } from '@ipfs-cluster/core/internal/content/shards'
 
 /** Events by type. */
 export interface FeedEvents extends Pick<

@@ -1,6 +1,6 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/peer'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import { parsePing } from '@ipfs-cluster/core/internal/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 
 /** Peers that came up and went down between two comparisons. */
 export interface PeerChanges {

@@ -1,4 +1,4 @@
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { ClusterError, getInteger, getText, REPLICATION_STATES } from '@ipfs-cluster/api'
 import type { ReplicationState, QueryParams } from '@ipfs-cluster/api'
 import { MATCHES } from '../../pinset/pin-predicate.ts'

@@ -1,6 +1,6 @@
 import { ClusterError, quote } from '@ipfs-cluster/api'
 import type { OidcRuleConfig } from '@ipfs-cluster/config'
-import type { IdentityGrant } from '@ipfs-cluster/core/peer'
+import type { IdentityGrant } from '@ipfs-cluster/core'
 
 /** Default lifetimes in milliseconds. Each job of a shared user gets a token, and the valid tokens are limited. */
 const LIFETIMES = { personal: 12 * 3_600_000, shared: 3_600_000 }

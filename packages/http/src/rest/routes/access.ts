@@ -11,7 +11,7 @@ import {
   UserSettings,
   WhoAmI
 } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty, lines } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
 import { flag, optional } from '../../routing/route.ts'

@@ -8,7 +8,7 @@ import {
   REDUNDANCIES
 } from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty, lines } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'
 import { addReply } from '../add/add-reply.ts'

@@ -13,7 +13,7 @@ import {
   NewAliasVersion,
   quote
 } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
 import { flag, optional } from '../../routing/route.ts'

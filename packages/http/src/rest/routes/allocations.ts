@@ -1,6 +1,6 @@
 import { ACTIONS, SizedPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { line, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'

@@ -1,5 +1,5 @@
 import { SettingInfo, stringify } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
 import { clusterRoute } from '../route.ts'

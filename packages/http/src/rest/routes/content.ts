@@ -9,7 +9,7 @@ import {
   splitIpfsPath
 } from '@ipfs-cluster/api'
 import { isMissingBlock } from '@ipfs-cluster/core/ipfs'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { ContentPath } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { HeaderList, Reply } from '../../reply/reply.ts'

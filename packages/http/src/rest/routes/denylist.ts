@@ -1,5 +1,5 @@
 import { ACTIONS, Denial, DenyResult } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'

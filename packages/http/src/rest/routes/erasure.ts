@@ -1,5 +1,5 @@
 import { ACTIONS, CodedPinInfo, CodedStatusInfo, ShardRepairInfo } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { ResponseDoc, Route } from '../../routing/route.ts'

@@ -1,5 +1,5 @@
 import { ClusterError, getText } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { HttpRequest } from '../../routing/request.ts'
 import type { Reply } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'

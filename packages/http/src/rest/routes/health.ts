@@ -10,7 +10,7 @@ import {
   stringify,
   WorkerStatus
 } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty } from '../../reply/reply.ts'
 import { failure, restErrorBody } from '../../reply/failure.ts'
 import type { Route } from '../../routing/route.ts'

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { ACTIONS, ClusterError, LogLine, stringify } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
 import { document, lines } from '../../reply/reply.ts'

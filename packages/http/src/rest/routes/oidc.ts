@@ -9,7 +9,7 @@ import {
   TokenExchange
 } from '@ipfs-cluster/api'
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf, nullLogger, plainLine } from '@ipfs-cluster/runtime'
 import { LoginThrottle } from '../../auth/login-throttle.ts'
 import { failure, restErrorBody, statusOf } from '../../reply/failure.ts'

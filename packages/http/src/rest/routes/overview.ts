@@ -10,7 +10,7 @@ import {
   Trends
 } from '@ipfs-cluster/api'
 import type { PeerId, TrendRange } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import { document } from '../../reply/reply.ts'
 import type { QueryGroup, Route } from '../../routing/route.ts'

@@ -12,7 +12,7 @@ import {
   Version
 } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'

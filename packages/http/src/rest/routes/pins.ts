@@ -13,8 +13,8 @@ import {
   ReplacementInfo,
   stringify
 } from '@ipfs-cluster/api'
-import { globalPinInfoOf } from '@ipfs-cluster/core/peer'
-import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core/peer'
+import { globalPinInfoOf } from '@ipfs-cluster/core/internal/peer'
+import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../reply/reply.ts'
 import type { Reply, LinesReply } from '../../reply/reply.ts'

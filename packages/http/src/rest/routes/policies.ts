@@ -10,7 +10,7 @@ import {
   quote,
   VersionedPolicy
 } from '@ipfs-cluster/api'
-import type { ChangePolicyOptions, Cluster } from '@ipfs-cluster/core/peer'
+import type { ChangePolicyOptions, Cluster } from '@ipfs-cluster/core'
 import { failure, restErrorBody } from '../../reply/failure.ts'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'

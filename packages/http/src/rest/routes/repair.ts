@@ -13,7 +13,7 @@ import {
   stringify
 } from '@ipfs-cluster/api'
 import type { SchedulingAction } from '@ipfs-cluster/api'
-import type { Cluster, SchedulingState } from '@ipfs-cluster/core/peer'
+import type { Cluster, SchedulingState } from '@ipfs-cluster/core'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readText } from '../../routing/body.ts'

@@ -1,5 +1,5 @@
 import { ACTIONS, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { bodyOf } from '../../routing/body.ts'

@@ -1,5 +1,5 @@
 import { ACTIONS, ClusterError, EmptiedTrash, PinResult, stringify, TrashEntry, UntrackedPin } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'

@@ -1,5 +1,5 @@
 import { ACTIONS, ReplicaCheckInfo } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { lines } from '../../reply/reply.ts'
 import type { ResponseDoc, Route } from '../../routing/route.ts'
 import { cidParameter } from '../parameters.ts'

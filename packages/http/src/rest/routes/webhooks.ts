@@ -1,5 +1,5 @@
 import { ACTIONS, Webhook, WebhookAttempt, WebhookInfo, WebhookSettings } from '@ipfs-cluster/api'
-import type { Cluster } from '@ipfs-cluster/core/peer'
+import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
 import type { PathParameter, Route } from '../../routing/route.ts'

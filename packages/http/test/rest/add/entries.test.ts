@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { readBoundary, toEntries } from '../../../src/rest/add/entries.ts'
-import type { AddEntry } from '@ipfs-cluster/core/peer'
+import type { AddEntry } from '@ipfs-cluster/core'
 import type { Part } from '@ipfs-cluster/multipart'
 
 async function entryOf(headers: Record<string, string>): Promise<{ path: string; kind: string; hasContent: boolean }> {
