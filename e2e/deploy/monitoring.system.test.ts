@@ -41,11 +41,11 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   IpfsClusterPinsUnavailable: { series: { ipfscluster_pins_unavailable: '0x10 7x900' }, since: 11 },
   IpfsClusterPinsUnderReplicated: { series: { ipfscluster_pins_under_replicated: '0x10 7x900' }, since: 11 },
   IpfsClusterPinsUncertain: { series: { ipfscluster_pins_uncertain: '0x10 7x900' }, since: 11 },
-  IpfsClusterErasureItemsLost: { series: { 'ipfscluster_erasure_items{state="lost"}': '0x10 1x900' }, since: 11 },
-  IpfsClusterErasureItemsAtRisk: {
+  IpfsClusterErasurePinsLost: { series: { 'ipfscluster_erasure_pins{state="lost"}': '0x10 1x900' }, since: 11 },
+  IpfsClusterErasurePinsAtRisk: {
     series: {
-      'ipfscluster_erasure_items{state="healthy"}': '5x900',
-      'ipfscluster_erasure_items{state="reduced"}': '0x10 1x900'
+      'ipfscluster_erasure_pins{state="healthy"}': '5x900',
+      'ipfscluster_erasure_pins{state="reduced"}': '0x10 1x900'
     },
     since: 11
   },

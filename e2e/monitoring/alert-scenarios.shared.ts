@@ -53,8 +53,8 @@ export const ALERT_SCENARIOS: readonly AlertScenario[] = [
   { fault: 'an unresponsive IPFS node', alerts: ['PinsUncertain'], setUp: unresponsiveNode },
   { fault: 'a move that cannot finish', alerts: ['PinsRetained'], setUp: stuckMove },
   { fault: 'a policy that excludes a holder', alerts: ['PolicyViolated'], setUp: violatedPolicy },
-  { fault: 'one lost shard', alerts: ['ErasureItemsAtRisk'], setUp: (testbed) => lostShards(testbed, 1) },
-  { fault: 'three lost shards', alerts: ['ErasureItemsLost'], setUp: (testbed) => lostShards(testbed, 3) },
+  { fault: 'one lost shard', alerts: ['ErasurePinsAtRisk'], setUp: (testbed) => lostShards(testbed, 1) },
+  { fault: 'three lost shards', alerts: ['ErasurePinsLost'], setUp: (testbed) => lostShards(testbed, 3) },
   { fault: 'a growing IPFS repository', alerts: ['StorageFullSoon'], setUp: growingRepository },
   { fault: 'a full disk', alerts: ['StorageFull', 'DatastoreDiskLow'], setUp: fullDisk },
   { fault: 'deleted records', alerts: ['RecordsIncomplete'], setUp: deletedRecords },
@@ -199,7 +199,7 @@ async function lostShards(testbed: AlertTestbed, count: number): Promise<Fault> 
   const lost = cluster.peers.slice(-count)
   return {
     inject: async (prometheus) => {
-      const healthy = 'ipfscluster_erasure_items{state="healthy"} == 1'
+      const healthy = 'ipfscluster_erasure_pins{state="healthy"} == 1'
       await until(async () => (await prometheus.query(healthy)).length === cluster.peers.length)
       await Promise.all(lost.map((peer) => peer.killWithNode()))
     },

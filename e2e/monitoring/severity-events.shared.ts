@@ -77,7 +77,7 @@ export const SEVERITY_GROUPS: readonly SeverityGroup[] = [
       warning('A pin is under-replicated', 'replicas', 'PinsUnderReplicated', loseReplica(2)),
       warning('One IPFS node is down', 'ipfs', 'CheckWarning', blockNode),
       warning('One IPFS node is full', 'capacity', 'StorageFull', fullNode(2)),
-      critical('An erasure-coded pin loses too many shards', 'shards', 'ErasureItemsLost', loseShards),
+      critical('An erasure-coded pin loses too many shards', 'shards', 'ErasurePinsLost', loseShards),
       critical('The peer with the last replica is down', 'replicas', 'PinsUnavailable', loseReplica(1)),
       critical('The last replica has a damaged block', 'replicas', 'PinsUnavailable', damageLastReplica),
       critical('Too few peers are up for new pins', 'writes', 'CheckCritical', killed(1, 2)),

@@ -257,7 +257,7 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       checks: { replicas: unavailable.length > 0 ? 'critical' : 'ok', shards: isAtRisk ? 'warning' : 'ok' },
       coded: [codedState],
       alerts: [
-        ...(isAtRisk ? ['IpfsClusterErasureItemsAtRisk'] : []),
+        ...(isAtRisk ? ['IpfsClusterErasurePinsAtRisk'] : []),
         ...(unavailable.length > 0 ? ['IpfsClusterPinsUnavailable'] : []),
         ...(underReplicated.length > 0 ? ['IpfsClusterPinsUnderReplicated'] : [])
       ]

@@ -100,22 +100,22 @@ groups:
           summary: 'The replica count of {{ $value }} pins is unknown'
           action: 'Check for peers that are unreachable or have a long pin queue.'
           runbook: docs/how-to/runbook.md#ipfsclusterpinsuncertain
-      - alert: IpfsClusterErasureItemsLost
-        expr: max by (job) (ipfscluster_erasure_items{state="lost"}) > 0
+      - alert: IpfsClusterErasurePinsLost
+        expr: max by (job) (ipfscluster_erasure_pins{state="lost"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} erasure-coded pins are unreadable'
           action: 'Start the peers and IPFS nodes that are down.'
-          runbook: docs/how-to/runbook.md#ipfsclustererasureitemslost
-      - alert: IpfsClusterErasureItemsAtRisk
-        expr: max by (job) (sum without (state) (ipfscluster_erasure_items{state=~"reduced|critical|unknown"})) > 0
+          runbook: docs/how-to/runbook.md#ipfsclustererasurepinslost
+      - alert: IpfsClusterErasurePinsAtRisk
+        expr: max by (job) (sum without (state) (ipfscluster_erasure_pins{state=~"reduced|critical|unknown"})) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} erasure-coded pins have reduced or unknown redundancy'
           action: 'Rebuild the missing shards, and add a peer if the cluster has too few.'
-          runbook: docs/how-to/runbook.md#ipfsclustererasureitemsatrisk
+          runbook: docs/how-to/runbook.md#ipfsclustererasurepinsatrisk
       - alert: IpfsClusterPolicyViolated
         expr: max by (job, policy) (ipfscluster_policy_violations) > 0
         for: 1h

@@ -77,7 +77,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_damaged', async () => (await useCases.replicas.damaged()).length)
   counters('verified_blocks_total', () => ({ ...useCases.replicas.counts }))
   gauge('pins_replacing', () => useCases.replacements.list().length)
-  gauges('erasure_items', async () => {
+  gauges('erasure_pins', async () => {
     const { total = 0, ...atRisk } = (await safety()).erasure ?? {}
     if (Object.keys(atRisk).length === 0) return {}
     return { healthy: Object.values<number>(atRisk).reduce((left, count) => left - count, total), ...atRisk }

@@ -62,7 +62,7 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       help: 'Expected fraction of the pins for every peer that some volunteer stores, based on unverified reports.'
     },
-    ipfscluster_erasure_items: {
+    ipfscluster_erasure_pins: {
       type: 'gauge',
       labels: ['state'],
       help: 'Number of erasure-coded pins that are healthy, reduced, critical (no redundancy left), lost or unknown.'
