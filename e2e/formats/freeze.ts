@@ -73,7 +73,7 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
 
   const coded = hasCodedPin ? await admin(add(CODED_CONTENT, '--redundancy standard --chunker size-8192')) : undefined
   await admin(`policy add everywhere --rmin 1 --rmax 4 --default`)
-  for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin']) await admin(`user add ${user}`)
+  for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin', 'frank --role admin']) await admin(`user add ${user}`)
   await admin('user set bob --role viewer')
   const valid = { alice: await tokenOf('alice'), bob: await tokenOf('bob') }
   const [token, family, user] = [await tokenOf('alice'), await tokenOf('carol'), await tokenOf('dave')]
@@ -98,7 +98,7 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
   await admin(`pin rm --wait ${trashed}`)
   await admin(`denylist add ${denied}`)
   await admin('webhook add --name frozen --events pin:failed http://127.0.0.1:1/')
-  await admin(`peers set --trust --tag region=eu ${peer.id}`)
+  await as(await tokenOf('frank'), `peers set --trust --tag region=eu ${peer.id}`)
   const invitation = /icj_[\w-]+/.exec(await admin(`peers invite --address /dns4/peer.example/tcp/9096`))?.[0] ?? ''
   const key = readFileSync(join(peer.directory, '.config/ipfs-cluster-ctl/key.txt'), 'utf8')
   const cids = { plain, claimed, trashed, denied, ...(coded && { coded }) }
