@@ -73,7 +73,8 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
 
   const coded = hasCodedPin ? await admin(add(CODED_CONTENT, '--redundancy standard --chunker size-8192')) : undefined
   await admin(`policy add everywhere --rmin 1 --rmax 4 --default`)
-  for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin', 'frank --role admin']) await admin(`user add ${user}`)
+  for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin', 'frank --role admin'])
+    await admin(`user add ${user}`)
   await admin('user set bob --role viewer')
   const valid = { alice: await tokenOf('alice'), bob: await tokenOf('bob') }
   const [token, family, user] = [await tokenOf('alice'), await tokenOf('carol'), await tokenOf('dave')]

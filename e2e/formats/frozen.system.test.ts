@@ -98,7 +98,8 @@ describe.each(frozenReleases())('the data of %s', (release) => {
   it('is restored from the backup, unless that has a newer format or feature', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
-    await cluster.settled()
+    // For the shards of the erasure-coded pin.
+    await cluster.joinAll([await cluster.make(), await cluster.make()])
     const [header = '', ...rest] = readFrozen(release, 'backup.jsonl').split('\n')
     for (const [change, problem] of [
       [{ backup: 99, heads: 'changed' }, /from version \\"9\.0\.0\\" has the format 99, but version 1\.1\.6\+ts\./],

@@ -1,6 +1,6 @@
 /** The format number of a peer directory (docs/dev/spec/formats.md). A directory of the Go release has none, which counts as 1. */
 import { readFile } from 'node:fs/promises'
-import { ClusterError, DIRECTORY_FORMAT, quote, VERSION } from '@ipfs-cluster/api'
+import { ClusterError, describeNewerFormat, DIRECTORY_FORMAT, quote, VERSION } from '@ipfs-cluster/api'
 import type { PeerDirectory } from './directory.ts'
 import { fileFailure, isDenied, writeFileAtomic } from './files.ts'
 
@@ -20,8 +20,8 @@ export async function checkFormat(directory: PeerDirectory): Promise<void> {
   if (format <= DIRECTORY_FORMAT) return
   throw new ClusterError(
     'ERR_NEWER_FORMAT',
-    `${directory.path} has the format ${format} of version ${quote(String(version))}, but version ${VERSION} reads only ` +
-      `formats up to ${DIRECTORY_FORMAT}. The directory is unchanged. Run that version or a later one`
+    `${describeNewerFormat(directory.path, format, DIRECTORY_FORMAT)}. The directory is unchanged. ` +
+      `Version ${quote(String(version))} has set that format. Run that version or a later one`
   )
 }
 

@@ -1,5 +1,5 @@
 import type { Stats } from 'node:fs'
-import { readFile, rm, stat } from 'node:fs/promises'
+import { access, constants, readFile, rm, stat } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { ClusterError } from '@ipfs-cluster/api'
 import { isDiskFullMessage, isLockedError, lockFile, messageOf, processName } from '@ipfs-cluster/runtime'
@@ -28,10 +28,12 @@ export interface DirectoryLock extends AsyncDisposable {
  *   `ERR_NEWER_FORMAT`
  */
 export async function lockDirectory(directory: PeerDirectory, program: string): Promise<DirectoryLock> {
-  // A directory that the user cannot read gets the message of the Go release below.
-  await checkFormat(directory).catch((err: unknown) =>
-    isDenied((err as Error).cause) ? undefined : Promise.reject(err)
+  // In a directory that the user cannot use at all, the lock fails with the message of the Go release.
+  const isUsable = await access(directory.path, constants.X_OK).then(
+    () => true,
+    () => false
   )
+  if (isUsable) await checkFormat(directory)
   const store = await openStore(directory, program)
   const release = async (): Promise<void> => {
     // As in the Go release, delete the file first, so that no other process waits for a lock on a deleted file.

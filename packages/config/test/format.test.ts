@@ -18,7 +18,10 @@ it('opens a directory without a number, and leaves it unchanged', async () => {
 })
 
 it.each([
-  ['{"format":99,"version":"9.0.0"}', `the format 99 of version "9.0.0", but version ${VERSION} reads only`],
+  [
+    '{"format":99,"version":"9.0.0"}',
+    `format 99, but version ${VERSION} reads only up to format 1. The directory is unchanged. Version "9.0.0"`
+  ],
   ['{"format":"1"}', 'cannot rule out a newer format'],
   ['null', 'cannot rule out a newer format'],
   ['', 'cannot rule out a newer format']
