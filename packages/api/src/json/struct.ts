@@ -115,7 +115,8 @@ export function storedStruct<F extends JsonFields>(schemaName: string, fields: F
 
 /** The members of a {@link storedStruct} that this version lacks, as JSON. Empty for an absent value. */
 export function unknownFieldsOf(value: object | undefined): JsonObject {
-  return (value as WithUnknown | undefined)?.[UNKNOWN] ?? {}
+  const stored: WithUnknown | undefined = value
+  return stored?.[UNKNOWN] ?? {}
 }
 
 /** Gives a new value of a {@link storedStruct} the unknown members of the one that it replaces. */
