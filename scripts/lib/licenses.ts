@@ -5,6 +5,22 @@ import { root } from './project.ts'
 const LICENSE_FILE = /^(licen[cs]e|copying|notice|copyright)/i
 const SOURCE_FILE = /\.([cm]?[jt]s|map|rs|c|h|go|py|sh)$/
 
+/** A shorter file only refers to a license, as the header of Apache-2.0 does. 0BSD is just longer. */
+const MIN_LICENSE_LENGTH = 600
+
+/** Our own license files have the standard texts, by SPDX identifier. */
+const STANDARD_FILES = new Map([
+  ['Apache-2.0', 'LICENSE-APACHE'],
+  ['MIT', 'LICENSE-MIT']
+])
+
+interface Manifest {
+  readonly name: string
+  readonly version: string
+  readonly license?: string
+  readonly author?: string | { readonly name: string }
+}
+
 /** A license text, and the name and version of the software that it applies to. */
 export interface License {
   readonly name: string
@@ -22,6 +38,7 @@ export function packagesOf(inputs: readonly string[]): Set<string> {
  *
  * @param directories - directories of the packages, relative to the root
  * @param others - licenses of software that is not an npm package
+ * @throws Error if a package has no license text, and no standard text is available
  */
 export function licensesOf(directories: Iterable<string>, others: readonly License[] = []): string {
   const licenses = [...[...directories].sort().flatMap((each) => packageLicenses(join(root, each))), ...others]
@@ -49,13 +66,38 @@ export function licenseTexts(directory: string): string[] {
   })
 }
 
+/**
+ * The standard texts of the licenses that a package declares, unless its own files have a complete text.
+ *
+ * @param expression - SPDX expression from its manifest
+ * @param texts - contents of its license files
+ * @throws Error if a standard text is needed, but not available
+ */
+export function missingTexts(name: string, expression: string, texts: readonly string[]): string[] {
+  if (texts.some((text) => text.length >= MIN_LICENSE_LENGTH)) return []
+  const identifiers = expression.replaceAll(/[()]/g, '').split(/ (?:OR|AND) /)
+  return identifiers.map((identifier) => {
+    const file = STANDARD_FILES.get(identifier)
+    if (file === undefined) {
+      throw new Error(
+        `${name} includes no license text, and there is no standard text for "${identifier}". ` +
+          'Add one to STANDARD_FILES in scripts/lib/licenses.ts, or replace the package'
+      )
+    }
+    const text = readFileSync(join(root, file), 'utf8').replace(/^Copyright .*\n\n/m, '')
+    return `The package declares ${identifier}, but does not include the text. This is the standard text.\n\n${text.trim()}`
+  })
+}
+
 function packageLicenses(directory: string): License[] {
-  const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as {
-    name: string
-    version: string
-    license?: unknown
-  }
+  const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
+  const name = `${manifest.name} ${manifest.version}`
+  const author = typeof manifest.author === 'object' ? manifest.author.name : (manifest.author ?? '')
   const texts = licenseTexts(directory)
-  const declared = `License: ${typeof license === 'string' ? license : 'see the package documentation'}`
-  return (texts.length > 0 ? texts : [declared]).map((text) => ({ name: `${name} ${version}`, text }))
+  const standard = missingTexts(name, manifest.license ?? '', texts)
+  return [
+    ...texts.map((text) => ({ name, text })),
+    // The author is in the heading, so that all packages share one copy of the text.
+    ...standard.map((text) => ({ name: `${name}, copyright ${author === '' ? 'its authors' : author}`, text }))
+  ]
 }

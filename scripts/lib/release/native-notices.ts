@@ -1,6 +1,6 @@
 /**
- * Notices of the software that is compiled into native addons and Bun. Their npm packages do not list it, so
- * `scripts/notices` has a file for each version (docs/dev/releasing.md#third-party-notices).
+ * Notices of the software that is compiled into native addons, WebAssembly and Bun. Their npm packages do not list it,
+ * so `scripts/notices` has a file for each version (docs/dev/releasing.md#third-party-notices).
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -24,6 +24,11 @@ const PLATFORM_SUFFIX = /-(linux|darwin)-.*/
 
 /** Even a stripped Rust library has the source paths of the crates that can panic. */
 const CRATE_PATH = /(?:index\.crates\.io-\w+|\/rust\/deps)\/([\w-]+?)-(\d+\.\d+\.\d+[^/]*)\//g
+
+const SCRIPT_FILE = /\.[cm]?js$/
+
+/** The magic number of WebAssembly, in Base64 or as an array of bytes. */
+const INLINE_WASM = /AGFzbQ|\[\s*0,\s*97,\s*115,\s*109,/
 
 const HEADING = /^==> (pkg:\S+) (.+)$/gm
 const SECTION = /^((?:==> pkg:.+\n)+)\n([^]*?)(?=^==> pkg:|(?![^]))/gm
@@ -49,6 +54,26 @@ export function addonNotices(directory: string): Notice[] {
       throw new Error(`${relative(root, fileOf(addon))} lacks ${[...missing].join(', ')}, which ${file} has. ${ADVICE}`)
     }
     return notices
+  })
+}
+
+/**
+ * Notices of the WebAssembly that packages embed in their scripts. It ends up in a bundle, not in a file of its own.
+ *
+ * @param directories - directories of the packages
+ * @throws Error if this version of such a package has no notices
+ */
+export function inlineNotices(directories: readonly string[]): Notice[] {
+  return directories
+    .filter(hasInlineWasm)
+    .flatMap((directory) => noticesOf(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Named))
+}
+
+function hasInlineWasm(directory: string): boolean {
+  return readdirSync(directory, { withFileTypes: true }).some((entry) => {
+    const path = join(directory, entry.name)
+    if (entry.isDirectory()) return entry.name !== 'node_modules' && hasInlineWasm(path)
+    return SCRIPT_FILE.test(entry.name) && INLINE_WASM.test(readFileSync(path, 'latin1'))
   })
 }
 

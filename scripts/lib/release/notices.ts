@@ -4,7 +4,7 @@ import { licensesOf } from '../licenses.ts'
 import { lockedPackage } from '../lockfile.ts'
 import { root } from '../project.ts'
 import { readRecord } from '../stale.ts'
-import { addonNotices, noticesOf } from './native-notices.ts'
+import { addonNotices, inlineNotices, noticesOf } from './native-notices.ts'
 import { fetchPackage } from './platforms.ts'
 import type { Platform } from './platforms.ts'
 import { LICENSES, platformAddons, programFiles, withDependencies } from './program-files.ts'
@@ -23,13 +23,17 @@ export interface Distribution {
  * Adds our license and `LICENSES-THIRD-PARTY.txt` to a directory that has the programs.
  *
  * @returns the third-party software, for the SBOM
- * @throws Error if native code in the directory has no notices
+ * @throws Error if native code or WebAssembly in the directory has no notices
  */
 export function addNotices(directory: string, { programs, platform, runtime }: Distribution): Contents {
   const bundled = [...new Set(programs.flatMap(bundledPackages))].sort()
   const runtimes = runtime === undefined ? [] : [runtime]
-  // The license file of Node covers the libraries in it. Bun has no such file.
-  const notices = [...addonNotices(directory), ...(runtime === platform.bun ? noticesOf(runtime) : [])]
+  const notices = [
+    ...addonNotices(directory),
+    ...inlineNotices(bundled.map((each) => join(root, each))),
+    // The license file of Node covers the libraries in it. Bun has no such file.
+    ...(runtime === platform.bun ? noticesOf(runtime) : [])
+  ]
   const text = licensesOf(
     [...bundled, ...runtimes.map((each) => relative(root, fetchPackage(each)))],
     notices.map(({ purl, text }) => ({ name: purl, text }))

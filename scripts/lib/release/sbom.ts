@@ -18,7 +18,7 @@ export interface BundledPackage extends LockedPackage {
 /** The third-party software in a program. */
 export interface Contents {
   readonly packages: readonly BundledPackage[]
-  /** Components that are compiled into the native code of those packages. */
+  /** Components that are compiled into the native code or WebAssembly of those packages. */
   readonly embedded: readonly Pick<Notice, 'purl' | 'license'>[]
 }
 
