@@ -19,7 +19,7 @@ export interface LocalSocketComponents {
 }
 
 /**
- * Serves the REST API to the account of the peer, once the cluster requires credentials. The permissions of the directory
+ * Serves the REST API to the account of the peer, once other clients need credentials or are refused. The permissions of the directory
  * protect the socket from the moment that it exists.
  */
 export class LocalSocket implements Startable {
@@ -44,7 +44,7 @@ export class LocalSocket implements Startable {
 
   #update(): void {
     const { facts, log } = this.#components
-    if (!facts.requiresCredentials) return
+    if (!facts.requiresCredentials && facts.unsupported?.concernsAccess !== true) return
     this.#api ??= this.#listen().catch((err: unknown) => {
       log.warn(`local clients need credentials, because the local socket is unavailable: ${messageOf(err)}`)
       return undefined

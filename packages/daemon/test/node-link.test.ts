@@ -13,7 +13,8 @@ it.each([
   const plain = pinWithOptions(parseCid(CID), defaultPinOptions())
   const pin = withControl({ ...plain, expireAt: { seconds } }, { isRequested })
   const serve = jest.fn<NodeLinkComponents['node']['serve']>()
-  const cluster = { events: { on: jest.fn() }, state: { get: async () => pin } }
+  const events = { on: jest.fn() }
+  const cluster = { events, facts: { events }, state: { get: async () => pin } }
   new NodeLink({ node: { serve }, cluster } as unknown as NodeLinkComponents).start()
   expect(await serve.mock.lastCall?.[0]?.pinScopes([CID])).toEqual([scope])
 })
@@ -26,6 +27,7 @@ it.each([
   const pins = { reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
   const cluster = {
     events: { on: jest.fn() },
+    facts: { events: { on: jest.fn() } },
     waitingFor: jest.fn(),
     members: { safety: async () => ({ pins, erasure: { reduced: 0, critical: 0, lost: 0, unknown: 0 } }) },
     state: { list: () => [{ cid: parseCid(CID), timestamp: new Time(1) }] },

@@ -1,4 +1,4 @@
-import { absentable, boolean, choice, integer, list, text, unsigned, word } from '../json/codec.ts'
+import { absentable, boolean, choice, integer, list, openChoice, text, unsigned, word } from '../json/codec.ts'
 import { time } from '../json/kinds.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -52,7 +52,7 @@ export const User = storedStruct('User', {
   /** Unique name. */
   name: field('name', text),
   /** Role of the user. */
-  role: field('role', role),
+  role: field('role', openChoice(ROLES)),
   /** Quota on the total size of the user's distinct CIDs, in bytes. */
   maxBytes: field('max_bytes', unsigned),
   /** Quota on the number of pin requests. */
@@ -73,8 +73,8 @@ export const User = storedStruct('User', {
 /** The latest role that was assigned to an existing user. */
 export interface RoleRecord extends Infer<typeof RoleRecord> {}
 export const RoleRecord = storedStruct('RoleRecord', {
-  /** Role of the user. With one of a newer version, the user cannot log in. */
-  role: field('role', word(...ROLES)),
+  /** Role of the user. */
+  role: field('role', openChoice(ROLES)),
   ...CREATOR_FIELDS
 })
 
@@ -164,7 +164,7 @@ const TOKEN_FIELDS = {
   /** Description of the token. */
   name: field('name', text),
   /** Scope of the token. `join` is an unused invitation for a peer. */
-  scope: field('scope', choice('a scope', TOKEN_SCOPES)),
+  scope: field('scope', openChoice(TOKEN_SCOPES)),
   /** Maximum size of each upload in bytes. Omitted if only the quota of the user applies. */
   maxBytes: optional('max_bytes', unsigned),
   /** Time when the token was created. */

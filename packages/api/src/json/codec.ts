@@ -148,6 +148,14 @@ export function choice<T extends string>(what: string, words: readonly [T, ...T[
   return refine(parsed<T>(what, words[0], identity, parse), { enum: words })
 }
 
+/** Like {@link choice}, but also reads the words of a newer version, so that a record stays visible. Its users must fail closed. */
+export function openChoice<T extends string>(words: readonly [T, ...T[]]): JsonCodec<T> {
+  return refine(
+    parsed<T>('text', words[0], identity, (value) => value as T),
+    { enum: words }
+  )
+}
+
 /** Format function of {@link parsed} for types that are strings. */
 export function identity(value: string): string {
   return value

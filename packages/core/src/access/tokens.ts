@@ -6,6 +6,7 @@ import {
   StoredToken,
   Time,
   TOKEN_PREFIX,
+  TOKEN_SCOPES,
   unknownRestrictionsOf,
   UPLOAD_SCOPES,
   VERSION
@@ -296,8 +297,12 @@ export class Tokens {
 }
 
 /** Fails closed if a token or its user has a restriction of a newer version. */
-function whyUnenforceable(token: object, account: { unknown: readonly string[] } | undefined): string | undefined {
-  const [name] = [...unknownRestrictionsOf(token), ...(account?.unknown ?? [])]
+function whyUnenforceable(
+  token: Pick<TokenInfo, 'scope'>,
+  account: { unknown: readonly string[] } | undefined
+): string | undefined {
+  const scope = TOKEN_SCOPES.includes(token.scope) ? [] : [token.scope]
+  const [name] = [...scope, ...unknownRestrictionsOf(token), ...(account?.unknown ?? [])]
   return name === undefined
     ? undefined
     : `the restriction ${quote(name)} needs a newer version than ${VERSION}. Use another peer, or upgrade this one`

@@ -57,10 +57,13 @@ export class Users {
       this.#records.has(REMOVED_USERS, name)
     ])
     if (isRemoved || user === undefined) return undefined
-    const { role: text } = assigned ?? user
-    const role = ROLES.find((each) => each === text)
-    const unknown = [...unknownRestrictionsOf(user), ...unknownRestrictionsOf(assigned), ...(role ? [] : [text])]
-    return { user: { ...user, role: role ?? user.role }, unknown }
+    const { role } = assigned ?? user
+    const unknown = [
+      ...unknownRestrictionsOf(user),
+      ...unknownRestrictionsOf(assigned),
+      ...(ROLES.includes(role) ? [] : [role])
+    ]
+    return { user: { ...user, role }, unknown }
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_USER` */

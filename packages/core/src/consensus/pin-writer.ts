@@ -25,12 +25,12 @@ export interface Outcome<P extends Pin | undefined> {
  */
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
-  readonly #checkWritable: () => void
+  readonly #checkWritable: (before?: Pin) => void
 
-  /** @param checkWritable - throws if this peer must not change the pinset */
+  /** @param checkWritable - throws if this peer must not change the pinset, or the pin that an edit has read */
   constructor(
     consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>,
-    checkWritable: () => void = () => {}
+    checkWritable: (before?: Pin) => void = () => {}
   ) {
     this.#checkWritable = checkWritable
     this.#consensus = consensus
@@ -74,7 +74,7 @@ export class PinWriter {
       const pin = withUnknownControl(edited, before) as P & Pin
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
-      this.#checkWritable()
+      this.#checkWritable(before)
       // A Go peer can have written such a pin, which must still be repaired and moved.
       if (before === undefined || whyUnstorable(before) === undefined) checkStorable(pin)
       if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted }))

@@ -264,6 +264,7 @@ function membersView(
     remove: (peer, options) =>
       call({ kind: 'remove-peer', peer }, options, () => {
         if (options?.revoke === true || facts.current.requiresInvitation) pinning.checkWritable()
+        else facts.checkSupported()
         return members.remove(peer, options)
       }),
     release: (peer, cid, options) =>

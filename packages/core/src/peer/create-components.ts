@@ -33,7 +33,7 @@ import { SchedulingStates } from '../members/scheduling-states.ts'
 import { parsePeerstore } from '../network/index.ts'
 import type { KnownPeer, NetworkInit } from '../network/index.ts'
 import { pinTracker } from '../tracker/index.ts'
-import { isMoving } from '../state/index.ts'
+import { isMoving, policyNameOf } from '../state/index.ts'
 import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
 import { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { Share, shareInformer } from '../tracker/volunteer/index.ts'
@@ -117,7 +117,8 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     network,
     isTrusted,
     isMember,
-    checkWritable
+    checkWritable,
+    facts
   })
   return {
     connections,
@@ -129,7 +130,10 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     recordsStore,
     network: connections?.members ?? NO_NETWORK,
     extensionRpc: connections?.extensions.rpc,
-    writer: new PinWriter(consensus, facts.checkSupported),
+    writer: new PinWriter(consensus, (before) => {
+      facts.checkSupported()
+      later.useCases().policies.checkReadable(policyNameOf(before))
+    }),
     freshness: new Freshness({ consensus, records }),
     disk: {
       usage: async () => files && diskUsageOf(datastore, files.location, init.raft?.dataFolder),

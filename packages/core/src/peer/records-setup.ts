@@ -29,6 +29,7 @@ interface RecordsSetupComponents {
   isTrusted: (peer: PeerId) => boolean
   isMember: (peer: PeerId) => boolean
   checkWritable: () => void
+  facts: NonNullable<RecordsComponents['facts']>
 }
 
 interface RecordsSetup {
@@ -40,7 +41,7 @@ interface RecordsSetup {
 /** Creates the replica of the records. A follower gets an empty replica. */
 export function recordsSetup(
   { cluster, connections, crdt, overrides, recordsHistory, recordsLocation: location, logger = nullLogger }: PeerInit,
-  { datastore: shared, network, isTrusted, isMember, checkWritable }: RecordsSetupComponents
+  { datastore: shared, network, isTrusted, isMember, checkWritable, facts }: RecordsSetupComponents
 ): RecordsSetup {
   if (cluster.followerMode === true) {
     const datastore = memoryDatastore()
@@ -54,10 +55,13 @@ export function recordsSetup(
   const gracePeriod = cluster.unpinAfter ?? DEFAULT_GRACE_PERIOD
   const history = recordsHistory ?? crdt?.history
   if (location === undefined || overrides?.datastore !== undefined) {
-    return { records: new Records({ datastore: shared, logger, peers, gracePeriod, history, isMember }), store: {} }
+    return {
+      records: new Records({ datastore: shared, logger, peers, gracePeriod, history, isMember, facts }),
+      store: {}
+    }
   }
   const interval = crdt?.repairInterval ?? DEFAULT_REPAIR_INTERVAL
-  return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history, isMember })
+  return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history, isMember, facts })
 }
 
 /** @param interval - milliseconds between two checks of the files; 0: never */

@@ -20,7 +20,7 @@ export function testHealth(faults: object = {}): HealthRegistry {
     ...faults
   }
   return createHealth(
-    { disk: part, network: part, consensus: part, records: part, tracker: part, swarm: part } as never,
+    { disk: part, network: part, consensus: part, records: part, facts: part, tracker: part, swarm: part } as never,
     {
       access: { denials: part },
       content: { replicas: part, neverStoredFailures: () => 0 },

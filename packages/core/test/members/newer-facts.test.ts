@@ -38,3 +38,18 @@ it('bounds what a compromised peer invents, and drops it in a new epoch', () => 
   expect(formatFacts(merged).length).toBeLessThan(200_000)
   expect(findUnsupported(startEpoch(merged, { epoch: 1, trusted: [PEER], revoked: [] }))).toBeUndefined()
 })
+
+it('never loses a requirement to an oversized value, or to other facts', () => {
+  const padding = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`a${i}`, 'x']))
+  const hostile = received({ ...padding, required_features: { later: 'z'.repeat(70_000) } })
+  for (const copies of [
+    [received(NEWER), hostile],
+    [hostile, received(NEWER)]
+  ]) {
+    const merged = copies.reduce((all, each) => mergeFacts(all, each), ClusterFacts.zero())
+    expect(JSON.parse(formatFacts(merged))).toMatchObject({
+      required_features: { later: '9.0.0' },
+      requires_second_factor: true
+    })
+  }
+})

@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { openUnlinked } from '../unlinked-file.ts'
+import { openUnlinked } from '../write-file.ts'
 
 const CIPHER = 'aes-256-ctr'
 

@@ -106,7 +106,7 @@ function write(name: string, document: object): void {
 }
 
 describe.each([
-  ['config.json', ['version', 'config set timeout 5']],
+  ['config.json', ['version', 'context defaults timeout 5']],
   ['contexts.json', ['context ls', `context add prod --host ${HOST}`]],
   ['trusted-keys.json', [`key trust bob ${KEYS.trusted}`, 'add --encrypt --to USER ~/file']],
   ['aliases.json', ['get -o - @NAME', 'add --encrypt=false --alias NAME ~/file', 'alias set --encrypt=false NAME']],
@@ -148,7 +148,7 @@ it.each(['1', 0, 1.5, null])('refuses the format number %j', async ($format) => 
 it('takes the format number for neither a user nor an option', async () => {
   write('config.json', { $format: 1 })
   const { ctl } = machineAt(served.home)
-  expect(await ctl('config ls')).toBe('')
+  expect(await ctl('context defaults')).toBe('')
   await expect(ctl(`key trust $format ${KEYS.trusted}`)).rejects.toThrow('not a user name')
 })
 

@@ -1,9 +1,10 @@
 /** What a peer does with the records and the requirements of a newer version. */
 import { hash } from 'node:crypto'
-import { Readable } from 'node:stream'
 import { ClusterFacts, VERSION } from '@ipfs-cluster/api'
 import type { PeerInit } from '@ipfs-cluster/core'
-import { describe, expect, it } from '@jest/globals'
+import { Records, REQUESTS } from '@ipfs-cluster/core/internal/consensus/records'
+import { beforeAll, describe, expect, it, jest } from '@jest/globals'
+import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 
 function requiring(json: object): ServedPeer {
@@ -11,7 +12,7 @@ function requiring(json: object): ServedPeer {
   return new ServedPeer({}, { configure })
 }
 
-const served = new ServedPeer()
+const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
 const lacksFeature = requiring({ required_features: { later: '9.0.0' } })
 const lackAccess = {
   'a feature of access': requiring({ required_features: { 'access-later': '9.0.0', later: '9.0.0' } }),
@@ -21,13 +22,19 @@ const lackAccess = {
 const CREATED = '2026-01-01T00:00:00Z'
 let count = 0
 
+let records: Records
+
+beforeAll(async () => {
+  using change = jest.spyOn(Records.prototype, 'change')
+  await served.user()
+  records = change.mock.contexts[0] as Records
+})
+
 /** Stores records as they are, as if another peer had sent them. */
-async function inject(records: Record<string, object>): Promise<void> {
-  const backup = (await served.root.rest('GET /backup')).text.trimEnd().split('\n')
-  const entries = Object.entries(records).map(([key, value]) => JSON.stringify({ key, value: JSON.stringify(value) }))
-  const lines = [backup[0], ...entries, backup.at(-1)].map((text, i) => ({ number: i + 1, text }))
-  const results = await Array.fromAsync(served.cluster.backup.restore(Readable.from(lines), {}))
-  expect(results.map(({ outcome }) => outcome)).toEqual(entries.map(() => 'restored'))
+function inject(values: Record<string, object>): Promise<void> {
+  return records.change(
+    Object.entries(values).map(([key, json]) => ({ type: 'put', key, value: Buffer.from(JSON.stringify(json)) }))
+  )
 }
 
 /** Creates an account whose records have further fields. */
@@ -51,13 +58,21 @@ describe('a token', () => {
     [{ token: { only_from: '10.0.0.0/8' } }, 'only_from'],
     [{ user: { suspended: true } }, 'suspended'],
     [{ role: { until: CREATED } }, 'until'],
-    [{ role: { role: 'auditor' } }, 'auditor']
+    [{ role: { role: 'auditor' } }, 'auditor'],
+    [{ user: { role: 'auditor' }, role: { role: 'auditor' } }, 'auditor'],
+    [{ token: { scope: 'audit' } }, 'audit']
   ])('is refused with %j, also after a change of its user', async (fields, restriction) => {
     const { name, login } = await account(fields)
     expect((await served.root.rest(`PATCH /users/${name}`, { max_pins: 1 })).status).toBe(200)
     expect(await login()).toContain(
       `401 unauthorized: the restriction "${restriction}" needs a newer version than ${VERSION}`
     )
+  })
+
+  it('can be revoked with an unknown scope', async () => {
+    const { name, login } = await account({ token: { scope: 'audit' } })
+    await served.root.rest(`DELETE /users/${name}/tokens`)
+    expect(await login()).toContain('the token was revoked')
   })
 
   it('is accepted with fields that are marked as information', async () => {
@@ -79,6 +94,41 @@ it('gives no access for a share with an unknown restriction', async () => {
   expect(results.map(({ status }) => status === 200)).toEqual([true, false])
 })
 
+it('keeps the unknown fields of a pin request when its user pins again', async () => {
+  const user = await served.user()
+  const { cid } = (await user.add('requested')).lines.at(-1)
+  const read = async () => (await Array.fromAsync(records.list(REQUESTS, { prefix: `${user.name}:` }))).flat()[0]!
+  const [id, request] = await read()
+  await inject({ [`request:${id}`]: { ...REQUESTS.codec.toJSON(request), hold_until: '2100' } })
+  await user.rest(`POST /pins/${cid}?name=again`)
+  expect(REQUESTS.codec.toJSON((await read())[1])).toMatchObject({ name: 'again', hold_until: '2100' })
+})
+
+it('leaves a pin as it is while its policy has an unknown rule', async () => {
+  const policy = { name: 'eu', replicas: { min: 1, max: 1 } }
+  await inject({ 'policy:eu': { policy } })
+  await until(async () => (await served.root.add('placed', 'meta-policy=eu')).status === 200)
+  const { cid } = (await served.root.add('placed', 'meta-policy=eu')).lines.at(-1)
+  const before = (await served.root.rest(`GET /allocations/${cid}`)).text
+  await inject({ 'policy:eu': { policy: { ...policy, jurisdiction: 'eu' } } })
+  const user = await served.user()
+  for (const result of [await served.root.add('placed', 'stream-channels=false'), await user.rest(`POST /pins/${cid}`)])
+    expect(result.text).toContain(`needs a newer version than ${VERSION}`)
+  expect((await served.root.rest(`GET /allocations/${cid}`)).text).toBe(before)
+})
+
+it('prunes no alias with an unknown rule, and warns that a backup lacks such data', async () => {
+  await served.root.add('first', 'alias=archive&keep=1')
+  await inject({ 'alias-rule:archive:keepHourly:24': { value: 24 }, 'legal-hold:1': {} })
+  const { cid } = (await served.root.add('second', 'alias=archive')).lines.at(-1)
+  // Another alias shows that the controller has had its turn.
+  for (const content of ['one', 'two']) await served.root.add(content, 'alias=other&keep=1')
+  await until(async () => (await served.cluster.aliases.get('other')).versions.length === 1)
+  expect((await served.root.rest('GET /aliases/archive')).lines[0]).toMatchObject({ cid, versions: [{}, {}] })
+  const { warnings } = (await served.root.rest('GET /backup')).lines.at(-1)
+  expect(warnings).toEqual([expect.stringContaining('"legal-hold"'), expect.stringContaining('"archive"')])
+})
+
 it('has nothing to upgrade in the first format', async () => {
   expect((await served.root.rest('POST /peers/upgrade')).lines).toEqual([{ version: VERSION, added: [] }])
 })
@@ -93,6 +143,7 @@ describe('a peer that lacks a required feature', () => {
       expect(lines[0].message).toContain(`"later" of version "9.0.0", but this peer runs ${VERSION}. Upgrade this peer`)
     }
     expect((await root.rest('DELETE /users/alice')).status).toBe(404)
+    expect((await root.rest('DELETE /users/alice?unpin=true')).status).toBe(503)
     expect(cluster.waitingFor()).toContain('an upgrade')
   })
 

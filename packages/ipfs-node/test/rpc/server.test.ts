@@ -206,7 +206,7 @@ describe('other commands', () => {
     const none = await post(`dag/get?arg=${cid.toString()}/a/x`)
     expect(await none.json()).toMatchObject({ Message: `no link named "x" under ${cid.toString()}` })
     expect(await (await post('resolve?arg=/ipns/example.com')).json()).toMatchObject({
-      Message: expect.stringContaining('Set ipfs_node.profile')
+      Message: expect.stringContaining('only nodes with the profile "online"')
     })
     expect(await (await post(`resolve/${cid.toString()}`)).json()).toEqual({ Path: `/ipfs/${cid.toString()}` })
   })

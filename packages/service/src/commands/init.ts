@@ -3,6 +3,7 @@ import { INVITATION_PREFIX, isLocalAddress } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, Prompt, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import {
+  checkFormat,
   createIdentity,
   decodeSecret,
   defaultServiceConfig,
@@ -120,6 +121,7 @@ generate a new identity, delete identity.json first.
     const kind = readKind(flags)
     const source = args.source ?? ''
     checkCombination(given, source)
+    if (await mayExist(this.directory.format)) await during('checking the directory', () => checkFormat(this.directory))
     const existed = {
       config: await mayExist(this.directory.service),
       identity: await mayExist(this.directory.identity)

@@ -1,5 +1,5 @@
 import { access, constants } from 'node:fs/promises'
-import { ClusterError, formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
+import { ClusterError, findUnsupported, formatGoDuration, isLocalAddress } from '@ipfs-cluster/api'
 import type { ClusterFacts } from '@ipfs-cluster/api'
 import { loadFacts, loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
@@ -48,6 +48,8 @@ export async function* runChecks(directory: PeerDirectory, env: Environment): As
   for (const notice of loaded.notices.filter((text) => text !== NO_SECRET)) {
     yield warn('config', notice, 'Correct or remove the setting.')
   }
+  const unsupported = findUnsupported(facts)
+  if (unsupported !== undefined) yield fail('features', unsupported.reason, 'Until then, use another peer.')
   const { finding, isRunning } = await checkDirectory(directory)
   yield finding
   const health = isRunning ? await readHealth(loaded) : { problems: [] }

@@ -83,7 +83,7 @@ export class Policies {
   /** A policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
   get(name: string): Policy {
     const stored = this.#stored.get(name)
-    this.#checkReadable(name)
+    this.checkReadable(name)
     if (stored === undefined || stored.removed) throw unknownPolicy(name)
     return stored.policy
   }
@@ -102,7 +102,7 @@ export class Policies {
     const name = policyNameOf(pin)
     if (name === undefined) return undefined
     if (!this.#stored.has(name)) await this.#records.caughtUp(options)
-    this.#checkReadable(name)
+    this.checkReadable(name)
     const policy = 'cid' in pin ? this.findFor(pin) : this.find(name)
     if (policy === undefined && (this.isEnabled || this.#records.isStalled || this.#records.isJoining))
       throw unknownPolicy(name)
@@ -167,7 +167,7 @@ export class Policies {
   /** Throws the errors of {@link set}. */
   check(policy: Policy, options: ChangePolicyOptions = {}): void {
     checkPolicy(policy)
-    this.#checkReadable(policy.name)
+    this.checkReadable(policy.name)
     this.#checkVersion(policy.name, options)
     if (this.#stored.size >= MAX_POLICIES && !this.#stored.has(policy.name))
       throw badPolicy(`name: the cluster has used the maximum of ${MAX_POLICIES} names. Reuse a name`)
@@ -208,7 +208,8 @@ export class Policies {
   setDefault(name: string): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
       if (name !== '') this.get(name)
-      await this.#records.change([DEFAULT_POLICIES.put(CLUSTER, { name })])
+      const stored = await this.#records.get(DEFAULT_POLICIES, CLUSTER)
+      await this.#records.change([DEFAULT_POLICIES.put(CLUSTER, { ...stored, name })])
     })
   }
 
@@ -216,8 +217,9 @@ export class Policies {
     return name !== undefined && (this.#stored.has(name) || this.#unreadable.has(name)) ? name : undefined
   }
 
-  #checkReadable(name: string): void {
-    if (this.#unreadable.has(name))
+  /** @throws ClusterError `ERR_UNKNOWN_POLICY` for a policy with a rule of a newer version, whose pins must stay as they are */
+  checkReadable(name: string | undefined): void {
+    if (name !== undefined && this.#unreadable.has(name))
       throw new ClusterError(
         'ERR_UNKNOWN_POLICY',
         `the policy ${quote(name)} needs a newer version than ${VERSION}. Use another peer, or upgrade this one`

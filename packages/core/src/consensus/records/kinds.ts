@@ -21,12 +21,11 @@ import {
   StoredKeys,
   StoredPolicy,
   StoredToken,
-  unknownRestrictionsOf,
   User,
   Webhook
 } from '@ipfs-cluster/api'
 import type { JsonDocument, JsonObject } from '@ipfs-cluster/api'
-import type { Put, Removal } from '@ipfs-cluster/merkle-crdt'
+import type { Change, Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../../ipfs/dag-size.ts'
 import { findWebhookError } from './check-webhook.ts'
 
@@ -35,6 +34,9 @@ const KEY = /^[a-z-]+:[\w.@+:-]{0,4096}$/
 
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
+  /** Those of all kinds. */
+  static readonly prefixes = new Set<string>()
+
   readonly prefix: string
   readonly codec: JsonDocument<T>
   readonly #isValid: (value: T, id: string, json: JsonObject) => boolean
@@ -45,6 +47,7 @@ export class RecordKind<T> {
     isValid: (value: T, id: string, json: JsonObject) => boolean = () => true
   ) {
     this.prefix = `${name}:`
+    RecordKind.prefixes.add(this.prefix)
     this.codec = codec
     this.#isValid = isValid
   }
@@ -106,8 +109,7 @@ export const PUBLIC_KEYS = new RecordKind('keys', StoredKeys)
 export const WEBHOOKS = new RecordKind(
   'webhook',
   Webhook,
-  (webhook, id) =>
-    webhook.id === id && findWebhookError(webhook) === undefined && unknownRestrictionsOf(webhook).length === 0
+  (webhook, id) => webhook.id === id && findWebhookError(webhook) === undefined
 )
 
 /** By token ID. Immutable. */
@@ -191,6 +193,13 @@ export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 
 /** By {@link denialId}. A denial wins over its concurrent removal. */
 export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && denialId(cid) === id)
+
+const REVOCATIONS = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, REVOKED_CREATORS, REVOKED_SHARES]
+
+/** True for a change that only withdraws access. */
+export function isRevocation({ type, key }: Change): boolean {
+  return (type === 'delete' ? [PUBLIC_KEYS, WEBHOOKS] : REVOCATIONS).some((kind) => kind.idOf(key) !== undefined)
+}
 
 /** ID of the record that denies a CID: its multihash in hexadecimal. */
 export function denialId({ multihash }: Denial['cid']): string {

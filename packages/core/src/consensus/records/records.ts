@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, Unsupported } from '@ipfs-cluster/api'
 import { isDamage } from '@ipfs-cluster/datastore'
 import type { Datastore, HighWaterMark, KeyRange } from '@ipfs-cluster/datastore'
 import { blockIdOf, CrdtKeys, deltaExchange, merkleCrdt } from '@ipfs-cluster/merkle-crdt'
@@ -18,8 +18,7 @@ import type { ProtocolNetwork } from '@ipfs-cluster/p2p'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { DENIALS, REQUESTS, SIZES, USERS } from './kinds.ts'
-import type { RecordKind } from './kinds.ts'
+import { DENIALS, isRevocation, RecordKind, REQUESTS, SIZES, USERS } from './kinds.ts'
 import { LossWatch } from './loss-watch.ts'
 import { RecordIndex } from './record-index.ts'
 
@@ -55,6 +54,8 @@ export interface RecordsComponents {
   peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
   /** Throws if this peer must not change the records. */
   checkWritable?: () => void
+  /** A peer that lacks a required feature writes only revocations. Absent: it lacks none. */
+  facts?: { readonly unsupported: Unsupported | undefined; checkSupported(): void }
   /** See {@link RecordIndex.gracePeriod}. @default 0 */
   gracePeriod?: number
   /** Milliseconds for which old changes are kept. @default Infinity */
@@ -164,6 +165,11 @@ export class Records implements Startable {
   async includes(heads: readonly CID[]): Promise<boolean> {
     const ids = new Set(heads.map(blockIdOf))
     return (await this.#set.filterMerged([...ids])).size === ids.size
+  }
+
+  /** True while this peer can write only revocations. */
+  get isFrozen(): boolean {
+    return this.#components.facts?.unsupported !== undefined
   }
 
   /** Number of records. */
@@ -332,6 +338,24 @@ export class Records implements Startable {
       yield keys.map((key) => KEYS.keyOfValue(key).slice(kind.prefix.length))
   }
 
+  /** The kinds of the records that a newer version has written. */
+  async unknownKinds(): Promise<string[]> {
+    const kinds: string[] = []
+    for (let gte: string | undefined = KEYS.current; gte !== undefined;) {
+      const range: KeyRange = { prefix: KEYS.current, suffix: '/v', gte }
+      gte = undefined
+      for await (const [key] of this.#components.datastore.keys(range)) {
+        if (key === undefined) continue
+        const [kind = ''] = KEYS.keyOfValue(key).split(':')
+        if (!RecordKind.prefixes.has(`${kind}:`)) kinds.push(kind)
+        // Skips the rest of the kind. A malformed key without a colon is passed too.
+        gte = [`${KEYS.current}${kind};`, `${key}\0`].sort().at(-1)
+        break
+      }
+    }
+    return kinds
+  }
+
   /** A snapshot of the stored form of a kind, with malformed records, in batches. */
   async *entries({ prefix }: Pick<RecordKind<unknown>, 'prefix'>, options?: AbortOptions): AsyncGenerator<Element[]> {
     const range = { prefix: KEYS.current + prefix, suffix: '/v' }
@@ -346,6 +370,7 @@ export class Records implements Startable {
    */
   async change(changes: readonly Change[]): Promise<void> {
     this.#components.checkWritable?.()
+    if (!changes.every(isRevocation)) this.#components.facts?.checkSupported()
     await Promise.all(changes.map((change) => this.#set.change(change)))
   }
 

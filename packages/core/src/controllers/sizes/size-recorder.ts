@@ -101,7 +101,7 @@ export class SizeRecorder {
 
   /** Writes the updates that are due. They stay queued if that fails. */
   async flush(): Promise<void> {
-    if (this.#pending.size === 0) return
+    if (this.#pending.size === 0 || this.#components.records.isFrozen) return
     await this.#inOrder(async () => {
       const now = performance.now()
       const due = [...this.#pending].filter(([, { dueAt }]) => dueAt <= now)

@@ -1,3 +1,4 @@
+import { unknownRestrictionsOf } from '@ipfs-cluster/api'
 import type { AliasEvent, HealthCheck, Webhook, WebhookEventType } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
@@ -118,7 +119,8 @@ export class Publisher implements Startable {
 
   async #refresh(): Promise<void> {
     const { records, aliases } = this.#components
-    await this.#replaceDispatchers(new Map((await Array.fromAsync(records.list(WEBHOOKS))).flat()))
+    const webhooks = (await Array.fromAsync(records.list(WEBHOOKS))).flat()
+    await this.#replaceDispatchers(new Map(webhooks.filter(([, each]) => unknownRestrictionsOf(each).length === 0)))
     await this.pins.watchSince(this.#since('pin:complete', 'pin:failed'))
     if (!records.isComplete || (await records.hasLoss())) return this.#catchUpLater()
 

@@ -72,7 +72,10 @@ export class Webhooks implements Omit<ClusterWebhooks, 'add'>, WebhookPeer {
   }
 
   async remove(webhook: string): Promise<void> {
-    await this.#components.records.change([WEBHOOKS.delete(this.#get(webhook).webhook.id)])
+    const { records } = this.#components
+    // That of a newer version is not listed here.
+    const id = (await records.has(WEBHOOKS, webhook)) ? webhook : this.#get(webhook).webhook.id
+    await records.change([WEBHOOKS.delete(id)])
     await this.publisher.refresh()
   }
 

@@ -14,7 +14,7 @@ import {
   unknownFieldsOf,
   withUnknownFields
 } from '@ipfs-cluster/api'
-import type { AssignedTags, JsonValue, PeerId } from '@ipfs-cluster/api'
+import type { AssignedTags, JsonObject, JsonValue, PeerId } from '@ipfs-cluster/api'
 
 /**
  * Characters of JSON. An ID takes 55, and a scheduling state about 150. The reserve for revocations has room for all trusted
@@ -22,7 +22,7 @@ import type { AssignedTags, JsonValue, PeerId } from '@ipfs-cluster/api'
  */
 const BUDGETS = { trusted: 128_000, followers: 64_000, revoked: 512_000, tags: 256_000, scheduling: 256_000 }
 
-/** Characters of JSON for the required features, and for the facts of newer versions. */
+/** Characters of JSON for the required features, for unknown requirements, and for other unknown facts. */
 const NAMED_BUDGET = 64_000
 
 /** Characters of the largest entry. */
@@ -80,17 +80,31 @@ export function mergeFacts(
     tags: newest('tags', ours.tags, newestOf(ours.tags, theirs.tags)),
     scheduling: newest('scheduling', ours.scheduling, scheduling)
   }
-  return withUnknownFields(merged, mergeNamed(unknownFieldsOf(ours), unknownFieldsOf(theirs)))
+  return withUnknownFields(merged, mergeUnknown(unknownFieldsOf(ours), unknownFieldsOf(theirs)))
 }
 
-/** The union of two maps, sorted by name. Of two values, the greater JSON text wins, which is `true` for a requirement. */
+/** Requirements have a budget of their own, so that other facts cannot keep them out. */
+function mergeUnknown(ours: JsonObject, theirs: JsonObject): JsonObject {
+  const part = (all: JsonObject, isRequirement: boolean): JsonObject =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => name.startsWith('requires_') === isRequirement))
+  return { ...mergeNamed(part(ours, true), part(theirs, true)), ...mergeNamed(part(ours, false), part(theirs, false)) }
+}
+
+/** Adds to our map what fits, sorted by name. Of two values, the greater JSON text wins, which is `true` for a requirement. */
 function mergeNamed<T extends JsonValue>(ours: Record<string, T>, theirs: Record<string, T>): Record<string, T> {
   const all = new Map(Object.entries(ours))
-  for (const [name, value] of Object.entries(theirs))
-    if (!all.has(name) || stringify(value) > stringify(all.get(name) ?? null)) all.set(name, value)
-  let left = NAMED_BUDGET
-  const fitting = [...all].filter(([name, value]) => (left -= name.length + stringify(value).length) >= 0)
-  return Object.fromEntries(fitting.sort(([a], [b]) => compareText(a, b)))
+  let left = NAMED_BUDGET - stringify(ours).length
+  for (const [name, value] of Object.entries(theirs)) {
+    const [entry, old] = [
+      stringify({ [name]: value }),
+      all.has(name) ? stringify({ [name]: all.get(name) ?? null }) : ''
+    ]
+    const cost = entry.length - old.length
+    if (entry <= old || entry.length > MAX_ENTRY || cost > left) continue
+    left -= cost
+    all.set(name, value)
+  }
+  return Object.fromEntries([...all].sort(([a], [b]) => compareText(a, b)))
 }
 
 export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, findUnsupported } from '@ipfs-cluster/api'
 import type { ClusterFacts, Multiaddr } from '@ipfs-cluster/api'
 import { makeDirectory, parseServiceConfig, saveFacts, saveIdentity, sharedConfig } from '@ipfs-cluster/config'
 import type { Identity, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
@@ -69,6 +69,10 @@ export async function redeemInvitation(
   const config = sharedConfig(parseServiceConfig(reply.config, 'the configuration of the inviting peer'))
   config.cluster.secret = token.secret
   const facts = parseFacts(reply.facts)
+  const unsupported = findUnsupported(facts)
+  // The identity stays, so the invitation can be repeated.
+  if (unsupported !== undefined)
+    throw new ClusterError('ERR_NEWER_FORMAT', `${unsupported.reason}, and repeat the command`)
   const { crdt } = config.consensus
   // If the facts are lost, the peer gets them from these peers.
   if (crdt !== undefined && crdt.trustedPeers !== '*')

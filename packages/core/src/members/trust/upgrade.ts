@@ -9,7 +9,7 @@ import type { Facts } from './facts.ts'
 
 export interface UpgradeComponents {
   facts: Pick<Facts, 'current' | 'add'>
-  peerTable: Pick<PeerTable, 'members'>
+  peerTable: Pick<PeerTable, 'members' | 'get'>
   peers: Pick<PeerDirectory, 'nameOf'>
   removalGate: Pick<RemovalGate, 'whyOutdated'>
 }
@@ -32,7 +32,12 @@ export async function upgradeCluster(
   if (added.length === 0) return { version: VERSION, added }
   const outdated = await removalGate.whyOutdated({ signal })
   if (outdated !== undefined) throw blocked(`${outdated}. Use another peer`)
-  const writers = peerTable.members().filter(({ trust, role }) => trust === 'trusted' && role !== 'go')
+  // A production cluster revokes the peers that it removes, so a trusted one that this peer has never met can return.
+  const { requiresInvitation, trusted } = facts.current
+  const ids = new Set([...peerTable.members().map(({ id }) => id), ...(requiresInvitation ? trusted : [])])
+  const writers = Array.from(ids, (id) => peerTable.get(id)).filter(
+    ({ trust, role }) => trust === 'trusted' && role !== 'go'
+  )
   const lacking = writers.filter(({ features }) => !added.every((name) => features.includes(name)))
   if (lacking.length > 0) {
     const names = lacking.map(({ id }) => peers.nameOf(id)).join(', ')

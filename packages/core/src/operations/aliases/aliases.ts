@@ -596,8 +596,7 @@ export class Aliases {
 
   async #remove(name: string): Promise<void> {
     const { records, table } = this.#components
-    const { readers, writers } = table.shares.describe(name)
-    await records.change([...readers, ...writers].map((user) => table.shares.revoke(name, user)))
+    await records.change(table.shares.revokeAll(name))
     await table.ipns.onRemoval(name)
     await this.#pruning.removeAll(name)
     await records.change([FOLLOW_FAILURES.delete(name)])

@@ -39,9 +39,19 @@ export class Shares {
 
   /** Undefined if the alias is not shared with the user. */
   accessOf(alias: string, user: string): AliasAccess | undefined {
+    const share = this.#inForce(alias, user)
+    return unknownRestrictionsOf(share).length === 0 ? share : undefined
+  }
+
+  /** Ends all shares of an alias, including those with a restriction of a newer version. */
+  revokeAll(alias: string): Change[] {
+    const users = [...(this.#states.get(alias)?.keys() ?? [])]
+    return users.filter((user) => this.#inForce(alias, user) !== undefined).map((user) => this.revoke(alias, user))
+  }
+
+  #inForce(alias: string, user: string): ShareRecord | undefined {
     const { share, revocation } = this.#states.get(alias)?.get(user) ?? {}
-    if (share === undefined || unknownRestrictionsOf(share).length > 0) return undefined
-    return share.generation > (revocation?.generation ?? 0) ? share : undefined
+    return share !== undefined && share.generation > (revocation?.generation ?? 0) ? share : undefined
   }
 
   /** The aliases that are shared with a user. */

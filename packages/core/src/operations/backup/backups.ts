@@ -7,6 +7,7 @@ import {
   cidToText,
   ClusterError,
   isReleased,
+  quote,
   Time,
   VERSION
 } from '@ipfs-cluster/api'
@@ -49,7 +50,7 @@ export interface BackupsComponents extends RestoreComponents {
   removalGate: Pick<RemovalGate, 'now' | 'sync' | 'whyOutdated' | 'whyNoMajority'>
   childPins: Pick<ChildPins, 'pinsOf' | 'restore'>
   requests: Pick<PinRequests, 'exclusively' | 'ofOwners'>
-  table: Pick<AliasTable, 'names' | 'history' | 'ipns'>
+  table: Pick<AliasTable, 'names' | 'history' | 'ipns' | 'rules'>
 }
 
 /** The counts of a running backup. */
@@ -77,6 +78,10 @@ export class Backups {
       warn(run, `recent changes may be missing: ${removalGate.whyNoMajority}`)
     if (!hasKeys && this.#components.table.ipns.names().length > 0)
       warn(run, 'the IPNS keys of the aliases are missing. To include them, use a token with the scope "full"')
+    const { table } = this.#components
+    const omitted = [...(await records.unknownKinds()), ...table.names().filter((name) => table.rules.hasUnknown(name))]
+    for (const name of omitted)
+      warn(run, `${quote(name)} has data of a newer version than ${VERSION}, which is missing. Use an upgraded peer`)
     const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures: facts.current.requiredFeatures }
     const header = BackupHeader.toLine({ ...format, created: Time.now(), peer, heads: [...records.heads] })
     const hash = createHash('sha256').update(header)

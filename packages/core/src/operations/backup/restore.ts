@@ -205,7 +205,8 @@ export class Restore {
 
   #recordJob({ key, value: text }: BackupEntry): Job {
     const [kind, value] = [BACKUP_KINDS.find((each) => each.idOf(key) !== undefined), Buffer.from(text)]
-    if (kind?.decode(key, value) === undefined) throw new Error('it is no record of a known kind')
+    if (kind?.decode(key, value) === undefined)
+      throw new Error(`it is no record of a known kind, as of version ${VERSION}. A newer version may restore it`)
     if (kind === DENIALS || kind === REMOVED_USERS || kind === REVOKED_CREATORS) this.#withdrawn.add(key)
     return { phase: kind.prefix, subject: key, run: () => this.#restoreRecord(kind, key, value) }
   }

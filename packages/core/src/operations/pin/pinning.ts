@@ -505,6 +505,7 @@ export class Pinning {
     existing: Pin | undefined,
     { isNewContent = false, ...options }: AllocateOptions & { isNewContent?: boolean }
   ): Promise<Pin> {
+    this.#components.policies.checkReadable(policyNameOf(existing))
     const pin = withReplicationFactors(desired, this.#init)
     checkExpiry(pin, Time.now())
     if (existing !== undefined && !isNewContent) checkRepin(pin, existing)

@@ -1,5 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { ClusterError, emptyPin, labelsSize, readableSize, Time } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  emptyPin,
+  labelsSize,
+  readableSize,
+  Time,
+  unknownFieldsOf,
+  withUnknownFields
+} from '@ipfs-cluster/api'
 import type { AliasTag, PeerId, Pin, PinOptions, PinRequest, ReleaseRecord, User } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
@@ -197,7 +205,7 @@ export class PinRequests {
       const [labels, alias] = [labelsFor(previous), version?.tagFor(previous?.alias)]
       const placement = await placements.resolve(await this.policyFor(owner, labels), alias, options)
       const request: PinRequest = {
-        ...labels,
+        ...withUnknownFields(labels, unknownFieldsOf(previous)),
         id,
         owner,
         cid,

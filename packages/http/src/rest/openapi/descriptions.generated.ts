@@ -110,7 +110,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "User.created_by": "Name of the user or administrator who created it. Omitted if the API required no credentials.",
   "User.created_via": "The others who issued the credentials of that user, directly or through further tokens. Each could have used them.",
   "RoleRecord": "The latest role that was assigned to an existing user.",
-  "RoleRecord.role": "Role of the user. With one of a newer version, the user cannot log in.",
+  "RoleRecord.role": "Role of the user.",
   "RoleRecord.created_by": "Name of the user or administrator who created it. Omitted if the API required no credentials.",
   "RoleRecord.created_via": "The others who issued the credentials of that user, directly or through further tokens. Each could have used them.",
   "UserSettings": "Settings of a user. An omitted setting keeps its value. For a new user, it has its default.",

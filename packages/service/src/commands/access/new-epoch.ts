@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises'
-import { parsePeerId } from '@ipfs-cluster/api'
+import { findUnsupported, parsePeerId } from '@ipfs-cluster/api'
 import type { ClusterFacts, PeerId } from '@ipfs-cluster/api'
 import { arg, ExitError, string, strings } from '@ipfs-cluster/cli-kit'
 import { loadFacts, saveFacts, withTrustedPeers } from '@ipfs-cluster/config'
@@ -73,10 +73,13 @@ its copy of the pinset, and syncs it again.
       })
       const dropped = old.trusted.filter((peer) => !trusted.includes(peer) && !facts.revoked.includes(peer))
       const kept = REQUIREMENTS.flatMap(([fact, text]) => (facts[fact] ? text : []))
+      const unsupported = findUnsupported(old)
       const lines = [
         `this peer is now in epoch ${epoch}, with ${trusted.length} trusted and ${facts.revoked.length} revoked peers`,
         earlier.length > 0 && `still revoked: ${named(earlier)}`,
         dropped.length > 0 && `no longer trusted: ${named(dropped)}`,
+        unsupported !== undefined &&
+          `dropped each requirement that this version lacks, such as this one: ${unsupported.reason}`,
         kept.length > 0 && `still required: ${kept.join(', ')}. To undo that, edit ${directory.facts} on all peers`
       ]
       for (const line of lines) if (line !== false) this.context.stderr.write(`${line}\n`)

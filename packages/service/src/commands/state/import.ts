@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { open } from 'node:fs/promises'
-import { parsePeerId } from '@ipfs-cluster/api'
+import { findUnsupported, parsePeerId } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { arg, bool, int, LiveLine, Prompt, string } from '@ipfs-cluster/cli-kit'
-import { fileFailure } from '@ipfs-cluster/config'
+import { arg, bool, ExitError, int, LiveLine, Prompt, string } from '@ipfs-cluster/cli-kit'
+import { fileFailure, loadFacts } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { addAllocated, markLost } from '@ipfs-cluster/core/internal/controllers/placement'
 import { importState } from '@ipfs-cluster/core/internal/state'
@@ -58,6 +58,10 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
     await this.whileLocked(async () => {
       if (!(await this.isConfirmed(QUESTION, flags.force, prompt))) return
       const loaded = await this.load()
+      const unsupported = findUnsupported(
+        await during('reading the cluster facts', () => loadFacts(this.directory.facts))
+      )
+      if (unsupported !== undefined) throw new ExitError(`error importing state: ${unsupported.reason}`)
       const text = await this.#open(args.file ?? '', prompt)
       const line = new LiveLine(this.context.stderr)
       const named = new Set<PeerId>()
