@@ -24,7 +24,7 @@ export interface BlocksComponents {
   blockBroker?: Required<Pick<BlockBroker, 'retrieve' | 'announce'>>
   /** A second source for readers, for content on nodes that this one cannot reach. */
   fetchThroughPeer?: FetchThroughPeer | undefined
-  /** Frees space for a refused write of this many bytes. @returns true if it has removed blocks */
+  /** Frees space for a refused write of this many bytes. @returns true if any was freed */
   makeSpace?: (bytes: number) => Promise<boolean>
 }
 
@@ -43,7 +43,7 @@ const HEDGE_DELAY = 250
 const EMPTY_DIRECTORY = Uint8Array.of(0x0a, 0x02, 0x08, 0x01)
 const EMPTY_DIRECTORY_HASH = digest(EMPTY_DIRECTORY, SHA2_256).bytes
 
-/** Retries of a refused write for which no blocks were removed. Concurrent writes can take the space that it was given. */
+/** Retries of a refused write for which no space was freed. Concurrent writes can take the space that it was given. */
 const MAX_FUTILE_RETRIES = 3
 
 /** Blocks by CID: from the local blockstore, from CIDs that contain the block itself, and from other nodes. */

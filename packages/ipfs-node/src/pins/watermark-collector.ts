@@ -81,15 +81,18 @@ export class WatermarkCollector implements Startable {
     await this.#running?.catch(() => {})
   }
 
-  /** Frees space for a refused write of this many bytes. @returns true if it has removed blocks */
+  /** Frees space for a refused write of this many bytes. @returns true if blocks were removed or compacted meanwhile */
   async makeSpace(bytes: number): Promise<boolean> {
-    const before = this.#evictions
+    const { segments } = this.#components.store
+    const [evictions, wasted] = [this.#evictions, segments.wasted]
+    // A write that is refused during a compaction gets its space from blocks that were removed earlier.
+    const hasFreed = (): boolean => this.#evictions > evictions || segments.wasted < wasted
     // A running collection may have a lower target.
     await this.#running?.catch(() => {})
-    if (this.#evictions > before) return true
+    if (hasFreed()) return true
     const isFirst = this.#running === undefined
     await this.#run(bytes).catch((err: unknown) => isFirst && this.#logFailure(err))
-    return this.#evictions > before
+    return hasFreed()
   }
 
   get #isPaused(): boolean {
