@@ -61,7 +61,7 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
       const unsupported = findUnsupported(
         await during('reading the cluster facts', () => loadFacts(this.directory.facts))
       )
-      if (unsupported !== undefined) throw new ExitError(`error importing state: ${unsupported.reason}`)
+      if (unsupported !== undefined) throw ExitError.during('importing state', unsupported.reason)
       const text = await this.#open(args.file ?? '', prompt)
       const line = new LiveLine(this.context.stderr)
       const named = new Set<PeerId>()
