@@ -87,7 +87,9 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --to dave --alias dave:team team'
     await dave.run(`mkdir team; ${add}; $CTL alias share dave:team erin --write; ${add}`)
     await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
-    await erin.run(`$CTL get -o team2 @dave:team; ${add}; ${add}`)
+    // A copy elsewhere does not update the directory that is added.
+    await expect(erin.run(`$CTL get -o team2 @dave:team; ${add}`)).rejects.toThrow(/get .*--force/s)
+    await erin.run(`$CTL get --force -o team @dave:team; ${add}; ${add}`)
     await expect(dave.run(add)).rejects.toThrow('erin')
     await dave.run(`${add} --force; ${add}`)
     expect((await dave.client.aliases.get('team')).versions.map(({ author }) => author).join()).toBe(
