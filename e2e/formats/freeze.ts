@@ -22,8 +22,8 @@ import { RECORD_KINDS, storedNames } from './stored-names.ts'
 const PASSWORD = 'frozen'
 const CENTURY = '870000h'
 
-/** Erasure coding needs four peers. */
-const PEERS = { crdt: 4, raft: 1 }
+/** One for each shard of the erasure-coded pin. */
+const PEERS = { crdt: 3, raft: 1 }
 
 const target = join(FROZEN, VERSION.replace(/.*\+ts\./, ''))
 if (existsSync(target)) throw new Error(`${target} exists. Frozen fixtures never change: raise the version first`)
@@ -71,7 +71,7 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
   const add = (content: string, flags = ''): string => `add -Q --wait --cid-version 1 ${flags} ${file(content)}`
   const tokenOf = (user: string): Promise<string> => admin(`token add --user ${user}`)
 
-  const coded = hasCodedPin ? await admin(add(CODED_CONTENT, '--redundancy standard --chunker size-8192')) : undefined
+  const coded = hasCodedPin ? await admin(add(CODED_CONTENT, '--data-shards 2 --parity-shards 1')) : undefined
   await admin(`policy add everywhere --rmin 1 --rmax 4 --default`)
   for (const user of ['alice --max-bytes 1GB', 'bob', 'carol', 'dave --role admin', 'frank --role admin'])
     await admin(`user add ${user}`)

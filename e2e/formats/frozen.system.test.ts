@@ -59,9 +59,9 @@ async function expectRecords(peer: Peer, { valid, revoked, cids, ipns, password 
 }
 
 describe.each(frozenReleases())('the data of %s', (release) => {
-  // With CRDT, the fourth peer stays down, so that the erasure-coded pin needs its parity.
+  // With CRDT, the third peer stays down, so that the erasure-coded pin lacks a shard.
   it.each([
-    ['crdt', 3],
+    ['crdt', 2],
     ['raft', 1]
   ])('is found in the peer directories, with %s', async (consensus, count) => {
     const facts = factsOf(release, consensus)
@@ -90,15 +90,17 @@ describe.each(frozenReleases())('the data of %s', (release) => {
       'second',
       'secret'
     ])
-    if (cids.coded !== undefined)
+    if (cids.coded !== undefined) {
+      expect((await get(peer, `/allocations/${cids.coded}`, password)).text).toContain('"type":"meta-pin"')
       await until(async () => (await get(peer, `/content/${cids.coded}`, password)).text === CODED_CONTENT)
+    }
     expect(JSON.parse(readFileSync(join(peer.directory, 'peer/format.json'), 'utf8'))).toMatchObject({ format: 1 })
   })
 
   it('is restored from the backup, unless that has a newer format or feature', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
-    // For the shards of the erasure-coded pin.
+    // Without its shards, the erasure-coded pin is restored with replicas.
     await cluster.joinAll([await cluster.make(), await cluster.make()])
     const [header = '', ...rest] = readFrozen(release, 'backup.jsonl').split('\n')
     for (const [change, problem] of [
@@ -115,8 +117,6 @@ describe.each(frozenReleases())('the data of %s', (release) => {
     expect(await peer.ctl('backup', 'restore', join(FROZEN, release, 'backup.jsonl'))).toMatchObject({ code: 0 })
     const facts = factsOf(release, 'crdt')
     await expectRecords(peer, facts)
-    expect(await (await fetch(`${peer.rest}/allocations/${facts.cids.coded}`)).json()).toMatchObject({
-      type: 'meta-pin'
-    })
+    expect((await fetch(`${peer.rest}/allocations/${facts.cids.coded}`)).status).toBe(200)
   })
 })

@@ -33,5 +33,7 @@ export function factsOf(release: string, consensus: string): Facts {
   return JSON.parse(readFrozen(release, `${consensus}.json`)) as Facts
 }
 
-/** The content of the erasure-coded pin. It has several blocks, and compresses well. */
-export const CODED_CONTENT: string = Array.from({ length: 40 }, (_, i) => hash('sha256', String(i)).repeat(32)).join('')
+/** The content of the erasure-coded pin. It is too large to be replicated instead, and compresses well. */
+export const CODED_CONTENT: string = Array.from({ length: 40 }, (_, i) => hash('sha256', String(i)).repeat(512)).join(
+  ''
+)
