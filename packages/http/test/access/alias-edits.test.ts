@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { rawBlock } from '@ipfs-cluster/dag'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
+import { Aliases } from '../../../core/src/operations/aliases/index.ts'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { ServedPeer } from './served-peer.ts'
 import type { Result, Session } from './served-peer.ts'
@@ -46,6 +47,19 @@ it.each(['', 'cid-version=1&chunker=size-4&max-directory-links=2', 'file-mode=06
     await until(async () => (await home.read('b/f')) === 'the first')
   }
 )
+
+it('accepts an edit if another one completes while it is being checked', async () => {
+  const home = aliasOf(await served.user())
+  await home.put('first', 'one')
+  using plainBase = jest.spyOn(Aliases.prototype, 'plainBase')
+  plainBase.mockImplementationOnce(async function (this: Aliases, ...args) {
+    const base = await this.plainBase(...args)
+    await home.put('between', 'two')
+    return base
+  })
+  expect((await home.put('last', 'three')).status).toBe(200)
+  await until(async () => (await home.read('between')) + (await home.read('last')) === 'twothree')
+})
 
 it('applies concurrent edits one after the other, starting without an alias', async () => {
   const home = aliasOf(await served.user())

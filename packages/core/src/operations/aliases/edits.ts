@@ -91,7 +91,8 @@ export class AliasEdits {
     const base = await aliases.plainBase(alias, edit.author || undefined, abort)
     const requested = deploymentOf(edit)
     const deployment = { ...requested, ifCid: requested.ifCid ?? base?.cid }
-    const options = await aliases.prepare(alias, deployment, abort)
+    // Only the condition of the caller counts here. A conflict with the base shows when the owner deploys, and is retried.
+    const options = await aliases.prepare(alias, { ...requested, isEdit: false }, abort)
     const holders = (base && (await state.get(base.cid, abort)))?.allocations ?? []
     const params = { ...importParamsOf(base), ...options, holders }
     return { base, deployment, params: withPolicyName(params, await requests.policyFor(alias.owner, options)) }
