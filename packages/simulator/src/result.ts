@@ -52,6 +52,7 @@ export const EXEMPTIONS = {
   'unsatisfiable-policy': 'The remaining peers cannot satisfy the policy.',
   'future-timestamp': 'A peer whose clock was ahead has created the pin, so it is not old enough for a transition.',
   partition: 'Each side of a partition has the whole budget of transitions.',
+  'pinned-again': 'The content was gone when its CID was pinned again after a removal, so it counts as never stored.',
   'changing-state': 'The pinset or the Raft log was being written during the check.'
 } as const
 

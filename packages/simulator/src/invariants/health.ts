@@ -18,6 +18,8 @@ export class Health {
   /** For each CID, the time until which each machine has served it. */
   readonly #servedUntil = new Map<string, Map<Machine, number>>()
   readonly #pinsetChangedAt = new Map<Machine, number>()
+  /** For each CID that was removed, the time when it was pinned again. Infinity until then. */
+  readonly #pinnedAgainAt = new Map<string, number>()
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -36,7 +38,11 @@ export class Health {
       if (!text.includes('different cluster secret')) return
       world.timeline.fail('health', `all peers have the same secret, but ${machine.name} logged: ${text}`)
     })
-    world.events.on('pinset', ({ machine }) => this.#pinsetChangedAt.set(machine, world.scheduler.now))
+    world.events.on('pinset', ({ machine, cid, pin }) => {
+      this.#pinsetChangedAt.set(machine, world.scheduler.now)
+      if (pin === undefined) this.#pinnedAgainAt.set(cid, Infinity)
+      else if (this.#pinnedAgainAt.get(cid) === Infinity) this.#pinnedAgainAt.set(cid, world.scheduler.now)
+    })
   }
 
   /** Checks that a peer counts no replica that has not existed within {@link HEALTH_DELAY}. */
@@ -56,6 +62,12 @@ export class Health {
       .filter((cid) => pinset.has(cid))
     const reported = safety.unavailable + safety.possiblyUnavailable
     if (reported >= unavailable.length) return undefined
+    const neverRefetched = this.#durability.wanted.filter(({ root, unavailableSince = now }) => {
+      const pinnedAgainAt = this.#pinnedAgainAt.get(cidToText(root)) ?? Infinity
+      return unavailable.includes(cidToText(root)) && unavailableSince <= pinnedAgainAt && pinnedAgainAt <= now
+    })
+    const isExplained = reported + Math.min(safety.pins.neverStored, neverRefetched.length) >= unavailable.length
+    if (!this.#world.checks.applies('health', { 'pinned-again': isExplained })) return undefined
     return `${machine.name} reports at most ${reported} unavailable pins, but these are: ${unavailable.slice(0, 10).join(' ')}`
   }
 
