@@ -43,6 +43,9 @@ const CALLS: Record<string, (client: ClusterClient) => AsyncIterable<unknown>> =
   async *userRemove(client) {
     yield* await client.access.removeUser('alice')
   },
+  async *userTokensRevoke(client) {
+    yield* await client.access.revokeUserTokens('alice')
+  },
   tokens: (client) => client.access.tokens(),
   pinRequests: (client) => client.access.requests(),
   denylist: (client) => client.denylist.list(),
