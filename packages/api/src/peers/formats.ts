@@ -53,6 +53,11 @@ export function supportedFeatures(required: RequiredFeatures): RequiredFeatures 
   return Object.fromEntries(Object.entries(required).filter(([name]) => UPGRADE_FEATURES.includes(name)))
 }
 
+/** True for the name of a fact that fails closed if this version does not know it. */
+export function isRequirement(name: string): boolean {
+  return name.startsWith('requires_')
+}
+
 /** Finds a required feature that this version lacks, or a fact `requires_*` that it does not know. Those of access come first. */
 export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): Unsupported | undefined {
   const features = Object.entries(facts.requiredFeatures)
@@ -63,7 +68,7 @@ export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): 
       concernsAccess: name.startsWith('access-')
     }))
   const requirements = Object.entries(unknownFieldsOf(facts))
-    .filter(([name, value]) => name.startsWith('requires_') && value !== false)
+    .filter(([name, value]) => isRequirement(name) && value !== false)
     .map(([name]) => ({ name, version: 'a newer version', concernsAccess: true }))
   const all = [...features, ...requirements]
   const first = all.find(({ concernsAccess }) => concernsAccess) ?? all[0]

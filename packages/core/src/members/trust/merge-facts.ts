@@ -9,6 +9,7 @@ import {
   ClusterFacts,
   compareText,
   isPeerId,
+  isRequirement,
   SchedulingFact,
   stringify,
   unknownFieldsOf,
@@ -85,8 +86,8 @@ export function mergeFacts(
 
 /** Requirements have a budget of their own, so that other facts cannot keep them out. */
 function mergeUnknown(ours: JsonObject, theirs: JsonObject): JsonObject {
-  const part = (all: JsonObject, isRequirement: boolean): JsonObject =>
-    Object.fromEntries(Object.entries(all).filter(([name]) => name.startsWith('requires_') === isRequirement))
+  const part = (all: JsonObject, ofRequirements: boolean): JsonObject =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => isRequirement(name) === ofRequirements))
   return { ...mergeNamed(part(ours, true), part(theirs, true)), ...mergeNamed(part(ours, false), part(theirs, false)) }
 }
 
