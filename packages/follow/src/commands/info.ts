@@ -1,6 +1,6 @@
 import { redactUrl, stringify } from '@ipfs-cluster/api'
 import { messageOf, plainLine, toError } from '@ipfs-cluster/runtime'
-import { ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
+import { checkFormat, ConfigError, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { encodingFlag, isJson } from '../encoding.ts'
@@ -55,6 +55,7 @@ running, and how much of the pinset is pinned.
 
   async #configure(): Promise<Pick<Info, 'config' | 'isAvailable' | 'source'>> {
     const { directory } = this
+    await checkFormat(directory)
     const settings = await readSettings(directory)
     const { env } = this.context
     const { template, isAvailable } = await this.#template(settings)
