@@ -104,7 +104,7 @@ describe.each(frozenReleases())('the data of %s', (release) => {
     await cluster.joinAll([await cluster.make(), await cluster.make()])
     const [header = '', ...rest] = readFrozen(release, 'backup.jsonl').split('\n')
     for (const [change, problem] of [
-      [{ backup: 99, heads: 'changed' }, /from version \\"9\.0\.0\\" has the format 99, but version 1\.1\.6\+ts\./],
+      [{ backup: 99, heads: 'changed' }, /from version \\"9\.0\.0\\" has format 99, but version 1\.1\.6\+ts\./],
       [{ required_features: { later: '9.0.0' } }, /needs the feature \\"later\\".*peers upgrade/]
     ] as const) {
       const body = [JSON.stringify({ ...(JSON.parse(header) as object), version: '9.0.0', ...change }), ...rest].join(

@@ -9,6 +9,7 @@ import {
   cidToText,
   ClusterError,
   creatorsOf,
+  describeNewerFormat,
   isDefined,
   parseJSON,
   quote,
@@ -348,18 +349,18 @@ function validCidOf({ pin, requests }: Pick<BackupEntry, 'pin' | 'requests'>): C
 function readHeader({ text = '' }: BackupLine, required: RequiredFeatures): BackupHeader {
   const header = parseHeader(text)
   const { backup, version, requiredFeatures } = header
-  const refuse = (problem: string, advice: string): ClusterError =>
-    new ClusterError('ERR_NEWER_FORMAT', `the backup from version ${quote(version)} ${problem}. ${advice}`)
+  const subject = `the backup from version ${quote(version)}`
   if (backup > BACKUP_FORMAT)
-    throw refuse(
-      `has the format ${backup}, but version ${VERSION} reads only the format ${BACKUP_FORMAT}`,
-      'Upgrade the peers'
+    throw new ClusterError(
+      'ERR_NEWER_FORMAT',
+      `${describeNewerFormat(subject, backup, BACKUP_FORMAT)}. Upgrade the peers`
     )
   const lacking = Object.keys(requiredFeatures).find((name) => !Object.hasOwn(required, name))
   if (lacking === undefined) return header
-  throw refuse(
-    `needs the feature ${quote(lacking)}, which this cluster does not use`,
-    `This peer runs version ${VERSION}. Upgrade the peers if necessary, and run "ipfs-cluster-ctl peers upgrade"`
+  throw new ClusterError(
+    'ERR_NEWER_FORMAT',
+    `${subject} needs the feature ${quote(lacking)}, which this cluster does not use. ` +
+      `This peer runs version ${VERSION}. Upgrade the peers if necessary, and run "ipfs-cluster-ctl peers upgrade"`
   )
 }
 
