@@ -35,3 +35,15 @@ it.each([
     for (const part of [...servers, peer]) await part.stop()
   }
 })
+
+it('does not take a peer with another version of the extensions for a Go peer', async () => {
+  const [{ net: network }, other] = [await networks.start(), await networks.start()]
+  const { peerId } = other.net
+  for (const protocol of [EXTENSION_PROTOCOL.replace(/[^/]+$/, '99.0.0'), RPC_PROTOCOL])
+    await other.net.handle(protocol, (stream) => void stream.close())
+  await network.connect(other.address)
+  await until('it is identified', () => network.supports(peerId, RPC_PROTOCOL))
+
+  const rpc = rpcClient()({ peerId: network.peerId, network })
+  await expect(offersExtensions({ network, rpc }, peerId, {})).rejects.toThrow('Upgrade this peer')
+})
