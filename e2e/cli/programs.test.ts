@@ -144,4 +144,6 @@ it('bundles include the licenses of all bundled packages', () => {
   expect(names.size).toBeGreaterThan(50)
   expect([...names].filter((name) => !text.includes(`\n${name} `))).toEqual([])
   expect(text).toContain('Permission is hereby granted')
+  // The runtime of AssemblyScript is compiled into WebAssembly that packages embed.
+  expect(text).toContain('pkg:npm/assemblyscript')
 })

@@ -5,6 +5,7 @@ import {
   chmodSync,
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -21,6 +22,7 @@ import { lazyCommonJs } from './lazy-commonjs.ts'
 import { licensesOf, packagesOf } from './licenses.ts'
 import { lazyBuiltins } from './lazy-builtins.ts'
 import { BIN_DIRECTORY, root, SOURCE_CONDITION } from './project.ts'
+import { asLicense, inlineNotices } from './release/native-notices.ts'
 import { isStale, writeRecord, recipeHash } from './stale.ts'
 import { ssdpVersion } from './ssdp-version.ts'
 import { findBun, toolDirectory } from './tools.ts'
@@ -110,8 +112,10 @@ async function buildStale(log: (text: string) => void): Promise<void> {
       'licenses.ts',
       'lazy-builtins.ts',
       'lazy-commonjs.ts',
+      'release/native-notices.ts',
       'ssdp-version.ts',
-      'stale.ts'
+      'stale.ts',
+      ...globSync('../notices/*', { cwd: import.meta.dirname }).sort()
     ].map((name) => join(import.meta.dirname, name)),
     JSON.stringify([ESBUILD, CONSOLE_OPTIONS])
   )
@@ -131,7 +135,9 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
   for (const warning of await formatMessages(result.warnings, { kind: 'warning' })) log(warning)
   removeStaleChunks(join(dirname(product), bundle.chunks), result.metafile?.outputs ?? {})
   const inputs = Object.keys(result.metafile?.inputs ?? {})
-  writeFileSync(`${product}.LICENSES.txt`, licensesOf(packagesOf(inputs)))
+  const packages = [...packagesOf(inputs)]
+  const inlined = inlineNotices(packages.map((each) => join(root, each)))
+  writeFileSync(`${product}.LICENSES.txt`, licensesOf(packages, inlined.map(asLicense)))
   writeRecord(product, recipe, inputs, start)
 }
 

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { groupByText, packagesOf } from '../licenses.ts'
+import type { License } from '../licenses.ts'
 import type { LockedPackage } from '../lockfile.ts'
 import { root } from '../project.ts'
 
@@ -67,6 +68,11 @@ export function inlineNotices(directories: readonly string[]): Notice[] {
   return directories
     .filter(hasInlineWasm)
     .flatMap((directory) => noticesOf(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Named))
+}
+
+/** A notice as `licensesOf` takes it. */
+export function asLicense({ purl, text }: Notice): License {
+  return { name: purl, text }
 }
 
 function hasInlineWasm(directory: string): boolean {

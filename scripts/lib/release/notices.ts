@@ -4,7 +4,7 @@ import { licensesOf } from '../licenses.ts'
 import { lockedPackage } from '../lockfile.ts'
 import { root } from '../project.ts'
 import { readRecord } from '../stale.ts'
-import { addonNotices, inlineNotices, noticesOf } from './native-notices.ts'
+import { addonNotices, asLicense, inlineNotices, noticesOf } from './native-notices.ts'
 import { fetchPackage } from './platforms.ts'
 import type { Platform } from './platforms.ts'
 import { LICENSES, platformAddons, programFiles, withDependencies } from './program-files.ts'
@@ -36,7 +36,7 @@ export function addNotices(directory: string, { programs, platform, runtime }: D
   ]
   const text = licensesOf(
     [...bundled, ...runtimes.map((each) => relative(root, fetchPackage(each)))],
-    notices.map(({ purl, text }) => ({ name: purl, text }))
+    notices.map(asLicense)
   )
   writeFileSync(join(directory, 'LICENSES-THIRD-PARTY.txt'), text)
   for (const file of LICENSES) copyFileSync(join(root, file), join(directory, file))
