@@ -11,7 +11,7 @@ import { FOLLOW_FAILURES, IDENTITIES, Records } from '../../packages/core/src/co
 import { packDirectory } from '../../scripts/lib/tar.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
-import { OUR_BINS } from '../harness/peer.ts'
+import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { LONG_TRASH_RETENTION, NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
@@ -125,10 +125,4 @@ async function completeRecords(peer: Peer): Promise<string[]> {
   await records.stop()
   await datastore.close()
   return lines
-}
-
-async function ctl(peer: Peer, line: string): Promise<string> {
-  const { code, stdout, stderr } = await peer.ctl(...line.split(/ +/))
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  return stdout.trim()
 }

@@ -6,7 +6,7 @@ import process from 'node:process'
 import { parseCid, VERSION } from '@ipfs-cluster/api'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
-import { OUR_BINS } from '../harness/peer.ts'
+import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { Program } from '../harness/process.ts'
 import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
@@ -23,12 +23,6 @@ beforeAll(async () => {
   next = await buildNextVersion()
 })
 afterAll(() => next[Symbol.dispose]())
-
-async function ctl(peer: Peer, line: string): Promise<string> {
-  const { code, stdout, stderr } = await peer.ctl(...line.split(' '))
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  return stdout.trim()
-}
 
 async function request(peer: Peer, line: string, init: RequestInit = {}): Promise<{ status: number; text: string }> {
   const [method, path] = line.split(' ')

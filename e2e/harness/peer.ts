@@ -229,3 +229,14 @@ export class Peer {
     return { env: this.env, prefix: [...this.prefix, ...this.wrapper] }
   }
 }
+
+/**
+ * Runs `ipfs-cluster-ctl` with the words of a line, and returns its trimmed output.
+ *
+ * @throws Error if it fails
+ */
+export async function ctl(peer: Peer, line: string): Promise<string> {
+  const { code, stdout, stderr } = await peer.ctl(...line.split(/ +/))
+  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+  return stdout.trim()
+}

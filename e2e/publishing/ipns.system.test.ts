@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { ctl } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { call, failingChecks, PublicNetwork } from '../harness/public-network.ts'
 import type { PublicKubo } from '../harness/public-network.ts'
@@ -12,12 +13,6 @@ const LIFETIME = 30
 
 /** Further aliases, so that the destroyed peer almost certainly owns one. */
 const OTHERS = ['a', 'b', 'c', 'd']
-
-async function ctl(peer: Peer, line: string): Promise<string> {
-  const { code, stdout, stderr } = await peer.ctl(...line.split(' '))
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  return stdout.trim()
-}
 
 /** @returns the CID */
 function add(peer: Peer, content: string, flags = '--alias www'): Promise<string> {

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { rawBlock } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
 import type { TestCluster } from '../harness/cluster.ts'
+import { ctl } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { pin } from '../harness/pins.ts'
 import { addRandomFile } from '../harness/replicas.ts'
@@ -21,12 +22,6 @@ export function inRegion(region: string): Record<string, string> {
 }
 
 /** Runs a command that must succeed, and returns its output. */
-export async function ctl(peer: Peer, line: string): Promise<string> {
-  const { code, stdout, stderr } = await peer.ctl(...line.split(' '))
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  return stdout.trim()
-}
-
 export async function read(peer: Peer, path: string): Promise<string> {
   return (await fetch(`${peer.rest}${path}`)).text()
 }
