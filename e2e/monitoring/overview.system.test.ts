@@ -105,3 +105,14 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
     return Promise.all(cids.map(async (cid) => (await replicasOf(cid, view)).live))
   }
 })
+
+it('is not healthy after a restart while a remembered peer without allocations is absent', async () => {
+  await using cluster = new TestCluster({ intervals: 'default' })
+  const [first, second] = [await cluster.add(), await cluster.add()]
+  await until(async () => (await first.ctl('overview')).stdout.includes('2 of 2 peers up'))
+  await first.stop()
+  await second.stop()
+  await first.start()
+  expect((await first.ctl('overview')).stdout).toContain('1 of 2 peers up')
+  expect((await first.ctl('health', 'checks')).stdout).toContain('whether every peer is up')
+})

@@ -55,7 +55,7 @@ export interface OverviewComponents {
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
-  peerTable: Pick<PeerTable, 'get' | 'up' | 'down'>
+  peerTable: Pick<PeerTable, 'get' | 'up' | 'absent'>
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport'>
   repair: Pick<ClusterRepair, 'progress'>
@@ -112,7 +112,7 @@ export async function readState(
   // A production cluster expects each invited peer to start. Elsewhere, the lists often name former peers.
   const expected = facts.requiresInvitation ? [...new Set(listed).intersection(new Set(facts.trusted))] : []
   const creators = isLocal || isFollower ? undefined : await creatorsOfPeers(components, [peerId, ...listed])
-  const reported = [...online, ...downPeers(peerTable.down(), members, allocated, expected)]
+  const reported = [...online, ...downPeers(peerTable.absent(), members, allocated, expected)]
   const unallocated = reported.flatMap(({ id }) => (allocated.get(id) ? [] : id))
   const lastReplicas = await countLastReplicas(components, unallocated, options)
   const all = reported

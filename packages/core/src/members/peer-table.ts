@@ -139,10 +139,14 @@ export class PeerTable implements Startable {
     return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
   }
 
-  /** The remembered members that are neither up nor gone, latest first. */
+  /** As {@link absent}, but empty until the members that are online have had time to send a ping. */
   down(): DownMember[] {
-    const offline = this.#isSettled ? this.#offline() : []
-    return offline
+    return this.#isSettled ? this.absent() : []
+  }
+
+  /** The remembered members that are neither up nor gone, latest first. */
+  absent(): DownMember[] {
+    return this.#offline()
       .map(({ id, peername, lastSeen }) => ({ id, peername, lastSeen }))
       .sort((a, b) => b.lastSeen - a.lastSeen)
   }

@@ -53,7 +53,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     peerTable: Object.assign(
       testPeerTable(() => members.map((peer) => declaredPing(peer, undefined))),
       {
-        down: () => [
+        absent: () => [
           { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
           { id: PEER_A, peername: 'a', lastSeen: 1 }
         ]
