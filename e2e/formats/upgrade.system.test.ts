@@ -1,6 +1,6 @@
 /** A rolling upgrade between two different builds. `IPFS_CLUSTER_PREVIOUS_BINS` replaces the older one by a release. */
 import { hash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { parseCid, VERSION } from '@ipfs-cluster/api'
@@ -8,10 +8,11 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
 import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
-import { Program } from '../harness/process.ts'
+import { Program, runProgram } from '../harness/process.ts'
 import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
+import { invite, tryCtl } from '../trust/production.shared.ts'
 import { buildNextVersion, NEXT_CONTROL_KEY, NEXT_VERSION } from './next-version.ts'
 
 const OLD = process.env['IPFS_CLUSTER_PREVIOUS_BINS'] ?? OUR_BINS
@@ -193,3 +194,28 @@ it.each(['crdt', 'raft'])(
   },
   600_000
 )
+
+it('repeats a step that was not saved, and then admits only peers that have its features', async () => {
+  await using cluster = new TestCluster()
+  const first = await cluster.add(next.bins, { init: ['--production'] })
+  await until(async () => (await tryCtl(first, 'peers', 'upgrade', '--dry-run')).code === 0)
+  const facts = join(first.directory, 'peer/facts.json')
+  rmSync(facts, { force: true })
+  mkdirSync(facts)
+  for (let i = 0; i < 2; i++) {
+    const { stdout, stderr } = await tryCtl(first, 'peers', 'upgrade')
+    expect(stdout + stderr).toContain('could not save it')
+  }
+  rmSync(facts, { recursive: true })
+  expect(await tryCtl(first, 'peers', 'upgrade')).toMatchObject({ code: 0 })
+  expect(readFileSync(facts, 'utf8')).toContain('"later"')
+
+  const [token, path] = [await invite(first), join(first.directory, 'old')]
+  const refused = await runProgram(join(OLD, 'ipfs-cluster-service'), ['--config', path, 'init', '--join', token])
+  for (const text of [OLD_VERSION, NEXT_VERSION, 'Upgrade this peer']) expect(refused.stderr).toContain(text)
+  expect(existsSync(path)).toBe(false)
+  expect((await tryCtl(first, 'overview')).stdout).toContain('1 of 1 peer')
+
+  const joined = await cluster.make(next.bins, { init: ['--join', token] })
+  expect(formatOf(joined)).toBe(formatOf(first))
+})

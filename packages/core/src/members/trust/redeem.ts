@@ -1,8 +1,15 @@
 import { existsSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
-import { ClusterError, findUnsupported } from '@ipfs-cluster/api'
+import { ClusterError, directoryFormatOf, findUnsupported } from '@ipfs-cluster/api'
 import type { ClusterFacts, Multiaddr } from '@ipfs-cluster/api'
-import { makeDirectory, parseServiceConfig, saveFacts, saveIdentity, sharedConfig } from '@ipfs-cluster/config'
+import {
+  makeDirectory,
+  parseServiceConfig,
+  raiseFormat,
+  saveFacts,
+  saveIdentity,
+  sharedConfig
+} from '@ipfs-cluster/config'
 import type { Identity, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
 import { EXTENSION_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
 import { messageOf, nullLogger, withTimeout } from '@ipfs-cluster/runtime'
@@ -31,7 +38,7 @@ export interface Joined {
  * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
  * @param options.addresses - of the inviting peer, which are tried before those in the token
- * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`
+ * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`, `ERR_NEWER_FORMAT`
  */
 export async function redeemInvitation(
   token: InvitationToken,
@@ -49,18 +56,21 @@ export async function redeemInvitation(
   stack.defer(async () => net.stop?.())
   const reached = await connect(net, { ...token, addresses: candidates })
   const [hadDirectory, hadIdentity] = [existsSync(directory.path), existsSync(directory.identity)]
+  const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
+  const unreachable = (cause: unknown): never => {
+    const message = `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`
+    throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause })
+  }
+  // Precedes the admission, which uses up the invitation. A peer that repeats the call may be admitted already.
+  if (!hadIdentity) {
+    const asked = rpc.call(token.peer, EXTENSIONS.Cluster.Facts, 0, { signal: withTimeout(REPLY_TIMEOUT) })
+    checkSupported(parseFacts(await asked.catch(unreachable)))
+  }
   await makeDirectory(directory.path)
   if (!hadIdentity) await saveIdentity(directory.identity, identity)
-  const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
   const reply = await rpc
     .call(token.peer, EXTENSIONS.Cluster.Join, token.code, { signal: withTimeout(REPLY_TIMEOUT) })
-    .catch((cause: unknown) => {
-      throw new ClusterError(
-        'ERR_INVITER_UNREACHABLE',
-        `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`,
-        { cause }
-      )
-    })
+    .catch(unreachable)
   if (reply.refusal !== '') {
     if (!hadIdentity) await rm(directory.identity)
     if (!hadDirectory) await rmdir(directory.path)
@@ -69,16 +79,21 @@ export async function redeemInvitation(
   const config = sharedConfig(parseServiceConfig(reply.config, 'the configuration of the inviting peer'))
   config.cluster.secret = token.secret
   const facts = parseFacts(reply.facts)
-  const unsupported = findUnsupported(facts)
   // The identity stays, so the invitation can be repeated.
-  if (unsupported !== undefined)
-    throw new ClusterError('ERR_NEWER_FORMAT', `${unsupported.reason}, and repeat the command`)
+  checkSupported(facts)
   const { crdt } = config.consensus
   // If the facts are lost, the peer gets them from these peers.
   if (crdt !== undefined && crdt.trustedPeers !== '*')
     crdt.trustedPeers = [...new Set([...crdt.trustedPeers, ...facts.trusted]).difference(new Set(facts.revoked))]
+  await raiseFormat(directory, directoryFormatOf(facts.requiredFeatures))
   await saveFacts(directory.facts, facts)
   return { config, facts, addresses: [...new Set([reached, ...reply.addresses])] }
+}
+
+function checkSupported(facts: ClusterFacts): void {
+  const unsupported = findUnsupported(facts)
+  if (unsupported !== undefined)
+    throw new ClusterError('ERR_NEWER_FORMAT', `${unsupported.reason}, and repeat the command`)
 }
 
 /** @returns the address at which the inviting peer was reached */

@@ -29,9 +29,13 @@ export async function upgradeCluster(
   { dryRun = false, signal }: UpgradeOptions = {}
 ): Promise<ClusterUpgrade> {
   const added = UPGRADE_FEATURES.filter((name) => !Object.hasOwn(facts.current.requiredFeatures, name))
-  if (added.length === 0) return { version: VERSION, added }
+  if (added.length === 0) {
+    // An earlier attempt may have failed to save them.
+    if (!dryRun) await facts.add({})
+    return { version: VERSION, added }
+  }
   const outdated = await removalGate.whyOutdated({ signal })
-  if (outdated !== undefined) throw blocked(`${outdated}. Use another peer`)
+  if (outdated !== undefined) throw blocked(`${outdated}. Start the peers that are down, or use another peer`)
   // A production cluster revokes the peers that it removes, so a trusted one that this peer has never met can return.
   const { requiresInvitation, trusted } = facts.current
   const ids = new Set([...peerTable.members().map(({ id }) => id), ...(requiresInvitation ? trusted : [])])
