@@ -65,8 +65,8 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'a drain ends before the pins for every peer are verified',
     file: 'core/src/controllers/drain-verification.ts',
-    from: 'await proofs.verify(pin.cid, { signal })',
-    to: 'continue',
+    from: 'await this.#components.proofs.verify(pin.cid, options)',
+    to: 'return',
     invariant: 'verification',
     workload: 'regressions/drain-of-pin-everywhere'
   },
