@@ -7,8 +7,10 @@ import { TestCluster } from '../harness/cluster.ts'
 import { addRandomFile, replicasOf } from '../harness/replicas.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { OUR_BINS } from '../harness/peer.ts'
+import { freePorts } from '../harness/ports.ts'
 import { NO_REPAIR } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
+import { scrape } from './metrics.shared.ts'
 
 /** Each pin has two replicas on peers that are named, so one peer has the only replicas of none and one of each of some. */
 const PLACES = [
@@ -108,11 +110,16 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
 
 it('is not healthy after a restart while a remembered peer without allocations is absent', async () => {
   await using cluster = new TestCluster({ intervals: 'default' })
-  const [first, second] = [await cluster.add(), await cluster.add()]
+  const [port] = await freePorts(1)
+  const env = { CLUSTER_METRICS_ENABLESTATS: 'true', CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}` }
+  const [first, second] = [await cluster.add(OUR_BINS, { env }), await cluster.add()]
   await until(async () => (await first.ctl('overview')).stdout.includes('2 of 2 peers up'))
   await first.stop()
   await second.stop()
   await first.start()
   expect((await first.ctl('overview')).stdout).toContain('1 of 2 peers up')
   expect((await first.ctl('health', 'checks')).stdout).toContain('whether every peer is up')
+  const metrics = await scrape(first)
+  expect(metrics).toContain('ipfscluster_peers{state="unknown"} 1')
+  expect(metrics).toContain(`ipfscluster_peer_last_seen_timestamp_seconds{peer="${second.id}"`)
 })

@@ -111,7 +111,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     const present = useCases.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
       return { id: peer, peername: parsePing(value).peername, lastSeen: Number(receivedAt / 1_000_000n) }
     })
-    const members = [...useCases.members.down(), ...present]
+    const members = [...useCases.members.absent(), ...present]
     return Object.fromEntries(members.map((member) => [`${member.id} ${member.peername}`, member.lastSeen / 1000]))
   })
   counters('network_bytes_total', () => {
@@ -214,7 +214,7 @@ function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void 
   })
 }
 
-/** Number of members by scheduling state. Members without one are counted as up or down. */
+/** Number of members by scheduling state. Members without one are counted as up, down or unknown. */
 function membersByState({ peers, members, repair }: UseCases): Record<string, number> {
   const schedulingStates = new Map<PeerId, string>(
     repair.drains.schedulingStates().map(({ peer, kind }) => [peer, kind])
@@ -225,7 +225,8 @@ function membersByState({ peers, members, repair }: UseCases): Record<string, nu
     counts[shown] = (counts[shown] ?? 0) + 1
   }
   for (const peer of peers.livePeers()) count(peer, 'up')
-  for (const { id } of members.down()) count(id, 'down')
+  const down = new Set(members.down().map(({ id }) => id))
+  for (const { id } of members.absent()) count(id, down.has(id) ? 'down' : 'unknown')
   return counts
 }
 

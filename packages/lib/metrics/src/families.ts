@@ -253,8 +253,8 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
       type: 'gauge',
       labels: ['state'],
       help:
-        'Number of members in each state: up, down, maintenance, cordon or drain. The up and down counts exclude ' +
-        'members that are under maintenance, cordoned or drained.'
+        'Number of members in each state: maintenance, cordon or drain, and otherwise up, down or unknown. A member ' +
+        'is unknown while this peer has just started and awaits its ping.'
     },
     ipfscluster_peer_last_seen_timestamp_seconds: {
       type: 'gauge',

@@ -116,6 +116,10 @@ export class Members implements ClusterMembers, Startable {
     return this.#components.peerTable.down()
   }
 
+  absent(): readonly DownMember[] {
+    return this.#components.peerTable.absent()
+  }
+
   listed(): readonly PeerId[] {
     const { facts } = this.#components
     return facts.listedPeers.filter((peer) => facts.isListed(peer))
@@ -288,7 +292,9 @@ export class Members implements ClusterMembers, Startable {
     const { quorum = 0 } = consensus
     if (peerTable.up().filter((peer) => !without.includes(peer)).length < quorum)
       return [`all changes are refused: the quorum needs ${quorum} peers`]
-    return (await this.#components.findWriteFailures({ ...options, without })).map(({ reason }) => reason)
+    const failures = await this.#components.findWriteFailures({ ...options, without })
+    // A local failure does not depend on the lost peers.
+    return failures.filter(({ isLocal }) => isLocal !== true).map(({ reason }) => reason)
   }
 
   async retained({ peer: only, ...options }: AbortOptions & { peer?: PeerId | undefined } = {}): Promise<
