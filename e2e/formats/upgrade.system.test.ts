@@ -121,10 +121,9 @@ it.each(['crdt', 'raft'])(
     await restart(a, next.bins)
     await restart(b, next.bins)
     const blocked = await request(a, 'POST /peers/upgrade')
-    expect(blocked).toMatchObject({
-      status: 409,
-      text: expect.stringContaining(`peer2 must first run version ${NEXT_VERSION}`)
-    })
+    expect(blocked.status).toBe(409)
+    for (const text of [`peer2 (version ${OLD_VERSION}`, `must first run version ${NEXT_VERSION}`])
+      expect(blocked.text).toContain(text)
 
     // The old version rewrites what the new one has written.
     await ctl(a, 'user add bob')
@@ -156,6 +155,7 @@ it.each(['crdt', 'raft'])(
     const refusal = await c.ctl('pin', 'rm', marked)
     for (const text of ['refuses changes', OLD_VERSION, NEXT_VERSION, 'Upgrade this peer'])
       expect(refusal.stdout).toContain(text)
+    expect((await c.ctl('health', 'safety', '--without', 'peer0')).stdout).not.toContain('without these peers, this')
     await ctl(c, `token rm ${late}`)
     await until(async () => (await a.ctl('health', 'checks')).stdout.includes('peer2 lacks a feature'))
 
@@ -166,6 +166,7 @@ it.each(['crdt', 'raft'])(
       const { code, stderr } = await b.service(command.split(' '))
       expect([command, code]).toEqual([command, 1])
       for (const text of [OLD_VERSION, NEXT_VERSION, 'Run that version']) expect(stderr).toContain(text)
+      expect(stderr).not.toContain('execution lock')
     }
     expect(digestsOf(b)).toEqual(before)
     // With Raft, this needs the vote of the old version.

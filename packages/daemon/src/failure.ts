@@ -14,7 +14,12 @@ export async function during<T>(step: string, work: () => Promise<T> | T): Promi
 
 /** The error that ends the program because a step failed. */
 export function failure(step: string, err: unknown): ExitError {
-  return err instanceof ExitError ? err : ExitError.during(step, err, hintsFor(err))
+  if (err instanceof ExitError) return err
+  const hints = hintsFor(err)
+  // Naming the step that has met the newer format, such as taking the lock, would suggest a wrong cause.
+  if (err instanceof ClusterError && err.code === 'ERR_NEWER_FORMAT')
+    return new ExitError(`error: ${err.message}`, 1, { cause: err, hints })
+  return ExitError.during(step, err, hints)
 }
 
 /** The lines of {@link adviceFor}. */

@@ -1,7 +1,9 @@
 /** The explicit step of an upgrade (docs/dev/spec/formats.md#required-features). Nothing else adds a required feature. */
 import { ClusterError, UPGRADE_FEATURES, VERSION } from '@ipfs-cluster/api'
-import type { ClusterUpgrade } from '@ipfs-cluster/api'
+import type { ClusterUpgrade, PeerId } from '@ipfs-cluster/api'
+import { plainLine, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { OVERVIEW_TIMEOUT } from '../defaults.ts'
 import type { PeerDirectory } from '../directory.ts'
 import type { PeerTable } from '../peer-table.ts'
 import type { RemovalGate } from '../removal-gate.ts'
@@ -10,7 +12,7 @@ import type { Facts } from './facts.ts'
 export interface UpgradeComponents {
   facts: Pick<Facts, 'current' | 'add'>
   peerTable: Pick<PeerTable, 'members' | 'get'>
-  peers: Pick<PeerDirectory, 'nameOf'>
+  peers: Pick<PeerDirectory, 'nameOf' | 'member'>
   removalGate: Pick<RemovalGate, 'whyOutdated'>
 }
 
@@ -44,14 +46,27 @@ export async function upgradeCluster(
   )
   const lacking = writers.filter(({ features }) => !added.every((name) => features.includes(name)))
   if (lacking.length > 0) {
-    const names = lacking.map(({ id }) => peers.nameOf(id)).join(', ')
+    const names = await Promise.all(lacking.map(({ id }) => nameWithVersion(peers, id, { signal })))
     throw blocked(
-      `${names} must first run version ${VERSION} or later. Upgrade and start each, or remove it. ` +
-        '"ipfs-cluster-ctl overview" shows the versions'
+      `${names.join(', ')} must first run version ${VERSION} or later. Upgrade and start each, or remove it`
     )
   }
   if (!dryRun) await facts.add({ requiredFeatures: Object.fromEntries(added.map((name) => [name, VERSION])) })
   return { version: VERSION, added }
+}
+
+async function nameWithVersion(
+  peers: UpgradeComponents['peers'],
+  peer: PeerId,
+  options: AbortOptions
+): Promise<string> {
+  const detail = await withDeadline(OVERVIEW_TIMEOUT, options.signal, (signal) =>
+    peers.member(peer).id({ signal })
+  ).then(
+    ({ version }) => `version ${plainLine(version)}`,
+    () => 'unreachable'
+  )
+  return `${peers.nameOf(peer)} (${detail})`
 }
 
 function blocked(reason: string): ClusterError {
