@@ -50,12 +50,6 @@ export class Survey {
     return pinned && `${nameOf(pinned)} is still in the pinset`
   }
 
-  /** Returns the first removed content that an IPFS node still pins. */
-  findUnreleased(): string | undefined {
-    const pinned = this.#promises.freed.find(({ cid }) => this.#holdersOf(cid).length > 0)
-    return pinned && `${nameOf(pinned)} is still pinned on a node`
-  }
-
   /** Finds removed content that is still pinned or stored. Call it before any read, which would cache blocks. */
   async findUnfreed(): Promise<string[]> {
     const problems: string[] = []

@@ -20,8 +20,8 @@ const WARMUP_TIMEOUT = 180_000
 const RECOVERY_TIMEOUT = 200_000
 
 /**
- * Further milliseconds in which the IPFS nodes must unpin removed content. It takes seconds, unless a peer has stored an
- * upload and then missed its pin. That peer keeps a provisional pin for ten minutes.
+ * Further milliseconds in which the IPFS nodes must free removed content. It takes seconds, unless a peer has stored an
+ * upload or a shard and then missed its pin. That peer keeps a provisional pin for ten minutes.
  */
 const RELEASE_TIMEOUT = 720_000
 
@@ -90,9 +90,7 @@ async function awaitRecovery(
     }
     return (await Survey.take(hosts, promises)).findUnfinished()
   }
-  const findUnreleased = async (): Promise<string | undefined> => (await Survey.take(hosts, promises)).findUnreleased()
-  const unfinished =
-    (await waitForNone(findUnfinished, RECOVERY_TIMEOUT)) ?? (await waitForNone(findUnreleased, RELEASE_TIMEOUT))
+  const unfinished = await waitForNone(findUnfinished, RECOVERY_TIMEOUT)
   return { promises, unfinished }
 }
 
@@ -106,10 +104,14 @@ async function waitForNone(find: () => Promise<string | undefined>, timeout: num
 
 async function check({ hosts, token }: Testbed, promises: Promises): Promise<string[]> {
   const peers = hosts.map(({ peer }) => peer)
-  await discardUnpinned(peers, token)
+  async function findUnfreed(): Promise<string | undefined> {
+    await discardUnpinned(peers, token)
+    return (await (await Survey.take(hosts, promises)).findUnfreed()).join('\n') || undefined
+  }
+  const unfreed = await waitForNone(findUnfreed, RELEASE_TIMEOUT)
   const survey = await Survey.take(hosts, promises)
   return [
-    ...(await survey.findUnfreed()),
+    ...(unfreed === undefined ? [] : [unfreed]),
     ...(await survey.findMissingReplicas()),
     ...(await survey.findMissingShards()),
     ...(await survey.findLost())
