@@ -237,7 +237,12 @@ needs('garage', 'minio').describe('blocks in S3', () => {
       const before = await allocation()
       for (const fault of ['down', 'stalled'] as const) {
         garage.fault = fault
-        expect(hashOf(await call(peer.ipfsRpc, `cat?arg=${cid}`))).toBe(hash)
+        // The node waits more than 15 seconds for a stalled bucket, which leaves too little of the limit of `call`.
+        const response = await fetch(`${peer.ipfsRpc}/cat?arg=${cid}`, {
+          method: 'POST',
+          signal: AbortSignal.timeout(40_000)
+        })
+        expect(hashOf(Buffer.from(await response.arrayBuffer()))).toBe(hash)
       }
       expect((await other.ctl('status', cid)).stdout).toMatch(/peer0 +: CLUSTER_ERROR: the S3 bucket/)
       expect(await allocation()).toBe(before)
