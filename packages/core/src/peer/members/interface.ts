@@ -65,8 +65,6 @@ export interface RemovePeerOptions extends AbortOptions {
 export interface ClusterMembers {
   /** Members that are offline, latest first. Omitted after 30 days, a drain, or removal from a Raft cluster. */
   down(): readonly DownMember[]
-  /** As {@link down}, but also right after the start, when their first ping may still be in transit. */
-  absent(): readonly DownMember[]
   /** The other peers that are trusted by their ID, even if they have never started. */
   listed(): readonly PeerId[]
   /** REST APIs of the trusted members that are up, ready, and neither under maintenance nor draining. Sorted by ID. */

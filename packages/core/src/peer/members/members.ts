@@ -116,6 +116,7 @@ export class Members implements ClusterMembers, Startable {
     return this.#components.peerTable.down()
   }
 
+  /** See `PeerTable.absent`. */
   absent(): readonly DownMember[] {
     return this.#components.peerTable.absent()
   }
