@@ -16,8 +16,9 @@ afterEach(() => void jest.restoreAllMocks())
 
 it('500 versions from a stolen deploy token displace no more calendar versions than one', async () => {
   const now = Date.now.bind(Date)
-  // The attack is a few years ahead, so that the clock of the peer never goes back.
-  const attack = (Math.floor(now() / DAY) + 1000) * DAY - now()
+  // The attack is a few years ahead, so that the clock of the peer never goes back. It is in the middle of a month,
+  // so that nights that are 30 days apart are in different months.
+  const attack = Date.UTC(new Date().getUTCFullYear() + 3, 5, 15) - now()
   const clock = jest.spyOn(Date, 'now')
   const owner = await served.user()
   const versionsOf = async (alias: string): Promise<{ name: string; cid: string; kept_by: string[] }[]> =>
