@@ -142,8 +142,8 @@ describe('three peers', () => {
     added?.catch(() => {})
     await again.raft.ready()
     await b.raft.logPin(pin(2))
-    await again.raft.ready()
-    expect(await again.names()).toBe('pin 1,pin 2')
+    // A follower learns of a commit only with the next message of the leader.
+    await until('the change has arrived', async () => (await again.names()) === 'pin 1,pin 2')
   })
 
   it('fail a change at once without a majority, and continue with a single peer that forces a new cluster', async () => {
