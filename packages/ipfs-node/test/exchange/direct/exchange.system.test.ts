@@ -22,7 +22,7 @@ describe('the blocks protocol', () => {
     const node = await startNode(LOOPBACK)
     await connect(node, await host.start())
     const progress = await lines(await node.post(`pin/add?arg=${root.toString()}&progress=true`))
-    expect(progress.at(-2)).toEqual({ Progress: blocks.size, Bytes: expect.any(Number) })
+    expect(progress.at(-2)).toEqual({ Progress: blocks.size, Bytes: expect.any(Number), FetchedAll: true })
     expect(host.served).toHaveLength(blocks.size)
     const content = await joined(node.client.cat(root, { offline: true } as never))
     expect(Buffer.compare(content, pseudoRandom(3_000_000))).toBe(0)
