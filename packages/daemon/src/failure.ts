@@ -15,11 +15,9 @@ export async function during<T>(step: string, work: () => Promise<T> | T): Promi
 /** The error that ends the program because a step failed. */
 export function failure(step: string, err: unknown): ExitError {
   if (err instanceof ExitError) return err
-  const hints = hintsFor(err)
   // Naming the step that has met the newer format, such as taking the lock, would suggest a wrong cause.
-  if (err instanceof ClusterError && err.code === 'ERR_NEWER_FORMAT')
-    return new ExitError(`error: ${err.message}`, 1, { cause: err, hints })
-  return ExitError.during(step, err, hints)
+  const isNewer = err instanceof ClusterError && err.code === 'ERR_NEWER_FORMAT'
+  return ExitError.during(isNewer ? '' : step, err, hintsFor(err))
 }
 
 /** The lines of {@link adviceFor}. */
