@@ -123,3 +123,16 @@ it('is not healthy after a restart while a remembered peer without allocations i
   expect(metrics).toContain('ipfscluster_peers{state="unknown"} 1')
   expect(metrics).toContain(`ipfscluster_peer_last_seen_timestamp_seconds{peer="${second.id}"`)
 })
+
+it('does not verify a pin for every peer after a restart while a remembered peer is absent', async () => {
+  await using cluster = new TestCluster({ intervals: 'default' })
+  using directory = temporaryDirectory()
+  const embedded = { ipfsPort: undefined }
+  const [first, second] = [await cluster.add(OUR_BINS, embedded), await cluster.add(OUR_BINS, embedded)]
+  await until(async () => (await first.ctl('overview')).stdout.includes('2 of 2 peers up'))
+  const cid = await addRandomFile(first, join(directory.path, 'file'), ['--wait'])
+  await first.stop()
+  await second.stop()
+  await first.start()
+  expect(await first.ctl('verify', cid)).toMatchObject({ code: 2, stdout: expect.stringContaining('the peer is down') })
+})
