@@ -15,9 +15,12 @@ export async function during<T>(step: string, work: () => Promise<T> | T): Promi
 /** The error that ends the program because a step failed. */
 export function failure(step: string, err: unknown): ExitError {
   if (err instanceof ExitError) return err
-  // Naming the step that has met the newer format, such as taking the lock, would suggest a wrong cause.
-  const isNewer = err instanceof ClusterError && err.code === 'ERR_NEWER_FORMAT'
-  return ExitError.during(isNewer ? '' : step, err, hintsFor(err))
+  return ExitError.during(stepToName(step, err), err, hintsFor(err))
+}
+
+/** The step to name in an error. Empty for a newer format, where a step such as locking would suggest a wrong cause. */
+export function stepToName(step: string, err: unknown): string {
+  return err instanceof ClusterError && err.code === 'ERR_NEWER_FORMAT' ? '' : step
 }
 
 /** The lines of {@link adviceFor}. */

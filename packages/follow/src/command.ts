@@ -1,6 +1,6 @@
 import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
 import { ConfigError } from '@ipfs-cluster/config'
-import { adviceFor } from '@ipfs-cluster/daemon'
+import { adviceFor, stepToName } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { exists } from './files.ts'
 import { followerDirectory, followersDirectory } from './directory.ts'
@@ -68,7 +68,7 @@ export async function doing<T>(
     return await work()
   } catch (err) {
     if (err instanceof ExitError) throw err
-    const lines = [messageOf(err).trimEnd(), adviceFor(err), advise(err), step].filter((line) => line !== '')
-    throw new ExitError(lines.join('\n'), 1, { cause: err })
+    const lines = [messageOf(err).trimEnd(), adviceFor(err), advise(err), stepToName(step, err)]
+    throw new ExitError(lines.filter((line) => line !== '').join('\n'), 1, { cause: err })
   }
 }

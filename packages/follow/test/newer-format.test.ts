@@ -13,5 +13,6 @@ it.each(['info', 'list', 'run', 'leave --force'])('%s refuses a directory of a n
   const { status, stdout, stderr } = await runHere(['friends', ...command.split(' ')], env)
   expect(status).toBe(1)
   expect(stdout + stderr).toMatch(/has format 99, but version 1\.1\.6\+ts\..*"9\.0\.0"/)
+  expect(stdout + stderr).not.toContain('creating datastore')
   expect(readdirSync(place.directory.path)).toEqual(before)
 })
