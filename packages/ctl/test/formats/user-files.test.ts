@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Alias, AliasVersion, parseCid, VERSION } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
@@ -192,6 +192,8 @@ it('neither reads nor changes a cache of another format', () => {
     name.replace(/\.v(\d+)\./, (_, format: string) => `.v${Number(format) + 1}.`)
   )
   renameSync(join(directory, name), newer)
+  // Unused caches are removed, and the clock of the file system can differ from that of the test.
+  utimesSync(newer, new Date(), new Date())
   const before = readFileSync(newer)
   using cache = new CacheStore(io, 'name')
   expect(cache.get('key')).toBeUndefined()
