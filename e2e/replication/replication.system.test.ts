@@ -69,7 +69,8 @@ describe('pins with two to three replicas on five peers', () => {
       fewest = Math.min(fewest, ...pins.map(({ held }) => held))
       return pins.every(({ allocations, live }) => !allocations.includes(leaving.id) && live === 3)
     })
-    expect(fewest).toBe(3)
+    // More if every pin has moved before the first look, and the peer has not yet released its replicas.
+    expect(fewest).toBeGreaterThanOrEqual(3)
     await until(async () => (await operator.repair.drainProgress(leaving.id)).left === 0)
     await expectIntact(3)
     // The peer receives no new pins.
