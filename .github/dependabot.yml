@@ -11,12 +11,14 @@ updates:
     commit-message:
       prefix: build
       include: scope
+    # Other files name these versions too. `npm run runtimes -- --update` changes all of them.
+    ignore:
+      - dependency-name: node-linux-*
+      - dependency-name: bun
     groups:
       # These share interfaces, and only work together in matching versions.
       libp2p:
         patterns: ['libp2p', '@libp2p/*', '@multiformats/*', 'multiformats', '@ipld/*', 'interface-*']
-      node:
-        patterns: ['node-linux-*', '@types/node']
       tools:
         dependency-type: development
         update-types: [minor, patch]

@@ -4,6 +4,8 @@
  *
  * `npm run release`: publishes those files unchanged, on npm and as a draft release on GitHub, and pushes the image in
  * `dist/image.tar`.
+ *
+ * Both refuse an outdated Node.js or Bun, except for a subset of the platforms, which cannot be published.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,6 +18,7 @@ import { NAMES } from './lib/release/names.ts'
 import { releaseNotes } from './lib/release/notes.ts'
 import { PLATFORMS } from './lib/release/platforms.ts'
 import { publish, publishCommands } from './lib/release/publish.ts'
+import { checkRuntimes } from './lib/release/runtimes.ts'
 import { installTool } from './lib/tools.ts'
 
 const { values } = parseArgs({
@@ -29,8 +32,9 @@ if (unknown.length > 0)
 if (!isDryRun && wanted.length < PLATFORMS.length)
   failWith('a release needs the archives of all platforms: use --platform only with --dry-run')
 
+const waivers = wanted.length < PLATFORMS.length ? [] : requireCurrentRuntimes()
 const { version } = JSON.parse(readFileSync(join(root, 'lerna.json'), 'utf8')) as { version: string }
-const notes = releaseNotes(version)
+const notes = [releaseNotes(version), ...waivers].join('\n\n')
 if (!isDryRun && !git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
   failWith(`this commit does not have the tag v${version}`)
 
@@ -59,4 +63,13 @@ if (isDryRun) {
 } else {
   await publish(release, publication).catch(failWith)
   process.stdout.write(`The draft release v${version} is on GitHub. Review and publish it there\n`)
+}
+
+/** Exits if a bundled runtime is outdated. Returns the text of the waivers that apply. */
+function requireCurrentRuntimes(): string[] {
+  try {
+    return checkRuntimes()
+  } catch (err) {
+    return failWith(err)
+  }
 }

@@ -9,6 +9,18 @@ permissions:
 jobs:
   long:
     uses: ./.github/workflows/long.yml
+  # A release is refused while the bundled Node.js or Bun is outdated.
+  runtimes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .node-version
+          cache: npm
+      - run: npm ci --ignore-scripts
+      - run: npm run runtimes
   # Other runs of `npm test` use a fixed seed.
   random-seed:
     runs-on: ubuntu-latest

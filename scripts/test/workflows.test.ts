@@ -34,3 +34,9 @@ it.each([
 ])('a tag is published only after %s', (command) => {
   expect(commandsBefore('publish')).toContainEqual(expect.stringMatching(command))
 })
+
+it('checks the bundled runtimes each week, but not for each change', () => {
+  const commandsIn = (path: string): string[] => Object.values(jobsOf(path)).flatMap(commandsOf)
+  expect(commandsIn('.github/workflows/weekly.yml')).toContain('npm run runtimes')
+  expect(commandsIn('.github/workflows/test.yml')).not.toContain('npm run runtimes')
+})
