@@ -3,7 +3,7 @@
 
 # The image gets the same Node and native addons as the release archives. NODE only builds the programs.
 ARG BASE=debian:bookworm-slim
-ARG NODE=node:24.21.0-bookworm-slim
+ARG NODE=node:24.24.0-bookworm-slim
 
 # Nothing is compiled for the target platform, so this stage runs on the build platform.
 FROM --platform=${BUILDPLATFORM:-linux/amd64} ${NODE} AS programs

@@ -70,8 +70,7 @@ export default class {
   async teardown() {
     this.#logCpuTime?.()
     this.fakeTimersModern.dispose()
-    // A stopped libp2p host keeps timers for up to ten seconds (docs/upstream/gossipsub-heartbeat.md), and Jest reports
-    // workers that do not exit within half a second.
+    // Libraries can leave timers running after a test, and Jest reports workers that do not exit within half a second.
     for (const timer of timers.splice(0)) timer.deref()?.unref()
     const { console, random, exit, env } = this.#saved
     globalThis.console = console

@@ -20,8 +20,6 @@ export function decodeBase58(text: string): Uint8Array {
  */
 export function decodeNumber(text: string, base: { name: string; baseDecode(text: string): Uint8Array }): Uint8Array {
   if (text.length > MAX_DIGITS) throw new SyntaxError(`${base.name} text of ${text.length} characters is too long`)
-  // multiformats takes characters beyond U+00FF for digits (docs/upstream/multiformats-base-x.md).
-  if (/[^0-9a-zA-Z]/.test(text)) throw new SyntaxError(`Non-${base.name} character`)
   try {
     return base.baseDecode(text)
   } catch (cause) {

@@ -8,7 +8,7 @@ import { BoundedDatastore, ownAddresses, RelayReservation, staleConnections } fr
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, identifyPush } from '@libp2p/identify'
-import type { ConnectionProtector, Libp2p, Metrics, PeerStore, PrivateKey } from '@libp2p/interface'
+import type { ConnectionProtector, Libp2p, Metrics, PrivateKey } from '@libp2p/interface'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { noise } from '@libp2p/noise'
 import { ping } from '@libp2p/ping'
@@ -30,7 +30,6 @@ import {
 } from './defaults.ts'
 import { coalescingYamux, DHT_PROTOCOL } from '@ipfs-cluster/p2p/muxer'
 import type { NetworkInit } from './interface.ts'
-import { DedupingPeerStore } from './addresses/deduping-peer-store.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { listening } from './listening.ts'
 import { withoutUnusableRelays } from './nat/addresses.ts'
@@ -153,8 +152,6 @@ function services(init: NetworkInit, components: HostComponents): ServiceFactory
   const nat = { protector, connectionGater, log, portMapping, isManual }
   const reservations = { maxReservations: MAX_RESERVATIONS, ...(init.secret !== undefined && MEMBER_RELAY_LIMITS) }
   return {
-    // libp2p gives this to all others in place of its own, as a service replaces the component of the same name.
-    peerStore: ({ peerStore }: { peerStore: PeerStore }) => new DedupingPeerStore(peerStore, () => performance.now()),
     // libp2p does not retry identify, and an overloaded peer can miss the default timeout of 5 s.
     identify: identify({ timeout: 30_000 }),
     identifyPush: identifyPush(),

@@ -1,7 +1,6 @@
 import type { OwnAddresses, RelayReservation, StaleConnections } from '@ipfs-cluster/p2p/libp2p'
 import type { CircuitRelayService } from '@libp2p/circuit-relay-v2'
 import type { Identify, IdentifyPush } from '@libp2p/identify'
-import type { PeerStore } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import type { Ping } from '@libp2p/ping'
 import type { Listening } from './listening.ts'
@@ -11,7 +10,6 @@ import type { ValidatingGossipSub } from './pubsub/gossip-options.ts'
 /** Services of every host. */
 export interface HostServices {
   [name: string]: unknown
-  peerStore: PeerStore
   identify: Identify
   identifyPush: IdentifyPush
   listening: Listening

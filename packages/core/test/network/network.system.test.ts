@@ -15,6 +15,7 @@ import { createLibp2p } from 'libp2p'
 import type { ByteStream } from '../../src/network/index.ts'
 import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
+import { ABSENT_PEERS } from '../../../lib/p2p/test/helpers/absent-peers.ts'
 import { collect } from '../tracker/fakes.ts'
 import type { TestNetwork } from './networks.ts'
 import { SECRET, TestNetworks } from './networks.ts'
@@ -268,6 +269,21 @@ describe('failures', () => {
     await expect(b.net.connect(a.address)).rejects.toThrow('connection refused')
     await expect(b.net.connect(`/ip4/127.0.0.1/udp/1/quic/p2p/${NOBODY}`)).rejects.toThrow('TCP or WebSocket')
     await expect(b.net.open(NOBODY, PROTOCOL)).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
+  })
+
+  describe.each(['/ip4/127.0.0.1/tcp/0', '/ip4/127.0.0.1/tcp/0/ws'])('with another peer at %s', (listen) => {
+    it.each(Object.entries(ABSENT_PEERS))('refuses to connect for an %s ID', async (_type, id) => {
+      const impostor = await networks.start({ listenMultiaddress: [listen] })
+      const callers = await echo(impostor)
+      const { net } = await networks.start()
+      const address = impostor.address.replace(impostor.net.peerId, id)
+      await expect(net.connect(address)).rejects.toThrow('the address belongs to a different peer')
+      await expect(net.open(id, PROTOCOL)).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })
+      expect(net.libp2p.getConnections()).toEqual([])
+      expect(callers).toEqual([])
+      await net.connect(address.replace(`/p2p/${id}`, ''))
+      expect(net.libp2p.getPeers().map(String)).toEqual([impostor.net.peerId])
+    })
   })
 
   it('does not dial its own addresses', async () => {

@@ -11,6 +11,7 @@ import { network } from '@ipfs-cluster/core/network'
 import type { ByteStream, Network } from '@ipfs-cluster/core/network'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
+import { ABSENT_PEERS } from '../../../lib/p2p/test/helpers/absent-peers.ts'
 import { pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi, HttpApiInit } from '../../src/index.ts'
 import { FakeCluster } from '../fake-cluster.ts'
@@ -273,9 +274,8 @@ describe('an API on the host of its peer', () => {
 })
 
 describe('a client', () => {
-  it('verifies the peer ID', async () => {
+  it.each(Object.entries(ABSENT_PEERS))('verifies an %s peer ID', async (_type, id) => {
     const { host } = await serve(await ownIdentity())
-    const { id } = await createIdentity()
     const address = host.replace(/\/p2p\/.*/, `/p2p/${id}`)
     await expect(client(address).id()).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',

@@ -11,6 +11,7 @@ import { createServer } from 'node:http'
 import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { ABSENT_PEERS } from '../../../lib/p2p/test/helpers/absent-peers.ts'
 import { MAX_ROUTER_RESPONSE, PUBLIC_TTL } from '../../src/network/defaults.ts'
 import type { ProfileOptions } from '../../src/network/host.ts'
 import { startHost } from '../../src/network/host.ts'
@@ -35,6 +36,18 @@ async function repoWithKey(text: string): Promise<string> {
 async function connect(from: TestNode, to: TestNode): Promise<boolean> {
   return (await from.post(`swarm/connect?arg=${to.node.swarmMultiaddrs[0]}`)).ok
 }
+
+describe.each([TCP, `${TCP}/ws`, QUIC])('with another node at %s', (listen) => {
+  it.each(Object.entries(ABSENT_PEERS))('a node refuses to connect for an %s ID', async (_type, id) => {
+    const impostor = await startNode({ profile: 'online', swarm: [listen] })
+    const { post } = await startNode({ profile: 'online' })
+    const [address = ''] = impostor.node.swarmMultiaddrs
+    const response = await post(`swarm/connect?arg=${address.replace(/[^/]+$/, id)}`)
+    expect(await response.text()).toContain('peer id mismatch')
+    expect(await (await post('swarm/peers')).text()).not.toContain(address.split('/').at(-1))
+    expect((await post(`swarm/connect?arg=${address}`)).ok).toBe(true)
+  })
+})
 
 describe('swarm.key', () => {
   it.each([
@@ -191,7 +204,8 @@ describe('reachability', () => {
     let requests = 0
     const { untilRelayed } = await besideRelay(() => ++requests <= 2)
     await untilRelayed()
-    expect(requests).toBe(3)
+    // The fourth request moves the reservation to a listener that libp2p announces.
+    expect(requests).toBe(4)
   })
 })
 

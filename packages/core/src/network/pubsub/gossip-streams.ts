@@ -45,8 +45,8 @@ interface Outbound {
 
 /**
  * Gossipsub that survives the loss of one of several connections to a peer. The library keeps one stream per peer and
- * direction: it never replaces a lost outbound stream, and forgets the peer when an inbound stream breaks that it has
- * replaced already (docs/upstream/gossipsub-streams.md).
+ * direction: it never replaces a lost outbound stream, and forgets the peer when its inbound stream breaks
+ * (docs/upstream/gossipsub-streams.md).
  */
 export function reconnectingGossipsub(
   options: Partial<GossipsubOpts>,

@@ -14,7 +14,7 @@ export interface Listeners {
  */
 export class RelayReservation {
   readonly #transports: Listeners
-  /** Reused for every relay: libp2p keeps each listener, also one that has failed. */
+  /** The listener is reused for every attempt, because the relay transport never frees one. */
   #listener: Listener | undefined
 
   constructor(transports: Listeners) {
@@ -29,7 +29,12 @@ export class RelayReservation {
   /** @throws Error if the relay refuses or does not respond */
   async reserve({ remoteAddr }: Connection): Promise<void> {
     const address = remoteAddr.encapsulate('/p2p-circuit')
-    if (this.#listener !== undefined) return this.#listener.listen(address)
+    if (this.#listener !== undefined) {
+      await this.#listener.listen(address)
+      if (this.#transports.getListeners().includes(this.#listener)) return
+      // libp2p ignores the addresses of a listener whose first attempt has failed, so a new listener takes over.
+      await this.#listener.close()
+    }
     const others = new Set(this.#transports.getListeners())
     const listening = this.#transports.listen([address])
     this.#listener = this.#transports.getListeners().find((listener) => !others.has(listener))

@@ -11,7 +11,8 @@ const RESUME_BELOW = PAUSE_ABOVE / 2
 
 /**
  * Options that a muxer must have for {@link libp2pByteStream}. While a stream is paused, the other side can still send a
- * full yamux window, up to 16 MiB; libp2p resets the stream if that does not fit into its read buffer.
+ * full yamux window, up to 16 MiB; libp2p resets the stream if that does not fit into its read buffer
+ * (docs/upstream/paused-streams.md).
  */
 export const STREAM_OPTIONS = { maxReadBufferLength: 16 * 1024 * 1024 }
 
@@ -26,7 +27,7 @@ const CLOSE_GRACE = 5 * 60_000
 
 /**
  * Wraps a libp2p stream, whose muxer needs the {@link STREAM_OPTIONS}. Call it in the same turn in which the stream was
- * created: it listens from the start, whereas the iterator of a libp2p stream misses an end that precedes the first read.
+ * created, so that back-pressure applies from the first byte.
  */
 export function libp2pByteStream(stream: Stream): ByteStream {
   return new Libp2pByteStream(stream)
@@ -39,7 +40,6 @@ class Libp2pByteStream implements ByteStream {
   #hasRemoteEnded: boolean
   #hasLocalEnded = false
   #isClosing = false
-  #isResuming = false
 
   constructor(stream: Stream) {
     this.#stream = stream
@@ -114,10 +114,6 @@ class Libp2pByteStream implements ByteStream {
     this.#incoming.push(data.subarray())
     // libp2p reports the end once, and before this message if a whole call arrives with its protocol negotiation.
     this.#endIfRead()
-    if (!this.#isResuming) this.#pauseIfFull()
-  }
-
-  #pauseIfFull(): void {
     if (this.#incoming.size > PAUSE_ABOVE && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
@@ -134,14 +130,7 @@ class Libp2pByteStream implements ByteStream {
 
   #resume(): void {
     if (this.#stream.readStatus !== 'paused' || (!this.#isClosing && this.#incoming.size >= RESUME_BELOW)) return
-    // `resume` delivers the buffered data, and a pause within it would not stop the sender (docs/upstream/paused-streams.md).
-    this.#isResuming = true
-    try {
-      this.#stream.resume()
-    } finally {
-      this.#isResuming = false
-    }
-    this.#pauseIfFull()
+    this.#stream.resume()
   }
 }
 
