@@ -81,7 +81,7 @@ export interface PinTrackerComponents {
   /** Receives status changes. */
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'>
   /** Stores operations across restarts. Absent: they are not stored. */
-  datastore?: LedgerStore & Pick<Datastore, 'batch'>
+  datastore?: LedgerStore & Pick<Datastore, 'batch' | 'isSynced'>
 }
 
 /** What a recover has to know of a pin. */

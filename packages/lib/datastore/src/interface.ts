@@ -91,6 +91,8 @@ export interface HighWaterMark {
  * writes again as soon as there is disk space.
  */
 export interface Datastore extends DatastoreReader, Startable {
+  /** True if all finished writes are known to be on disk. Absent: that is unknown. */
+  readonly isSynced?: boolean
   /** Absent for a store in memory. */
   readonly highWaterMark?: HighWaterMark | undefined
   /**

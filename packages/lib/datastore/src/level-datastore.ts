@@ -30,6 +30,10 @@ export abstract class LevelDatastore<L extends Level> extends LevelReader implem
     return this.#db
   }
 
+  get isSynced(): boolean {
+    return this.#queue.isSynced
+  }
+
   async open(options: AbortOptions = {}): Promise<void> {
     await this.read(options, () => {
       this.#db ??= this.#create()

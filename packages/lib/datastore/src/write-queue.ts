@@ -35,9 +35,15 @@ export class WriteQueue<Batch> {
   readonly #writer: Writer<Batch>
   #waiting: Waiting<Batch>[] = []
   #running: Promise<void> | undefined
+  #isSynced = false
 
   constructor(writer: Writer<Batch>) {
     this.#writer = writer
+  }
+
+  /** True if the last finished write was synced, and with it all earlier ones. */
+  get isSynced(): boolean {
+    return this.#isSynced
   }
 
   /** Resolves when the changes are written. */
@@ -77,8 +83,10 @@ export class WriteQueue<Batch> {
       const writes = group.length === 1 ? (group[0]?.writes ?? []) : group.flatMap((waiting) => waiting.writes)
       const isSynced = group.some(({ sync }) => sync)
       await this.#writer.write(writes, isSynced, group[0]?.batch)
+      this.#isSynced = isSynced
       for (const { resolve } of group) resolve()
     } catch (err) {
+      this.#isSynced = false
       for (const { reject } of group) reject(err)
     }
   }

@@ -31,6 +31,18 @@ function heldQueue(): { queue: WriteQueue<string>; done: string[]; next(): Promi
 }
 
 describe('WriteQueue', () => {
+  it('is synced only while its last finished write was', async () => {
+    const { queue, next } = heldQueue()
+    const states = [queue.isSynced]
+    for (const sync of [true, false]) {
+      void queue.add(puts('a', 1), sync)
+      states.push(queue.isSynced)
+      await next()
+      states.push(queue.isSynced)
+    }
+    expect(states).toEqual([false, false, true, true, false])
+  })
+
   it('prepares a large batch during another write, and writes it separately in order', async () => {
     const { queue, done, next } = heldQueue()
     const all = [

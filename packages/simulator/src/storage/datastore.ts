@@ -51,10 +51,14 @@ export class Database {
     this.#disk = disk
   }
 
+  /** True if the last batch was synced. */
+  isSynced = false
+
   /** Applies the oldest batch in flight. */
   commit(sync: boolean): void {
     const batch = this.inFlight.shift() ?? []
     this.#writeBack()
+    this.isSynced = sync
     if (sync) this.#unsynced = []
     else this.#unsynced.push({ time: this.#disk.now(), undo: batch.map(([key]) => [key, this.tree.get(key)]) })
     this.#apply(batch)
@@ -185,6 +189,10 @@ export class VirtualDatastore extends TreeReader implements Datastore {
     this.isOpen = false
     this.#database = database
     this.highWaterMark = database.highWaterMark
+  }
+
+  get isSynced(): boolean {
+    return this.#database.isSynced
   }
 
   async open(): Promise<void> {

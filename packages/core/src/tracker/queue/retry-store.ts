@@ -58,7 +58,7 @@ export interface StoredOperation {
  * written rarely and in batches, since a crash costs no more than the attempts of the last seconds.
  */
 export class RetryStore {
-  readonly #datastore: Pick<Datastore, 'entries' | 'batch'>
+  readonly #datastore: Pick<Datastore, 'entries' | 'batch' | 'isSynced'>
   readonly #log: Logger
   readonly #peer: Uint8Array
   /** CIDs with a record that is stored or being written. */
@@ -75,7 +75,7 @@ export class RetryStore {
   #hasUnsyncedChanges = false
   #syncing: Promise<void> = Promise.resolve()
 
-  constructor(datastore: Pick<Datastore, 'entries' | 'batch'>, peerId: PeerId, log: Logger) {
+  constructor(datastore: Pick<Datastore, 'entries' | 'batch' | 'isSynced'>, peerId: PeerId, log: Logger) {
     this.#datastore = datastore
     this.#peer = peerIdToBytes(peerId)
     this.#log = log
@@ -110,6 +110,8 @@ export class RetryStore {
   sync(): Promise<void> {
     if (!this.#hasUnsyncedChanges) return this.#syncing
     this.#hasUnsyncedChanges = false
+    // A change that this peer has accepted was synced before its acknowledgment.
+    if (this.#datastore.isSynced === true) return Promise.resolve()
     this.#syncing = this.#datastore.batch([{ type: 'del', key: SYNC_KEY }], { sync: true }).catch((err: unknown) => {
       // A full disk must not prevent the unpins that free it.
       this.#hasUnsyncedChanges = true
