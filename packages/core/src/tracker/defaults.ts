@@ -4,7 +4,7 @@ import type { OperationLimits } from './queue/operation.ts'
 /** Settings of the tracker: the section `pin_tracker.stateless` of service.json. */
 export interface PinTrackerInit {
   /**
-   * Maximum number of queued operations, separately for recent pins, other pins and unpins, and of remembered failures.
+   * Maximum number of queued operations, separately for recent pins, their retries, other pins and unpins, and of remembered failures.
    * Further pins fail with an error that says so, and are requeued when the queue is half empty. Each operation takes
    * some 700 bytes of memory.
    *

@@ -85,6 +85,7 @@ export interface OperationView {
  * events and time go in, effects come out.
  *
  * - A stalled pin frees its slot; if too many are stalled, it is preempted by a waiting one and queued again.
+ * - Each preemption lengthens the next turn of a pin, but a new pin always gets the slot of the latest call soon.
  * - Failed operations are retried with backoff, and so are releases of content that has to be retained.
  * - While the IPFS node is unavailable nothing is started, and queued operations are shown as failed.
  *
@@ -111,10 +112,11 @@ export class Operations {
   readonly #stallTimeout = new StallTimeout()
   readonly #breaker = new OutageBreaker()
   readonly #burstDelay: BurstDelay | undefined
+  #latestPinCall: Call | undefined
   #preempting = 0
   #stalled = 0
   /** See {@link Operations.#nextTimeout}. Cleared by each change of a call. */
-  #timeout: { readonly at: number; readonly isCrowded: boolean } | undefined
+  #timeout: { readonly at: number; readonly isCrowded: boolean; readonly hasNew: boolean } | undefined
   #open = false
   #effects: OperationEffect[] = []
 
@@ -122,7 +124,7 @@ export class Operations {
     this.#limits = limits
     this.#burstDelay = limits.burstDelay && new BurstDelay(limits.burstDelay)
     const limit = limits.maxPinQueueSize
-    this.#pins = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentPins, running: 0 }
+    this.#pins = { queue: new PriorityQueue({ levels: 3, limit }), slots: limits.concurrentPins, running: 0 }
     this.#unpins = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentUnpins, running: 0 }
     this.#releases = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentReleases, running: 0 }
   }
@@ -261,12 +263,18 @@ export class Operations {
   get #nextTimeout(): number {
     if (!this.#isWaitedFor) return Infinity
     const isCrowded = this.#isCrowded
-    if (this.#timeout?.isCrowded !== isCrowded) {
+    const hasNew = this.#hasNewPin
+    if (this.#timeout?.isCrowded !== isCrowded || this.#timeout.hasNew !== hasNew) {
       let at = Infinity
       for (const call of this.#calls.values()) at = Math.min(at, this.#preemptedAt(call), this.#stallsAt(call))
-      this.#timeout = { at, isCrowded }
+      this.#timeout = { at, isCrowded, hasNew }
     }
     return this.#timeout.at
+  }
+
+  /** True if a recent pin waits for its first turn. */
+  get #hasNewPin(): boolean {
+    return this.#pins.queue.sizeOf(0) > 0
   }
 
   /** True if there are more waiting pins than free slots. */
@@ -421,11 +429,14 @@ export class Operations {
   }
 
   /** Time at which a call is preempted if it stays stalled; Infinity if all waiting pins have a slot. */
-  #preemptedAt({ operation, isPreempted, hasProgress, progressAt }: Call): number {
+  #preemptedAt(call: Call): number {
+    const { operation, isPreempted, hasProgress, progressAt } = call
     if (operation.kind !== 'pin' || isPreempted) return Infinity
     if (this.#operations.get(operation.key) !== operation) return Infinity
     if (!this.#isCrowded) return Infinity
-    const turn = PREEMPTION_TIMEOUT * PREEMPTION_BACKOFF ** operation.preemptions
+    // The earlier calls keep their long turns, which content with slow providers needs.
+    const yields = call === this.#latestPinCall && this.#hasNewPin
+    const turn = PREEMPTION_TIMEOUT * PREEMPTION_BACKOFF ** (yields ? 0 : operation.preemptions)
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : turn)
   }
 
@@ -444,14 +455,16 @@ export class Operations {
     if (operation.preemptions === 0) operation.attempts++
     this.#lane(operation).running++
     this.#timeout = undefined
-    this.#calls.set(operation.key, {
+    const call = {
       operation,
       startedAt: now.ms,
       progressAt: now.ms,
       hasProgress: false,
       isStalled: false,
       isPreempted: false
-    })
+    }
+    this.#calls.set(operation.key, call)
+    if (operation.kind === 'pin') this.#latestPinCall = call
     this.#report(operation)
     this.#effects.push({ type: 'start', operation })
   }
@@ -562,10 +575,15 @@ export class Operations {
   }
 }
 
-/** Recent pins come before failing and preempted ones; content that may be held here before other remote pins. */
-function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt }: Operation): number {
+/**
+ * Recent pins come first, then their retries, then old and preempted pins. Content that may be held here comes before other
+ * remote pins.
+ */
+function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt, isRetry }: Operation): number {
   if (kind === 'remote') return mayBeHeld && retainedAt === undefined ? 0 : 1
-  return (priority && preemptions === 0) || kind === 'unpin' ? 0 : 1
+  if (kind === 'unpin') return 0
+  if (!priority || preemptions > 0) return 2
+  return isRetry ? 1 : 0
 }
 
 /** True if the IPFS node may still hold content that is allocated to other peers. */

@@ -23,6 +23,10 @@ export class PriorityQueue<T> implements Iterable<T> {
     return this.#levels.reduce((sum, level) => sum + level.size, 0)
   }
 
+  sizeOf(level: number): number {
+    return this.#levels[level]?.size ?? 0
+  }
+
   /**
    * @param level - 0 goes first
    * @param force - ignores the limit, for items that were accepted before

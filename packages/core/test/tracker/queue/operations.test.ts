@@ -313,6 +313,23 @@ describe('a silent pin', () => {
       expect(each.slice(0, 3)).toEqual([1, PREEMPTION_BACKOFF, PREEMPTION_BACKOFF ** 2])
   })
 
+  it('gives the latest slot to a new pin soon, however long the turns have become', () => {
+    const script = crowded('dead5')
+    const runFor = (milliseconds: number): void => {
+      for (const end = script.ms + milliseconds; script.ms < end;) {
+        const aborted = script
+          .pass(100)
+          .takeLog()
+          .filter((line) => line.startsWith('abort '))
+        for (const line of aborted) script.settle(line.slice('abort '.length), 'aborted')
+      }
+    }
+    runFor(30 * PREEMPTION_TIMEOUT)
+    script.ask('pin', 'good')
+    for (let turn = 0; turn < 11 && !script.running.has('pin good'); turn++) runFor(PREEMPTION_TIMEOUT / 10)
+    expect(script.statuses()).toMatchObject({ good: 'pinning' })
+  })
+
   it('that completes during its preemption is pinned', () => {
     const script = crowded('next').pass(PREEMPTION_TIMEOUT)
     expect(script.settle('pin dead').statuses()).not.toHaveProperty('dead')
