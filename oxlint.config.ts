@@ -133,6 +133,7 @@ const REMOVALS = [
   {
     property: 'unpin',
     files: [
+      'ipfs/watch/node-watch.ts',
       'tracker/trash/local-trash.ts',
       'tracker/queue/operation-runner.ts',
       'tracker/volunteer/ledger.ts',
@@ -141,7 +142,7 @@ const REMOVALS = [
       'peer/create-components.ts'
     ]
   },
-  { property: 'removeBlocks', files: ['ipfs/capacity.ts', 'ipfs/replace-blocks.ts'] }
+  { property: 'removeBlocks', files: ['ipfs/watch/capacity.ts', 'ipfs/replace-blocks.ts'] }
 ]
 
 /** Later overrides replace the options of earlier ones, so each file gets its complete list. */

@@ -60,6 +60,13 @@ const CHUNK_LENGTH = 64 * 1024
 /** Bytes before the Ed25519 key in a peer ID. */
 const ID_PREFIX = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
 
+export const MISSING_BLOCK = 'block was not found locally (offline)'
+
+/** True for the calls with which a peer checks that its node runs pin commands. They name a block that does not exist. */
+export function isProbe(command: string, query: URLSearchParams): boolean {
+  return command.includes('pin/') && query.has('offline')
+}
+
 /**
  * Starts a mock on a port of 127.0.0.1. Default: a free port.
  *
@@ -140,6 +147,7 @@ function answer(
     response.writeHead(status, { 'Content-Type': 'application/json' })
     response.end(`${JSON.stringify(value)}\n`)
   }
+  if (isProbe(command, query)) return json(failure(MISSING_BLOCK), 500)
   switch (command) {
     case 'id':
       return json({ ID: id, Addresses: [], AgentVersion: 'mock', ProtocolVersion: '' })

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { needs } from '../../scripts/jest/needs.ts'
 import { rawCid } from '../harness/cids.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
+import { isProbe, MISSING_BLOCK } from '../harness/mock-ipfs.ts'
 import { Peer } from '../harness/peer.ts'
 import { freePorts } from '../harness/ports.ts'
 import { NO_AUDIT } from '../harness/safeguards.ts'
@@ -62,6 +63,8 @@ class SlowIpfs {
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://ipfs')
     const cid = searchParams.get('arg')
+    if (isProbe(pathname, searchParams))
+      return void response.writeHead(500).end(JSON.stringify({ Message: MISSING_BLOCK }))
     switch (pathname) {
       case '/api/v0/id':
         return json(response, { ID: IPFS_ID, Addresses: [] })

@@ -14,6 +14,7 @@ import {
   defaultPinOptions,
   DrainProgressInfo,
   encodeQuery,
+  CountedPinInfo,
   ExplainedPinInfo,
   FileInfo,
   formatGoDuration,
@@ -492,10 +493,14 @@ export class ClusterClient {
     return this.#requester.stream('POST', cid === undefined ? '/sizes' : `/sizes/${cidToText(cid)}`, SizedPin, options)
   }
 
-  /** Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`. */
-  async status(cid: CID, options: LocalOptions = {}): Promise<GlobalPinInfo> {
-    const path = `/pins/${cidToText(cid)}?local=${options.local === true}`
-    return this.#requester.document('GET', path, GlobalPinInfo, options)
+  /**
+   * Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`.
+   *
+   * @param options - `counted` requests `countedPeers`
+   */
+  async status(cid: CID, options: LocalOptions & { counted?: boolean } = {}): Promise<CountedPinInfo> {
+    const path = `/pins/${cidToText(cid)}?local=${options.local === true}${options.counted === true ? '&counted=true' : ''}`
+    return this.#requester.document('GET', path, CountedPinInfo, options)
   }
 
   /** Yields the status of the given CIDs, in no particular order. */

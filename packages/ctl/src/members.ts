@@ -22,7 +22,11 @@ export async function listMembers(client: ClusterClient): Promise<Member[]> {
 
 /** Adds the retained replicas if they decide whether a drain is complete. The request can be slow. */
 export async function withRetained(client: ClusterClient, members: readonly Member[]): Promise<readonly Member[]> {
-  if (!members.some(({ known }) => known?.schedulingState === 'drain' && known.pins === 0 && !known.isDown))
+  if (
+    !members.some(
+      ({ known }) => known?.schedulingState === 'drain' && known.pins === 0 && !known.isDown && !known.isUnknown
+    )
+  )
     return members
   const { peers } = await client.overview()
   return members.map((member) => ({ ...member, retained: peers.find(({ id }) => id === member.peer)?.retained }))

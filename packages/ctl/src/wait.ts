@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
+import type { CountedPinInfo, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import {
   cidToText,
   ClusterError,
@@ -33,7 +33,7 @@ export interface WaitOptions {
 
 const FAILED = ['undefined', 'cluster_error', 'pin_error', 'unpin_error']
 const MAX_NAMED_FAILURES = 3
-const FIRST_DELAY = 100
+const FIRST_DELAY = 10
 const MAX_DELAY = 1000
 const HINT_TIMEOUT = 3000
 
@@ -68,6 +68,43 @@ export function hasFailed(info: GlobalPinInfo): boolean {
 }
 
 /**
+ * Decides a wait. A Go peer does not report which peers count, so any failure ends the wait, as with the client of the Go
+ * release. So does any failure of an unpin.
+ *
+ * @param info - has the status `remote` for the peers that do not count
+ */
+export function outcomeOf(info: CountedPinInfo, options: WaitOptions): 'reached' | 'failed' | 'waiting' {
+  if (info.countedPeers === undefined) {
+    if (hasFailed(info)) return 'failed'
+    return isReached(info, options) ? 'reached' : 'waiting'
+  }
+  const statuses = Object.values(info.peerMap).flatMap(({ status }) => (status === 'remote' ? [] : status))
+  const isEverywhere = (info.allocations ?? []).length === 0
+  const limited = Math.min(options.limit, isEverywhere ? statuses.length : Object.keys(info.peerMap).length)
+  const needed = Math.max(1, options.limit > 0 ? limited : statuses.length)
+  if (statuses.filter((status) => status === 'pinned').length >= needed) return 'reached'
+  const withoutError = statuses.filter((status) => !FAILED.includes(status))
+  return hasFailed(info) && withoutError.length < needed ? 'failed' : 'waiting'
+}
+
+/** Gives the status `remote` to exactly those peers that the wait ignores. */
+export function withoutUncountedPeers(info: CountedPinInfo, { limit, pin }: WaitOptions): CountedPinInfo {
+  const { countedPeers, peerMap } = info
+  // A higher `--wait-limit` asks for the replicas of followers too.
+  if (countedPeers === undefined || limit > Math.max(countedPeers.length, pin?.replicationFactorMin ?? 0)) return info
+  const entries = Object.entries(peerMap).map(([peer, entry]): [string, PinInfoShort] => [
+    peer,
+    countedPeers.includes(peer) ? expected(entry) : { ...entry, status: 'remote' }
+  ])
+  return { ...info, peerMap: Object.fromEntries(entries) }
+}
+
+/** A new peer of a pin reports `remote` until the change reaches it. */
+function expected(entry = PinInfoShort.zero()): PinInfoShort {
+  return ['remote', 'undefined'].includes(entry.status) ? { ...entry, status: 'pin_queued' } : entry
+}
+
+/**
  * Requests the status until the target is reached.
  *
  * @returns the last status
@@ -80,15 +117,15 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
   try {
     for (let delay = FIRST_DELAY; ; delay = Math.min(delay * 2, MAX_DELAY)) {
       await sleep(delay, undefined, signal === undefined ? {} : { signal })
-      const info = await client.status(cid, signal === undefined ? {} : { signal })
-      const counted = await withoutLeavingPeers(client, info, options, signal)
+      const info = await client.status(cid, { signal, counted: options.target === 'pinned' })
+      const counted = await withoutLeavingPeers(client, withoutUncountedPeers(info, options), options, signal)
       options.line?.show(() => progressOf(counted, options))
-      const mayFail = performance.now() - start >= GRACE
-      if (mayFail && hasFailed(counted)) {
+      const outcome = outcomeOf(counted, options)
+      if (outcome === 'reached') return info
+      if (outcome === 'failed' && performance.now() - start >= GRACE) {
         hints = failureHints(cid, counted)
         throw new Error(`error has occurred while attempting to reach status: ${options.target}`)
       }
-      if (!hasFailed(counted) && isReached(counted, options)) return info
     }
   } catch (error) {
     const isTimeout = signal?.aborted === true
@@ -123,17 +160,14 @@ function failureHints(cid: CID, { peerMap }: GlobalPinInfo): string[] {
 /** Reads the pin each time, because repair can choose other peers during the wait. */
 async function withoutLeavingPeers(
   client: ClusterClient,
-  info: GlobalPinInfo,
+  info: CountedPinInfo,
   { pin, target }: WaitOptions,
   signal: AbortSignal | undefined
-): Promise<GlobalPinInfo> {
+): Promise<CountedPinInfo> {
   if (target !== 'pinned' || pin?.metadata?.[POLICY_KEY] === undefined) return info
   const staying = stayingPeersOf(await client.allocation(pin.cid, { signal }).catch(() => pin))
   if (staying.length === 0) return info
-  // A new peer reports `remote` until the change reaches it.
-  const entryOf = (entry = PinInfoShort.zero()): PinInfoShort =>
-    ['remote', 'undefined'].includes(entry.status) ? { ...entry, status: 'pin_queued' } : entry
-  return { ...info, peerMap: Object.fromEntries(staying.map((peer) => [peer, entryOf(info.peerMap[peer])])) }
+  return { ...info, peerMap: Object.fromEntries(staying.map((peer) => [peer, expected(info.peerMap[peer])])) }
 }
 
 function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions): string {
@@ -146,7 +180,7 @@ function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions):
 /** Status of a pin that was just added or removed: as soon as the peers are done, or after a second. */
 export async function settledStatus(client: ClusterClient, cid: CID, target: WaitTarget): Promise<GlobalPinInfo> {
   const start = performance.now()
-  for (let delay = FIRST_DELAY / 2; ; delay *= 2) {
+  for (let delay = FIRST_DELAY; ; delay *= 2) {
     const left = GRACE - (performance.now() - start)
     await sleep(Math.max(0, Math.min(delay, left)))
     const isLast = left <= delay

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { GlobalPinInfo } from '@ipfs-cluster/api'
-import { hasFailed, isReached } from '../src/wait.ts'
+import { hasFailed, isReached, outcomeOf, withoutUncountedPeers } from '../src/wait.ts'
 import { cannedPeer } from './canned-peer.ts'
 import type { CannedPeer } from './canned-peer.ts'
 import { run } from './run.ts'
@@ -54,6 +54,26 @@ describe('isReached', () => {
     }
     expect(hasFailed(info('pinned', 'unexpectedly_unpinned'))).toBe(false)
   })
+})
+
+// The last peer is a follower, unless the pin is allocated to it.
+it.each([
+  ['allocated', ['pinned', 'pinned', 'pin_error'], 2, 'reached'],
+  ['allocated', ['pinned', 'pinning', 'pin_error'], 2, 'waiting'],
+  ['allocated', ['pinned', 'remote', 'cluster_error'], 2, 'waiting'],
+  ['allocated', ['pinning', 'pin_error', 'cluster_error'], 2, 'failed'],
+  ['allocated', ['pinned', 'pinned', 'pin_error'], 0, 'failed'],
+  ['everywhere', ['pinned', 'pinned', 'pin_error'], -1, 'reached'],
+  ['everywhere', ['pinned', 'pinned', 'pinning'], -1, 'reached'],
+  ['everywhere', ['pinned', 'pinning', 'pinned'], -1, 'waiting'],
+  ['everywhere', ['pinned', 'pin_error', 'pinned'], -1, 'failed'],
+  ['everywhere', ['pinned', 'pinned', 'pinning'], 3, 'waiting'],
+  ['without counted peers', ['pinned', 'pinned', 'pinned'], -1, 'waiting']
+] as const)('a wait for a pin %s with %j and the limit %d is %s', (kind, statuses, limit, expected) => {
+  const countedPeers = { allocated: PEERS, everywhere: PEERS.slice(0, 2), 'without counted peers': [] }[kind]
+  const status = { ...info(...statuses), allocations: kind === 'allocated' ? PEERS : [], countedPeers }
+  const options = { target: 'pinned', limit, timeout: 0 } as const
+  expect(outcomeOf(withoutUncountedPeers(status, options), options)).toBe(expected)
 })
 
 describe('pin add --wait', () => {

@@ -36,7 +36,7 @@ import type {
   ChangePinOptions,
   Cluster,
   ClusterEvents,
-  DownMember,
+  PeerRow,
   StatusEntry,
   PinCidOptions,
   PinExplanation
@@ -77,6 +77,19 @@ import { FakeRepair } from './fake-repair.ts'
 export const PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'
 export const IPFS = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 
+/** The row of a writer that is up. */
+export function rowOf(id: PeerId, changes: Partial<PeerRow> = {}): PeerRow {
+  const status = {
+    role: 'writer',
+    features: [],
+    trust: 'trusted',
+    scheduling: 'none',
+    liveness: 'up',
+    vote: 'exchange'
+  } as const
+  return { ...status, id, peername: '', lastSeen: Time.ZERO, ipfsAddresses: [], ...changes }
+}
+
 /** Entry of an add, with its content. */
 export interface AddedEntry {
   path: string
@@ -116,6 +129,7 @@ export class FakeCluster implements Cluster {
       if (cid !== undefined) yield { ...emptyPin(cid), size: 1 }
     }
   }
+  readonly countedPeers: Cluster['countedPeers'] = async ({ peerMap }) => Object.keys(peerMap)
   readonly admit = async (): Promise<void> => {}
   readonly state: PinState
   /** Without blocks, except those of identity CIDs. */
@@ -145,7 +159,8 @@ export class FakeCluster implements Cluster {
   retained: RetainedPinInfo[] = []
   alertList: Alert[] = []
   metricList: Metric[] = []
-  down: DownMember[] = []
+  /** The members. Only {@link PEER} is up at first. */
+  rows: PeerRow[] = [rowOf(PEER)]
 
   constructor() {
     this.state = {
@@ -182,7 +197,7 @@ export class FakeCluster implements Cluster {
     this.retained = []
     this.alertList = []
     this.metricList = []
-    this.down = []
+    this.rows = [rowOf(PEER)]
     this.notReadyReason = undefined
   }
 
@@ -243,7 +258,7 @@ export class FakeCluster implements Cluster {
     timeline: () => [],
     logs: async () => [],
     apis: async () => [{ id: PEER, url: 'https://peer0.example.org', tags: { group: 'default' } }],
-    down: () => this.down,
+    rows: () => this.rows,
     add: async (peer) => {
       this.#called(`peerAdd ${peer}`)
       return this.#id(peer)

@@ -67,3 +67,8 @@ export function schedulingLabelOf(peer: DrainFigures): string {
   if (schedulingState === 'drain' && allocated === 0 && retained === undefined) return 'draining, may retain replicas'
   return SCHEDULING_LABELS[schedulingState] ?? schedulingState
 }
+
+/** True if a row of the peer table has no valid metrics, although they have had time to arrive. */
+export function isDown({ liveness }: { readonly liveness: string }): boolean {
+  return liveness === 'down' || liveness === 'skewed'
+}

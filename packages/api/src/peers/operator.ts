@@ -2,7 +2,7 @@ import { absentable, boolean, float, integer, list, record, refine, text, word }
 import { cid, peerId, time } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
-import { ExplainedPinInfoShort, GlobalPinInfo } from '../pins/pin-info.ts'
+import { ExplainedPinInfoShort, CountedPinInfo } from '../pins/pin-info.ts'
 import { Pin } from '../pins/pin.ts'
 import { RemovedPin } from '../pins/removal.ts'
 import { SizeTotal } from '../pins/size.ts'
@@ -21,6 +21,8 @@ export const KnownPeerInfo = struct('KnownPeer', {
   peername: field('peername', text),
   /** True if the metrics of the peer have expired. */
   isDown: field('down', boolean),
+  /** True if the contacted peer has just started, and has not received metrics from this peer yet. */
+  isUnknown: optional('unknown', boolean),
   /** Time when the last metric from the peer was received. */
   lastSeen: field('last_seen', time),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */
@@ -281,7 +283,7 @@ export const AllocationInfo = struct('Allocation', {
 /** Status of a pin on all peers, with explanations. */
 export interface ExplainedPinInfo extends Infer<typeof ExplainedPinInfo> {}
 export const ExplainedPinInfo = struct('ExplainedPinInfo', {
-  ...GlobalPinInfo.fields,
+  ...CountedPinInfo.fields,
   /** Status on each peer, by peer ID. */
   peerMap: field('peer_map', record(ExplainedPinInfoShort)),
   /** The peers that the allocator would choose now, and why. */

@@ -90,9 +90,10 @@ export const PeerOverview = struct('PeerOverview', {
   peername: field('peername', text),
   /**
    * A peer is `down` if its metrics have expired. It is `unreachable` if its metrics are valid but it does not respond.
+   * It is `unknown` if the contacted peer has just started, and has not received its metrics yet.
    */
-  state: field('state', word('up', 'unreachable', 'down')),
-  /** Time when the last metric from the peer was received. Set only if the peer is down. */
+  state: field('state', word('up', 'unreachable', 'down', 'unknown')),
+  /** Time when the last metric from the peer was received. Set only if the state is `down` or `unknown`. */
   lastSeen: optional('last_seen', time),
   /** Reason why the peer did not respond, if the request failed. */
   error: optional('error', text),

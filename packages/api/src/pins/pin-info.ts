@@ -85,6 +85,17 @@ export const GlobalPinInfo = struct('GlobalPinInfo', {
   peerMap: field('peer_map', record(PinInfoShort))
 })
 
+/** Status of a pin on all peers, and which of them count toward its replicas. */
+export interface CountedPinInfo extends Infer<typeof CountedPinInfo> {}
+export const CountedPinInfo = struct('CountedPinInfo', {
+  ...GlobalPinInfo.fields,
+  /**
+   * The peers in `peer_map` whose replicas count. Followers do not count for a pin on every peer, and invited followers
+   * never do. Included only on request, and never by a Go peer.
+   */
+  countedPeers: optional('counted_peers', absentable(list(peerId)))
+})
+
 /** Status of a pin on one peer, with an explanation. */
 export interface ExplainedPinInfoShort extends Infer<typeof ExplainedPinInfoShort> {}
 export const ExplainedPinInfoShort = struct('ExplainedPeerPinInfo', {

@@ -38,12 +38,12 @@ export const ipfshttpSection = section({
     ipfs_request_timeout: option(duration, {
       default: 300_000,
       ...notBelow0('ipfshttp.ipfs_request_timeout invalid'),
-      doc: 'Timeout for requests to the IPFS node.'
+      doc: 'Timeout for requests to the IPFS node. For uploads and listings, it limits the time without progress.'
     }),
     pin_timeout: option(duration, {
       default: 120_000,
       ...notBelow0('ipfshttp.pin_timeout invalid'),
-      doc: 'A pin operation fails if it makes no progress for this long.'
+      doc: 'A pin operation fails if it makes no progress for this long. An update that takes longer continues as a new pin.'
     }),
     unpin_timeout: option(duration, {
       default: 10_800_000,

@@ -51,6 +51,7 @@ export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly
         lines={[
           peer.error,
           peer.ipfsError,
+          Object.hasOwn(peer.problems, 'pinning') ? 'the IPFS node cannot list or change pins' : '',
           distrusted.length > 0 ? `ignores changes from ${distrusted.join(', ')}` : ''
         ]}
       />
@@ -61,8 +62,8 @@ export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly
 /** States that the operator has chosen are no warnings, and neither is the absence of a follower without pins. */
 export function peerTone(peer: PeerOverview): Tone {
   const { state, ipfsError, schedulingState, trust, allocated } = peer
-  const isFailing = state !== 'up' || ipfsError !== ''
-  if (isRetired(peer) || (isFailing && trust === 'follower' && allocated === 0)) return 'unknown'
+  const isFailing = state !== 'up' || ipfsError !== '' || Object.hasOwn(peer.problems, 'pinning')
+  if (state === 'unknown' || isRetired(peer) || (isFailing && trust === 'follower' && allocated === 0)) return 'unknown'
   if (isFailing) return schedulingState === 'maintenance' ? 'warn' : 'bad'
   if ((trust === 'untrusted' && peer.share === undefined) || trust === 'revoked') return 'warn'
   return schedulingState === '' ? 'good' : 'busy'

@@ -1,3 +1,4 @@
+import { isDown } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Records } from '../consensus/records/index.ts'
 import { pinKey } from '../state/codec/index.ts'
@@ -5,7 +6,8 @@ import { applyPolicies } from './allocator/apply-policies.ts'
 import { SpaceGuard } from './allocator/index.ts'
 import type { Allocator } from './allocator/index.ts'
 import { keepHolders } from './allocator/keep-holders.ts'
-import { skipFullPeers } from './allocator/skip-full-peers.ts'
+import { skipPeers } from './allocator/skip-peers.ts'
+import type { SkipRule } from './allocator/skip-peers.ts'
 import type { SpaceGuardComponents } from './allocator/space-guard.ts'
 import { Policies } from './policies/index.ts'
 import { RecordedSizes } from './recorded-sizes.ts'
@@ -18,7 +20,10 @@ export interface AllocationDependencies {
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
-  peerTable: { tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>; down(): readonly { id: PeerId }[] }
+  peerTable: {
+    tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>
+    members(): readonly { id: PeerId; liveness: string }[]
+  }
 }
 
 /** What this directory needs to know about the members, and about their content. */
@@ -27,8 +32,10 @@ export interface AllocationPeers {
     nameOf: (peer: PeerId) => string
     isTrusted: (peer: PeerId) => boolean
     isExposed: (peer: PeerId) => boolean
+    livePeers: () => PeerId[]
   }
   holdings: Pick<SpaceGuardComponents, 'limitedPeers' | 'fullPeers' | 'retainersOf'> & {
+    peersThatAre(pinning: 'collecting' | 'failing'): readonly PeerId[]
     lastMissing(peer: PeerId): ReadonlySet<string>
     latest(): { replicasOf(pin: Pin, key: string): Record<'held' | 'presumed', readonly PeerId[]> }
   }
@@ -46,10 +53,10 @@ export function createAllocation(
   { records, metrics, allocator: ranking, reservesSpace, peerTable }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
-  const { nameOf, isTrusted, isExposed } = peers
+  const { nameOf, isTrusted, isExposed, livePeers } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
   const policies = new Policies(records, () => {
-    const down = new Set(peerTable.down().map(({ id }) => id))
+    const down = new Set(peerTable.members().flatMap((row) => (isDown(row) ? row.id : [])))
     return new Map(
       Array.from(peerTable.tags(), ([peer, tags]) => [
         peer,
@@ -69,13 +76,23 @@ export function createAllocation(
     },
     reservesSpace
   )
-  const exposedPeers = (): PeerId[] => metrics.latest('ping').flatMap(({ peer }) => (isExposed(peer) ? peer : []))
-  const allocator = keepHolders(
-    applyPolicies(skipFullPeers(space.wrap(skipExposedPeers(ranking, exposedPeers)), fullPeers, nameOf), policies),
-    (pin) => {
-      const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
-      return [...held, ...presumed]
+  const exposedPeers = (): PeerId[] => livePeers().filter(isExposed)
+  const skipRules: SkipRule[] = [
+    { peers: () => holdings.peersThatAre('collecting'), because: 'its IPFS node is collecting garbage' },
+    { peers: fullPeers, because: 'out of disk space', heading: 'Peers without disk space' },
+    {
+      peers: () => holdings.peersThatAre('failing'),
+      because: 'its IPFS node cannot change pins',
+      heading: 'Peers whose IPFS nodes cannot change pins'
     }
+  ]
+  const skipping = skipRules.reduce(
+    (inner, rule) => skipPeers(inner, rule, nameOf),
+    space.wrap(skipExposedPeers(ranking, exposedPeers))
   )
+  const allocator = keepHolders(applyPolicies(skipping, policies), (pin) => {
+    const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
+    return [...held, ...presumed]
+  })
   return { policies, space, allocator }
 }

@@ -1,19 +1,19 @@
 import { isDrained, Time } from '@ipfs-cluster/api'
 import type { HealthCheck, NextStep, PeerOverview } from '@ipfs-cluster/api'
 import { clusterChecks, comparisons } from './cluster-checks.ts'
-import type { ClusterState, Problem } from './interface.ts'
+import type { Check, ClusterState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 
 /** From the most urgent to the least. */
 const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
 
 const NO_PROBLEM = { state: 'ok', advice: '', peers: [] } as const
-const UNKNOWN = { ...NO_PROBLEM, state: 'unknown' } as const
 
-type Result = { readonly name: string; readonly detail?: string; readonly disabled?: true } & (
-  | Problem
-  | ((typeof NO_PROBLEM | typeof UNKNOWN) & { readonly text: string })
-)
+type Result = Omit<Problem, 'state'> & {
+  readonly name: string
+  readonly state: Problem['state'] | 'ok'
+  readonly disabled?: true
+}
 
 /** Results of all checks, the most urgent first. `since` is set only if the peers with the problem report it. */
 export function healthChecks(state: ClusterState): HealthCheck[] {
@@ -54,12 +54,32 @@ function evaluate(state: ClusterState): Result[] {
     // A peer that does not know yet which others are online takes them for lost.
     const isCertain = problem !== 'unknown' && problem.isCertain === true
     const isPremature = !state.isSettled && !isCertain && clusterChecks.some((each) => each === check)
-    const unknown = { name, ...UNKNOWN, text: `cannot determine whether ${ok}` }
-    if (isPremature) return { ...unknown, detail: 'this peer has just started, and is waiting for the others' }
-    if (problem === 'unknown') return unknown
+    if (isPremature || problem === 'unknown') return unknownResult(check, state, isPremature)
     return { name, detail, ...problem }
   })
   return results.toSorted((a, b) => URGENCY.indexOf(a.state) - URGENCY.indexOf(b.state))
+}
+
+/** @param isPremature - true if the cause is that this peer has just started */
+function unknownResult({ name, ok, awaited }: Check, state: ClusterState, isPremature: boolean): Result {
+  const all = [...state.peers, ...state.followers]
+  const candidates = [
+    isPremature ? state.peers.filter((peer) => peer.state !== 'up') : [],
+    awaited?.(state) ?? all.filter(({ id }) => state.inconclusive.includes(id)),
+    state.peers.filter((peer) => peer.state !== 'up'),
+    // Otherwise, this peer has not finished its own count.
+    all.filter(({ id }) => id === state.peer)
+  ]
+  const causes = candidates.find(({ length }) => length > 0) ?? []
+  const lack = `no conclusive report from ${namesOf(causes)}`
+  return {
+    name,
+    state: 'unknown',
+    text: `cannot determine whether ${ok}`,
+    detail: isPremature ? `this peer has just started, and has ${lack}` : lack,
+    advice: '',
+    peers: causes.map(({ id }) => id)
+  }
 }
 
 /** Start of a problem as the peers that have it report; undefined if none does. */

@@ -28,10 +28,11 @@ const quorumCheck: ClusterCheck = {
   find({ peers, quorum = 0 }) {
     if (quorum === 0) return undefined
     const revoked = peers.filter(
-      ({ state, trust }) => state !== 'down' && (trust === 'revoked' || trust === 'untrusted')
+      ({ state, trust }) =>
+        (state === 'up' || state === 'unreachable') && (trust === 'revoked' || trust === 'untrusted')
     )
     const voters = peers.filter((peer) => !revoked.includes(peer))
-    const unreachable = voters.filter(({ state }) => state === 'unreachable')
+    const unreachable = voters.filter(({ state }) => state === 'unreachable' || state === 'unknown')
     const up = voters.filter(({ state }) => state === 'up')
     const stalled = up.filter(({ problems }) => Object.hasOwn(problems, 'consensus'))
     const spare = up.length - stalled.length - quorum
@@ -173,7 +174,8 @@ const members: ClusterCheck = {
         state === 'down' && schedulingState !== 'maintenance' && (schedulingState !== 'drain' || retained > 0)
     )
     const [first] = down
-    if (first === undefined) return undefined
+    if (first === undefined)
+      return peers.some((peer) => peer.state === 'unknown' && !isRetired(peer)) ? 'unknown' : undefined
     if (down.every(({ peername, lastSeen, allocated }) => peername === '' && lastSeen.isZero && allocated === 0)) {
       const text = `${counted(down.length, 'invited peer')} ${has(down.length)} not connected yet`
       const advice = `start the daemon on ${namesOf(down)}. If the peer is not needed, run "ipfs-cluster-ctl peers rm ${first.id}"`

@@ -6,6 +6,7 @@ import type { Consensus } from '../consensus/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { ContentParts } from '../content/create.ts'
 import type { ControllersParts } from '../controllers/create.ts'
+import type { NodeWatch } from '../ipfs/index.ts'
 import type { MembersParts } from '../members/create.ts'
 import type { Disk } from '../members/disk-usage.ts'
 import type { IpfsSwarm } from '../members/ipfs-swarm.ts'
@@ -30,12 +31,13 @@ export interface HealthDependencies {
   records: Records
   facts: Pick<Facts, 'unsupported'>
   tracker: PinTracker
+  nodeWatch: Pick<NodeWatch, 'collections'>
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
 }
 
 /** Registers the checks that a peer makes of itself. Those of the whole cluster are listed in `cluster-checks.ts`. */
 export function createHealth(
-  { peerId, disk, network, consensus, records, facts, tracker, swarm }: HealthDependencies,
+  { peerId, disk, network, consensus, records, facts, tracker, swarm, nodeWatch }: HealthDependencies,
   parts: { access: AccessParts; content: ContentParts; members: MembersParts; controllers: ControllersParts }
 ): HealthRegistry {
   const { access, content, controllers } = parts
@@ -43,6 +45,11 @@ export function createHealth(
   const hasNoUsers = (): boolean => !records.hasUsers
   const health = new HealthRegistry()
   health.register(checks.ipfs)
+  health.register(checks.pinning)
+  health.register({
+    ...checks.slowGc,
+    isFailing: ({ pinning }) => pinning === 'collecting' || nodeWatch.collections.isOverdue
+  })
   health.register({ ...checks.consensus, isFailing: () => consensus.stalled?.includes(peerId) === true })
   health.register(checks.disk)
   health.register({

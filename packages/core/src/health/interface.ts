@@ -1,7 +1,7 @@
 import type { Alias, ClusterFacts, Deadline, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../allocation/policies/index.ts'
 import type { RepairProgress } from '../controllers/placement/index.ts'
-import type { IpfsNetworkProblems } from '../ipfs/index.ts'
+import type { IpfsNetworkProblems, NodePinning } from '../ipfs/index.ts'
 import type { NodeNetwork } from '../members/metrics.ts'
 
 /** A kind of new pin that the cluster would refuse. */
@@ -32,6 +32,8 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   readonly aliases: readonly Alias[]
   /** See `Safety.possiblyUnavailable`. */
   readonly possiblyUnavailable: number
+  /** See `Holders.inconclusive`. */
+  readonly inconclusive: readonly PeerId[]
   /** Peers that are up, but have failed to report the results of their checks. */
   readonly unreported: readonly PeerId[]
   /** Peers whose blocks are not verified periodically. */
@@ -52,6 +54,7 @@ export interface ClusterState extends Omit<Overview, 'next'> {
 export interface PeerFacts {
   /** Why the IPFS node does not respond; empty if it does. */
   readonly ipfsError?: string
+  readonly pinning?: NodePinning | undefined
   /** Bytes used by the IPFS node, and its limit. */
   readonly repoSize?: bigint | undefined
   readonly storageMax?: bigint | undefined
@@ -98,6 +101,8 @@ export interface Check {
   readonly detail?: ((state: ClusterState) => string | undefined) | undefined
   /** The peers that a passing result does not cover. @default none */
   readonly skipped?: ((state: ClusterState) => readonly PeerOverview[]) | undefined
+  /** The peers whose missing reports make a result unknown. @default those whose replicas cannot be counted */
+  readonly awaited?: ((state: ClusterState) => readonly PeerOverview[]) | undefined
   /** True if the cluster does not use the feature that the check covers. @default false */
   readonly isDisabled?: ((state: ClusterState) => boolean) | undefined
   /** @returns undefined if there is no problem; `unknown` if the state does not tell */

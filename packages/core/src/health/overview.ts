@@ -1,4 +1,4 @@
-import { compareText, isPeerId, Time } from '@ipfs-cluster/api'
+import { compareText, isPeerId } from '@ipfs-cluster/api'
 import type { Alias, Overview, PeerGroup, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -14,7 +14,8 @@ import { MAX_DOWN_PEERS, OVERVIEW_TIMEOUT } from '../members/defaults.ts'
 import type { Member } from '../members/member.ts'
 import { pingOf } from '../members/metrics.ts'
 import type { ClusterMetrics } from '../members/metrics.ts'
-import type { DownMember, PeerTable } from '../members/peer-table.ts'
+import type { PeerRow } from '../members/peer-row.ts'
+import type { PeerTable } from '../members/peer-table.ts'
 import type { SchedulingStates } from '../members/scheduling-states.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { coverageOf, reportedShares } from '../tracker/volunteer/index.ts'
@@ -32,7 +33,7 @@ import {
 } from './member-replies.ts'
 import type { MemberReply, ReportedPeer } from './member-replies.ts'
 import type { HealthRegistry } from './registry.ts'
-import { assessSafety } from './safety.ts'
+import { assessReplicas } from './safety.ts'
 import type { SafetyComponents } from './safety.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { Facts } from '../members/trust/facts.ts'
@@ -55,7 +56,7 @@ export interface OverviewComponents {
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
-  peerTable: Pick<PeerTable, 'get' | 'up' | 'absent'>
+  peerTable: Pick<PeerTable, 'get' | 'up' | 'members'>
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport'>
   repair: Pick<ClusterRepair, 'progress'>
@@ -88,13 +89,14 @@ export async function readState(
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, peerTable } = components
   const members = await consensus.peers(options)
-  const [{ pins, erasure, possiblyUnavailable }, replicas, policies, writeFailures, replies] = await Promise.all([
-    assessSafety({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
+  const [{ safety, inconclusive }, replicas, policies, writeFailures, replies] = await Promise.all([
+    assessReplicas({ ...components, state: consensus.state }, { ...options, isCached: isLocal }),
     consensus.state.pinsPerPeer(options),
     components.policySurvey.report(options),
     components.findWriteFailures(options),
     isLocal ? knownReplies(components, members, options) : queryMembers(components, members, options)
   ])
+  const { pins, erasure, possiblyUnavailable } = safety
   const allocated = new Map(replicas)
   for (const [peer, shards] of components.erasure.shardsPerPeer())
     allocated.set(peer, (replicas.get(peer) ?? 0) + shards)
@@ -112,12 +114,13 @@ export async function readState(
   // A production cluster expects each invited peer to start. Elsewhere, the lists often name former peers.
   const expected = facts.requiresInvitation ? [...new Set(listed).intersection(new Set(facts.trusted))] : []
   const creators = isLocal || isFollower ? undefined : await creatorsOfPeers(components, [peerId, ...listed])
-  const reported = [...online, ...downPeers(peerTable.absent(), members, allocated, expected)]
+  const reported = [...online, ...absentPeers(peerTable.members(), members, allocated, expected)]
   const unallocated = reported.flatMap(({ id }) => (allocated.get(id) ? [] : id))
   const lastReplicas = await countLastReplicas(components, unallocated, options)
   const all = reported
     .map((peer) => ({
       ...peer,
+      ...(peer.state !== 'up' && peerTable.get(peer.id).liveness === 'unknown' && { state: 'unknown' }),
       peername: peer.peername || components.peers.peername(peer.id),
       allocated: allocated.get(peer.id) ?? 0,
       ...(lastReplicas.has(peer.id) && { retained: Math.max(peer.retained ?? 0, lastReplicas.get(peer.id) ?? 0) }),
@@ -164,6 +167,7 @@ export async function readState(
     policies,
     aliases: await withoutNeverStored(components, await components.aliases.describe()),
     possiblyUnavailable,
+    inconclusive,
     unreported: replies.flatMap(({ peer, isUnreported }) => (isUnreported === true ? peer.id : [])),
     unscrubbed: replies.flatMap(({ peer, isScrubbed }) => (isScrubbed === false ? peer.id : [])),
     repair: { ...repair, failed: others.reduce((sum, { failedRepairs = 0 }) => sum + failedRepairs, repair.failed) },
@@ -186,6 +190,7 @@ export function overviewOf(state: ClusterState): Overview {
     policies: _policies,
     aliases: _aliases,
     possiblyUnavailable: _possiblyUnavailable,
+    inconclusive: _inconclusive,
     unreported: _unreported,
     unscrubbed: _unscrubbed,
     peerChecks: _peerChecks,
@@ -277,17 +282,17 @@ async function creatorsOfPeers(
 }
 
 /** Former members, and unknown peers that are expected or that pins are allocated to. */
-function downPeers(
-  known: readonly DownMember[],
+function absentPeers(
+  rows: readonly PeerRow[],
   members: readonly PeerId[],
   allocated: ReadonlyMap<PeerId, number>,
   expected: readonly PeerId[]
 ): ReportedPeer[] {
-  const former = known
-    .filter(({ id }) => !members.includes(id))
+  const former = rows
+    .filter(({ id, liveness }) => liveness !== 'up' && !members.includes(id))
     .map(({ id, peername, lastSeen }): ReportedPeer => ({
       ...emptyReport({ id, peername, state: 'down' }),
-      lastSeen: Time.fromDate(new Date(lastSeen))
+      lastSeen
     }))
   const knownIds = new Set([...members, ...former.map(({ id }) => id)])
   const holders = [...allocated]

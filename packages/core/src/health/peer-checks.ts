@@ -23,6 +23,27 @@ export const ipfs: PeerCheck = {
   advice: (names) => `start the IPFS node on ${names}`
 }
 
+export const pinning: PeerCheck = {
+  name: 'pinning',
+  needsNode: true,
+  severity: ifNoPeerServes,
+  ok: 'all IPFS nodes can list and change pins',
+  // The check `ipfs` reports a node that does not respond at all.
+  isFailing: (facts) => facts.pinning === 'failing' && !facts.ipfsError,
+  text: (names) => `the IPFS node on ${names} cannot list or change pins, so no new pins are allocated there`,
+  advice: (names) =>
+    `find the cause in the log of ${names}. Unless the IPFS node is collecting garbage, restart that node`
+}
+
+export const slowGc: CheckTexts = {
+  name: 'slow_gc',
+  severity: 'warning',
+  ok: 'no garbage collection is slow',
+  text: (names) => `a garbage collection on ${names} delays pins, or has taken more than 10 minutes`,
+  advice: (names) =>
+    `follow it with "ipfs-cluster-ctl health workers" on ${names}. To cancel it, interrupt the command that has started it`
+}
+
 export const consensus: CheckTexts = {
   name: 'consensus',
   severity: 'warning',

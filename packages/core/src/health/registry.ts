@@ -1,5 +1,6 @@
 import { isRetired, quote, Time } from '@ipfs-cluster/api'
-import type { Check, PeerCheck, PeerFacts } from './interface.ts'
+import type { PeerOverview } from '@ipfs-cluster/api'
+import type { Check, ClusterState, PeerCheck, PeerFacts } from './interface.ts'
 import { namesOf } from './names.ts'
 
 /** The checks that this peer makes of itself. Other peers receive only the names of those that fail. */
@@ -44,21 +45,22 @@ export class HealthRegistry {
 }
 
 function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled, text, advice }: PeerCheck): Check {
+  const awaited = ({ peer: self, peers, unreported }: ClusterState): PeerOverview[] =>
+    peers.filter(({ id, state, problems }) => {
+      const lacksNode = needsNode && Object.hasOwn(problems, 'ipfs')
+      return lacksNode || unreported.includes(id) || (id === self && state !== 'up')
+    })
   return {
     name,
     ok,
     detail,
     isDisabled,
+    awaited,
     skipped: ({ peers }) => peers.filter((peer) => peer.state !== 'up' && !isRetired(peer)),
     find(state) {
-      const { peers, unreported } = state
-      const failing = peers.filter(({ problems }) => Object.hasOwn(problems, name))
+      const failing = state.peers.filter(({ problems }) => Object.hasOwn(problems, name))
       const names = namesOf(failing)
-      const lacksNode = needsNode && peers.some(({ problems }) => Object.hasOwn(problems, 'ipfs'))
-      const isUnknown =
-        lacksNode ||
-        peers.some(({ id, state: liveness }) => unreported.includes(id) || (id === state.peer && liveness !== 'up'))
-      if (failing.length === 0) return isUnknown ? 'unknown' : undefined
+      if (failing.length === 0) return awaited(state).length > 0 ? 'unknown' : undefined
       return {
         state: typeof severity === 'string' ? severity : severity(failing, state),
         text: text(names, failing),

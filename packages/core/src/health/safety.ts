@@ -33,9 +33,17 @@ export interface SafetyOptions extends AbortOptions {
 
 /** Counts the pins and erasure-coded pins by what the IPFS nodes hold. Every health report is based on this. */
 export async function assessSafety(
+  components: SafetyComponents,
+  options?: SafetyOptions & Pick<Safety, 'outdated'>
+): Promise<Safety> {
+  return (await assessReplicas(components, options)).safety
+}
+
+/** Like {@link assessSafety}. Also returns the peers that cause uncertain counts. */
+export async function assessReplicas(
   { peerId, state, freshness, holdings, erasure, owners }: SafetyComponents,
   { without = [], isCached = false, outdated, ...options }: SafetyOptions & Pick<Safety, 'outdated'> = {}
-): Promise<Safety> {
+): Promise<{ safety: Safety; inconclusive: PeerId[] }> {
   const reported = isCached ? holdings.latest() : await erasure.refresh(options)
   const isBehind = outdated !== undefined || freshness?.isStalled === true
   const holders = isBehind ? reported.forOutdatedPinset(peerId, await state.count()) : reported
@@ -46,7 +54,7 @@ export async function assessSafety(
   // A live owner was promised the content, whether or not the pinset has its pin.
   const unpinned = (await owners?.countUnpinned()) ?? 0
   const pins = { ...replicas.pins, unavailable: replicas.pins.unavailable + unpinned }
-  return {
+  const safety = {
     peer: peerId,
     without: [...new Set(without)],
     unavailable: pins.unavailable + (coded?.codedPins.lost ?? 0),
@@ -57,4 +65,5 @@ export async function assessSafety(
     pins,
     erasure: coded?.codedPins
   }
+  return { safety, inconclusive: isBehind ? [peerId] : holders.inconclusive() }
 }

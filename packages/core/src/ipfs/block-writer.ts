@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, ClusterError, encodeQuery } from '@ipfs-cluster/api'
 import { codecName, encodeCarHeader, hashName, lengthOf, partsOf } from '@ipfs-cluster/dag'
 import { createBoundary, encodeMultipart } from '@ipfs-cluster/multipart'
@@ -6,12 +7,15 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { equals } from 'multiformats/bytes'
 import type { CID } from 'multiformats/cid'
 import { CHUNK_BYTES, encodeCar } from './car.ts'
-import { ALIVE_CHECK_INTERVAL, PARALLEL_CALLS } from './defaults.ts'
+import { PARALLEL_CALLS } from './defaults.ts'
+import { dagStat } from './dag-size.ts'
 import { invalidResponse, MAX_EXCERPT, parseResponseCid } from './kubo-error.ts'
-import type { CallTimeout } from './call-timeout.ts'
+import { MAX_DELAY } from './rpc/call-timeout.ts'
+import type { CallTimeout } from './rpc/call-timeout.ts'
+import type { CallPath } from './rpc/calls.ts'
 import type { CarStats } from './car.ts'
 import type { Block, Transfer, TransferState } from './interface.ts'
-import type { KuboRpc, Upload } from './kubo-rpc.ts'
+import type { KuboRpc, Upload } from './rpc/kubo-rpc.ts'
 
 /**
  * `pin-roots` delays garbage collection until the import has ended, even if there are no roots. Nodes ignore options
@@ -36,14 +40,11 @@ type FileContent = PartToEncode<readonly Uint8Array[]>['body']
  */
 export class BlockWriter {
   readonly #rpc: KuboRpc
-  /** Rejects if the node does not respond. */
-  readonly #checkAlive: () => Promise<void>
   /** True if the node supports `dag/import`; undefined until the first blocks are stored. */
   #hasImport: boolean | undefined
 
-  constructor(rpc: KuboRpc, checkAlive: () => Promise<void>) {
+  constructor(rpc: KuboRpc) {
     this.#rpc = rpc
-    this.#checkAlive = checkAlive
   }
 
   async put(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
@@ -59,8 +60,8 @@ export class BlockWriter {
 
   /** See `BlockTransfers.send`. */
   async send(transfer: Transfer, blocks: AsyncIterable<Block>, options: AbortOptions): Promise<number> {
-    const path = transferPath('cluster/send', transfer)
-    const timeout = this.#rpc.startTimeout(path, { ...options, kind: 'idle' })
+    const path = `cluster/send?${transferQuery(transfer)}` as const
+    const timeout = this.#rpc.startTimeout(path, options)
     const sent: CarStats = { blocks: 0, bytes: 0, roots: [] }
     const { contentType, body } = uploadOf([encodeCar(blocks, sent)])
     try {
@@ -78,14 +79,11 @@ export class BlockWriter {
     options: AbortOptions,
     onStored: (blocks: number, bytes: number) => void
   ): AsyncGenerator<TransferState, void, undefined> {
-    const path = `${transferPath('cluster/receive', transfer)}&allow-big-block=true`
-    // An upload can pause for any time. The sender has the timeouts.
-    const objects = this.#rpc.objects<ImportObject & { ID?: string }>(path, {
-      ...options,
-      timeout: { milliseconds: 0 }
-    })
+    const path = `cluster/receive?${transferQuery(transfer)}&allow-big-block=true` as const
     let node = ''
-    for await (const { ID, Stats } of objects) {
+    for await (const { ID, Stats } of this.#rpc.objects<ImportObject & { ID?: string }>(path, options)) {
+      const isHeartbeat = ID === undefined && !Stats
+      if (isHeartbeat) continue
       node = ID ?? node
       if (Stats) onStored(Stats.BlockCount ?? 0, Stats.BlockBytesCount ?? 0)
       yield { node, stored: Stats?.BlockCount }
@@ -98,13 +96,13 @@ export class BlockWriter {
   }
 
   async #import(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
-    const timeout = this.#rpc.startTimeout(IMPORT, { ...options, kind: 'idle' })
+    const timeout = this.#rpc.startTimeout(IMPORT, options)
     const sent: CarStats = { blocks: 0, bytes: 0, roots: [] }
     const { contentType, body } = uploadOf(carFiles(blocks, sent))
-    let watch: NodeJS.Timeout | undefined
+    const ended = new AbortController()
     const onSent = (): void => {
       if (sent.roots.length === 0) timeout.resume()
-      else watch = this.#watch(timeout)
+      else void this.#outlastWalk(sent.roots, ended.signal).then(() => timeout.resume())
     }
     try {
       const response = this.#rpc.objects<ImportObject>(IMPORT, {
@@ -122,15 +120,24 @@ export class BlockWriter {
       }
       if (stored !== sent.blocks) throw invalidResponse(IMPORT, `stored ${stored ?? 'no'} blocks of ${sent.blocks}`)
     } finally {
-      clearInterval(watch)
+      ended.abort()
       timeout.dispose()
     }
   }
 
-  /** The node reports no progress while it pins, so instead of a timeout, it is checked at intervals. */
-  #watch(timeout: CallTimeout): NodeJS.Timeout {
-    const check = (): void => void this.#checkAlive().catch((err: unknown) => timeout.abort(err))
-    return setInterval(check, ALIVE_CHECK_INTERVAL)
+  /**
+   * Resolves when the node has had the time to pin some roots. It walks their DAGs for that, and reports no progress. If
+   * that takes long, a second walk of the same blocks stands in for it, whose progress is visible and has a time limit.
+   */
+  async #outlastWalk(roots: readonly CID[], signal: AbortSignal): Promise<void> {
+    const delay = this.#rpc.timeouts.ipfs_request_timeout
+    if (delay === 0) return
+    try {
+      await sleep(Math.min(delay, MAX_DELAY), undefined, { signal, ref: false })
+      for (const root of roots) await dagStat(this.#rpc, [root], { signal })
+    } catch {
+      // The import reports its own error, or times out.
+    }
   }
 
   async #putAll(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
@@ -207,11 +214,11 @@ async function* toParts(
   for await (const body of files) yield { headers, body }
 }
 
-function transferPath(command: string, { node, id }: Transfer): string {
-  return `${command}?arg=${encodeURIComponent(node)}&arg=${encodeURIComponent(id)}`
+function transferQuery({ node, id }: Transfer): string {
+  return `arg=${encodeURIComponent(node)}&arg=${encodeURIComponent(id)}`
 }
 
-function putPath(cid: CID): string {
+function putPath(cid: CID): CallPath {
   const query = encodeQuery([
     ['allow-big-block', 'true'],
     ['cid-codec', codecName(cid) ?? 'raw'],

@@ -2,7 +2,7 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { invalidResponse } from './kubo-error.ts'
-import type { KuboRpc } from './kubo-rpc.ts'
+import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
 /** 1 PiB. A larger size comes from a faulty node, and would make sums inexact. */
 const MAX_DAG_SIZE = 2 ** 50
@@ -20,7 +20,7 @@ export function isDagSize(value: unknown): value is number {
 
 /** See `IpfsConnector.dagSize`. */
 export async function dagSize(rpc: KuboRpc, root: CID, options: AbortOptions): Promise<number> {
-  const block = `block/stat?arg=${cidToText(root)}&offline=true`
+  const block = `block/stat?arg=${cidToText(root)}&offline=true` as const
   // Kubo's `dag/stat` returns no result for an empty block.
   if ((await rpc.json<{ Size?: unknown }>(block, options)).Size === 0) return 0
   return (await dagStat(rpc, [root], options)).total
@@ -33,9 +33,9 @@ export async function dagStat(
   options: AbortOptions
 ): Promise<{ total: number; sizes: number[] }> {
   // Progress keeps a large DAG from timing out.
-  const path = `dag/stat?${roots.map((root) => `arg=${cidToText(root)}`).join('&')}&offline=true&progress=true`
+  const path = `dag/stat?${roots.map((root) => `arg=${cidToText(root)}`).join('&')}&offline=true&progress=true` as const
   let last: DagStatObject | undefined
-  for await (last of rpc.objects<DagStatObject>(path, { ...options, timeout: { kind: 'idle' } }));
+  for await (last of rpc.objects<DagStatObject>(path, options));
   const total = last?.TotalSize ?? last?.Size
   if (!isDagSize(total)) throw invalidResponse(path, 'no valid size')
   return { total, sizes: (last?.DagStats ?? []).map(({ Size }) => Size).filter(isDagSize) }

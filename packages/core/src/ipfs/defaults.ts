@@ -29,8 +29,17 @@ export const READY_BACKOFF = { initial: 100, max: 1000, jitter: 0 } as const
 /** Concurrent `swarm/connect` or `block/put` calls. */
 export const PARALLEL_CALLS = 8
 
-/** Milliseconds between checks that the node responds, during calls that report no progress. */
-export const ALIVE_CHECK_INTERVAL = 60_000
+/** Milliseconds for which a reader can pause a response during which Kubo blocks pins. */
+export const READER_TIMEOUT = 30_000
+
+/**
+ * Milliseconds between two probes of the node, between two after a failure, and for which a probe or a read has to fail
+ * before the node gets no new pins. With the poll of the holdings, all peers learn of a fault within about a minute.
+ */
+export const PROBE_TIMES = { interval: 15_000, retry: 2000, timeout: 30_000 } as const
+
+/** Milliseconds after which a garbage collection is logged, and after which it fails a health check. */
+export const LONG_COLLECTION = { log: 60_000, check: 10 * 60_000 } as const
 
 /** Default of `GetContentOptions.timeout`. */
 export const DEFAULT_CONTENT_TIMEOUT = 30_000

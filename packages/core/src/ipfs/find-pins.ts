@@ -1,6 +1,6 @@
 import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, KuboError } from './kubo-error.ts'
-import type { CallOptions, KuboRpc } from './kubo-rpc.ts'
+import type { CallOptions, KuboRpc } from './rpc/kubo-rpc.ts'
 
 /**
  * Returns those of some CIDs that the node has pinned.
@@ -54,7 +54,7 @@ async function countPins(
   cids: readonly string[],
   options: CallOptions
 ): Promise<{ count: number; isEnd: boolean }> {
-  const path = `pin/ls?stream=true&${filter}${cids.map((cid) => `&arg=${cid}`).join('')}`
+  const path = `pin/ls?stream=true&${filter}${cids.map((cid) => `&arg=${cid}`).join('')}` as const
   let count = 0
   try {
     await rpc.forEachObject(path, () => count++, options)

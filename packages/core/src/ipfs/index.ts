@@ -16,7 +16,9 @@
 import { IpfsHttp } from './ipfs-http.ts'
 import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from './interface.ts'
 
-export { Capacity } from './capacity.ts'
+export { Capacity } from './watch/capacity.ts'
+export { NodeWatch } from './watch/node-watch.ts'
+export type { NodeAvailability, NodePinning, NodeState } from './watch/node-state.ts'
 export { IPFS_HTTP_DEFAULTS } from './defaults.ts'
 export { behindProxy, parseEndpoint } from './endpoint.ts'
 export type { Endpoint } from './endpoint.ts'

@@ -150,6 +150,14 @@ export interface FindPinsOptions extends AbortOptions {
   incomplete?: boolean
 }
 
+/** Options of {@link IpfsConnector.checkPinning}. */
+export interface CheckPinningOptions extends AbortOptions {
+  /** True if changes have failed or stalled. The check may then add and remove a pin of its own. */
+  isSuspect: boolean
+  /** Milliseconds after which a check without side effects makes the node suspect. */
+  routineTimeout: number
+}
+
 /** Blocks of pinned content, from any peer of the cluster. */
 export interface ContentSource {
   /**
@@ -188,6 +196,8 @@ export interface IpfsConnector extends Startable {
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */
   pin(pin: Pin, options?: IpfsPinOptions): Promise<void>
+  /** Resolves if the node can add and remove pins. Absent: it can whenever it can list them. */
+  checkPinning?(options: CheckPinningOptions): Promise<void>
   /** Removes a pin. Does nothing if there is none. */
   unpin(cid: CID, options?: AbortOptions): Promise<void>
   /** Name of a recursive pin. Empty if it has none, or if the node does not report it. */
@@ -278,7 +288,8 @@ export interface IpfsHttpInit {
    */
   ipfsRequestTimeout?: number
   /**
-   * Longest time without a new block while pinning. If it is too short, pins from slow providers fail.
+   * Longest time without a new block while pinning. If it is too short, pins from slow providers fail. Also the time after
+   * which an update continues as an ordinary pin.
    *
    * @default 120_000
    */

@@ -32,13 +32,16 @@ import {
   isNotPinnedResponse,
   UNPIN_DISABLED
 } from './kubo-error.ts'
-import { KuboRpc, parseObjects } from './kubo-rpc.ts'
+import { KuboRpc, parseObjects } from './rpc/kubo-rpc.ts'
 import { ChannelCalls } from './node-channel.ts'
 import { firstPinStatus, isPinnedAs, parsePinList } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
+import { PinningProbe } from './probe.ts'
+import type { CallPath } from './rpc/calls.ts'
 import type {
   Block,
   BlockTransfers,
+  CheckPinningOptions,
   IpfsBucketStat,
   FindPinsOptions,
   IpfsConnector,
@@ -52,9 +55,6 @@ import type {
   StoredBlocks
 } from './interface.ts'
 import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
-
-/** Kubo's error for a `pin/update` whose source is not pinned. */
-const UPDATE_SOURCE_NOT_PINNED = "'from' cid was not recursively pinned already"
 
 /** The response of `id`, without unused members. */
 interface IdResponse {
@@ -118,6 +118,7 @@ export class IpfsHttp implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #writer: BlockWriter
   readonly #pinner: Pinner
+  readonly #probe: PinningProbe
   readonly #channel: ChannelCalls | undefined
   readonly #metrics: IpfsMetrics | undefined
   readonly #stopped = new AbortController()
@@ -133,16 +134,21 @@ export class IpfsHttp implements IpfsConnector {
     this.#components = components
     this.#settings = { ...IPFS_HTTP_DEFAULTS, ...init }
     this.#log = (components.logger ?? nullLogger).forComponent('ipfshttp')
-    const { nodeMultiaddress, ipfsRequestTimeout, pinTimeout } = this.#settings
+    const { nodeMultiaddress, ipfsRequestTimeout, pinTimeout, unpinTimeout, repogcTimeout } = this.#settings
     this.#rpc = new KuboRpc({
       endpoint: parseEndpoint(nodeMultiaddress),
       authSecret: this.#settings.authSecret,
-      requestTimeout: ipfsRequestTimeout,
+      timeouts: {
+        ipfs_request_timeout: ipfsRequestTimeout,
+        pin_timeout: pinTimeout,
+        unpin_timeout: unpinTimeout,
+        repogc_timeout: repogcTimeout
+      },
       tracer: components.tracer
     })
-    const checkAlive = async (): Promise<void> => void (await this.#fetchIdentity({}))
-    this.#writer = new BlockWriter(this.#rpc, checkAlive)
-    this.#pinner = new Pinner(this.#rpc, { pinTimeout, checkAlive })
+    this.#writer = new BlockWriter(this.#rpc)
+    this.#pinner = new Pinner(this.#rpc)
+    this.#probe = new PinningProbe({ rpc: this.#rpc, pinner: this.#pinner, writer: this.#writer }, this.#settings)
     this.#channel = components.nodeChannel && new ChannelCalls(components.nodeChannel, this.#rpc)
     this.#metrics = components.metrics && new IpfsMetrics(components.metrics)
   }
@@ -208,13 +214,17 @@ export class IpfsHttp implements IpfsConnector {
     }
   }
 
+  async checkPinning(options: CheckPinningOptions): Promise<void> {
+    // The proxy of another cluster would add any pin to its pinset. The peers of that cluster probe their own nodes.
+    if (!(await this.isCluster({ signal: options.signal }))) await this.#probe.check(options)
+  }
+
   async unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
     if (this.#settings.unpinDisable) {
       throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
-    const timeout = { milliseconds: this.#settings.unpinTimeout, setting: 'unpin_timeout' }
     try {
-      await this.#rpc.bytes(`pin/rm?arg=${cidToText(cid)}`, { ...options, timeout })
+      await this.#rpc.bytes(`pin/rm?arg=${cidToText(cid)}`, options)
       this.#metrics?.pins.decrement()
       this.#log.debug(`unpinned ${cidToText(cid)}`)
     } catch (err) {
@@ -228,7 +238,7 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async pinName(cid: CID, options: AbortOptions = {}): Promise<string> {
-    const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=recursive&names=true`
+    const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=recursive&names=true` as const
     const { status, body } = await this.#rpc.response(path, options)
     if (status !== 200 && !isNotPinnedResponse(body)) throw responseError(path, status, body)
     const [pin] = parseObjects<{ Name?: unknown }>(path, new JsonObjects(), body)
@@ -239,7 +249,7 @@ export class IpfsHttp implements IpfsConnector {
     const mode = maxDepth === 0 ? 'direct' : 'recursive'
     const isPinned = this.#channel && (await this.#channel.isPinned({ cid, mode }, options))
     if (isPinned !== undefined) return isPinned ? mode : 'unpinned'
-    const path = `pin/ls?stream=true&arg=${cid}&type=${mode}`
+    const path = `pin/ls?stream=true&arg=${cid}&type=${mode}` as const
     const { status, body } = await this.#rpc.response(path, options)
     if (status === 200) return firstPinStatus(path, body)
     // The usual response for a new pin, so no error is created for it.
@@ -261,9 +271,9 @@ export class IpfsHttp implements IpfsConnector {
     options: AbortOptions = {}
   ): AsyncGenerator<readonly IpfsPin[], void, undefined> {
     for (const type of types) {
-      const path = `pin/ls?stream=true&type=${type}`
+      const path = `pin/ls?stream=true&type=${type}` as const
       let count = 0
-      for await (const pins of parsePinList(path, this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } }))) {
+      for await (const pins of parsePinList(path, this.#rpc.stream(path, options))) {
         count += pins.length
         yield pins
       }
@@ -303,8 +313,8 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    const path = `dag/export?arg=${cidToText(root)}&offline=true`
-    return this.#rpc.stream(path, { ...options, timeout: { kind: 'idle' } })
+    const path = `dag/export?arg=${cidToText(root)}&offline=true` as const
+    return this.#rpc.stream(path, options)
   }
 
   dagSize(root: CID, options: AbortOptions = {}): Promise<number> {
@@ -359,10 +369,9 @@ export class IpfsHttp implements IpfsConnector {
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<IpfsRepoGc, void, undefined> {
     const path = 'repo/gc?stream-errors=true'
-    const timeout = { milliseconds: this.#settings.repogcTimeout, setting: 'repogc_timeout' }
     let hasFailed = false
     try {
-      for await (const object of this.#rpc.objects<RepoGcObject>(path, { ...options, timeout })) {
+      for await (const object of this.#rpc.objects<RepoGcObject>(path, options)) {
         const key = object.Key?.['/'] ?? null
         const error = typeof object.Error === 'string' ? object.Error : ''
         hasFailed ||= error !== ''
@@ -407,8 +416,9 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   /** Kubo's `name/put` would refuse a renewed record, because it has the same sequence number. */
-  async #routing(command: 'get' | 'put', name: string, options: AbortOptions): Promise<string> {
-    return `${(await this.#isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'}${command}?arg=/ipns/${name}`
+  async #routing(command: 'get' | 'put', name: string, options: AbortOptions): Promise<CallPath> {
+    const prefix = (await this.#isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'
+    return `${prefix}${command}?arg=/ipns/${name}`
   }
 
   /** True for the embedded node, which has further commands. */
@@ -434,7 +444,12 @@ export class IpfsHttp implements IpfsConnector {
     if (errors.length > 0 && errors.length === addresses.length) throw errors[0]
   }
 
-  /** Returns false if the node has no pin to update. */
+  /**
+   * An update is only a shortcut. If it fails or stalls, the pin continues as `pin/add`, which reports its progress and
+   * reuses the blocks that the update has fetched.
+   *
+   * @returns true if the CID is pinned
+   */
   async #pinByUpdate(pin: Pin, options: AbortOptions): Promise<boolean> {
     const source = await this.#updateSource(pin, options)
     if (source === undefined) return false
@@ -442,9 +457,10 @@ export class IpfsHttp implements IpfsConnector {
       await this.#pinner.update(source, pin.cid, options)
       return true
     } catch (err) {
-      // A peer that catches up receives an update together with the removal of its source, and runs both at once.
-      if (messageOf(err).includes(UPDATE_SOURCE_NOT_PINNED)) return false
-      throw err
+      options.signal?.throwIfAborted()
+      this.#log.debug(`continuing the update of ${cidToText(pin.cid)} as a new pin: ${messageOf(err)}`)
+      // The node may have completed the update just before it was canceled.
+      return isPinnedAs(await this.pinStatus(pin, options), pin.maxDepth)
     }
   }
 

@@ -12,21 +12,21 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { create } from 'kubo-rpc-client'
 import type { KuboRPCClient } from 'kubo-rpc-client'
 import type { CID } from 'multiformats/cid'
-import { canFetch, FetchRefusedError, guardFetch } from './guarded-fetch.ts'
+import { canFetch, FetchRefusedError, guardFetch } from './rpc/guarded-fetch.ts'
 import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
-import { RESPONSE_LIMITS } from './kubo-rpc.ts'
-import type { CallOptions, KuboRpc } from './kubo-rpc.ts'
+import { RESPONSE_LIMITS } from './rpc/kubo-rpc.ts'
+import type { CallPath } from './rpc/calls.ts'
+import type { CallOptions, KuboRpc } from './rpc/kubo-rpc.ts'
 
 /** Largest response of `block/rm`, in bytes. The library buffers a line of any length. */
 const MAX_REMOVED_BYTES = 1 << 20
 
 interface Command<T> {
-  /** Part of the URL after `/api/v0/`. */
-  path: string
+  path: CallPath
   /** Largest response that the library may read, in bytes. @default the limit of `KuboRpc` */
   maxBytes?: number
   withClient(client: KuboRPCClient, options: { signal: AbortSignal }): Promise<T>
-  withRpc(path: string): Promise<T>
+  withRpc(path: CallPath): Promise<T>
 }
 
 /**
@@ -80,7 +80,7 @@ export async function connectTo(rpc: KuboRpc, address: Multiaddr, options: CallO
 
 /** Resolves an IPFS or IPNS path to the CID at its end. */
 export async function resolvePath(rpc: KuboRpc, ipfsPath: string, options: CallOptions): Promise<CID> {
-  const path = `resolve?${encodeQuery([['arg', ipfsPath]])}`
+  const path = `resolve?${encodeQuery([['arg', ipfsPath]])}` as const
   const resolved = await run<unknown>(rpc, options, {
     path,
     withClient: (client, init) => client.resolve(ipfsPath, init),
@@ -91,7 +91,7 @@ export async function resolvePath(rpc: KuboRpc, ipfsPath: string, options: CallO
 
 async function run<T>(rpc: KuboRpc, options: CallOptions, command: Command<T>): Promise<T> {
   const { path, maxBytes = RESPONSE_LIMITS.success } = command
-  if (canFetch(rpc.endpoint, rpc.requestTimeout)) {
+  if (canFetch(rpc.endpoint, rpc.timeouts.ipfs_request_timeout)) {
     try {
       return await rpc.delegate(path, options, (headers, timeout) => {
         // A client for each call, because the library copies the `headers` option of a call into the query.

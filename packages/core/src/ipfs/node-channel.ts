@@ -12,7 +12,8 @@ import { abortable, GroupCommit } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block, NodeChannel, PinQuery } from './interface.ts'
-import type { KuboRpc } from './kubo-rpc.ts'
+import type { NodeCommand } from './rpc/calls.ts'
+import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
 /** Limits of one call. Larger uploads are streamed. */
 const MAX_PUT = { bytes: 256 << 10, blocks: 64 }
@@ -85,7 +86,7 @@ export class ChannelCalls {
 
   /** @returns false if the call has failed */
   async #attempt(
-    command: string,
+    command: NodeCommand,
     options: AbortOptions,
     call: (signal: AbortSignal) => Promise<void>
   ): Promise<boolean> {

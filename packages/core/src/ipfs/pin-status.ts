@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
-import { endObjects, parseObjects } from './kubo-rpc.ts'
+import { endObjects, parseObjects } from './rpc/kubo-rpc.ts'
 import type { IpfsPin, IpfsPinStatus } from './interface.ts'
 
 /** CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding them would at least double the time of a listing. */

@@ -13,7 +13,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { sha256 } from 'multiformats/hashes/sha2'
 import type { Block, IpfsConnector } from './interface.ts'
 import { isNodeUnreachable, KuboError } from './kubo-error.ts'
-import type { KuboRpc } from './kubo-rpc.ts'
+import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
 /** Their product exceeds the default of `Datastore.BlockKeyCacheSize`, 65,536. */
 const FILLER_DIRECTORIES = 34

@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
 import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
-import type { KuboRpc } from './kubo-rpc.ts'
+import type { KuboRpc } from './rpc/kubo-rpc.ts'
 import { dagSize, dagStat, isDagSize } from './dag-size.ts'
 import type { Comparison, DagSizes, Versions } from './interface.ts'
 
@@ -38,7 +38,7 @@ async function askEmbedded(rpc: KuboRpc, cids: readonly CID[], options: AbortOpt
  * that ends with its CID. After any other error, all blocks count as missing.
  */
 async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
-  const path = `refs?offline=true&recursive=true&max-depth=0&${argumentsOf(cids)}`
+  const path = `refs?offline=true&recursive=true&max-depth=0&${argumentsOf(cids)}` as const
   const errors = (await Array.fromAsync(rpc.objects<RefObject>(path, options))).flatMap(({ Err }) => Err || [])
   const missing = errors.flatMap((error) => tryParseCid(/could not find (\w+)$/.exec(error)?.[1] ?? '') ?? [])
   const keys = new Set(missing.map(blockKey))
@@ -55,10 +55,9 @@ export async function hasDags(rpc: KuboRpc, roots: readonly CID[], options: Abor
 }
 
 async function areComplete(rpc: KuboRpc, roots: readonly CID[], options: AbortOptions): Promise<boolean> {
-  const path = `refs?offline=true&recursive=true&unique=true&${argumentsOf(roots)}`
+  const path = `refs?offline=true&recursive=true&unique=true&${argumentsOf(roots)}` as const
   try {
-    for await (const { Err } of rpc.objects<RefObject>(path, { ...options, timeout: { kind: 'idle' } }))
-      if (Err) return false
+    for await (const { Err } of rpc.objects<RefObject>(path, options)) if (Err) return false
     return true
   } catch (err) {
     if (err instanceof KuboError) return false
@@ -72,9 +71,9 @@ export async function compare(
   { root, base = root }: Versions,
   options: AbortOptions
 ): Promise<Comparison> {
-  const path = `cluster/compare?${argumentsOf([root, base])}`
+  const path = `cluster/compare?${argumentsOf([root, base])}` as const
   let last: { Added?: unknown; Removed?: unknown; Complete?: unknown } = {}
-  for await (last of rpc.objects<typeof last>(path, { ...options, timeout: { kind: 'idle' } }));
+  for await (last of rpc.objects<typeof last>(path, options));
   if (!isDagSize(last.Added) || !isDagSize(last.Removed)) throw invalidResponse(path, 'no valid size')
   return { addedBytes: last.Added, removedBytes: last.Removed, isComplete: last.Complete === true }
 }
@@ -90,8 +89,8 @@ export async function measure(rpc: KuboRpc, { root, base }: Versions, options: A
 
 /** See `StoredBlocks.refs`. */
 export async function* refs(rpc: KuboRpc, root: CID, options: AbortOptions): AsyncGenerator<CID, void, undefined> {
-  const path = `refs?offline=true&recursive=true&unique=true&arg=${cidToText(root)}`
-  for await (const { Ref, Err } of rpc.objects<RefObject>(path, { ...options, timeout: { kind: 'idle' } })) {
+  const path = `refs?offline=true&recursive=true&unique=true&arg=${cidToText(root)}` as const
+  for await (const { Ref, Err } of rpc.objects<RefObject>(path, options)) {
     if (Err) throw invalidResponse(path, Err)
     yield parseResponseCid(path, Ref)
   }

@@ -20,7 +20,7 @@ import type { BridgesComponents } from './bridges.ts'
 export interface ContentPeersComponents extends Omit<BridgesComponents, 'peers'> {
   ipfs: Pick<IpfsConnector, 'getBlock' | 'swarmPeers'>
   metrics: ClusterMetrics
-  peerTable: Pick<PeerTable, 'get' | 'absent'>
+  peerTable: Pick<PeerTable, 'get' | 'members'>
 }
 
 /** Gives the `content` directory its access to the members of the cluster. */
@@ -52,7 +52,7 @@ export function contentPeers(
     everyPeer: () => {
       // A volunteer stores only a share of these pins, and followers come and go.
       const volunteers = reportedShares(metrics)
-      const all = [...peers.livePeers(), ...peerTable.absent().map(({ id }) => id)]
+      const all = peerTable.members().map(({ id }) => id)
       return all.filter((id) => id === peers.peerId || (!volunteers.has(id) && peers.trustOf(id) === 'trusted'))
     }
   }

@@ -1,3 +1,4 @@
+import { isDown } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { ComponentLogger, EventBus } from '@ipfs-cluster/runtime'
 import { pingTtl } from '../allocation/monitor/index.ts'
@@ -47,7 +48,7 @@ export function createMembers(
   const { holdings, erasure } = content
   const log = logger.forComponent('cluster')
   const isFollower = (peer: PeerId): boolean => peerTable.get(peer).trust === 'follower'
-  const down = (): PeerId[] => peerTable.down().map(({ id }) => id)
+  const down = (): PeerId[] => peerTable.members().flatMap((row) => (isDown(row) ? row.id : []))
   const trust = new TrustWatch({ log, peerId, consensus, member, label, isFollower, down }, { interval, followerMode })
   return {
     trust,

@@ -2,7 +2,7 @@
  * The one rule for the role, trust, scheduling state and liveness of a peer, without I/O
  * (docs/dev/decisions/0078-peer-table.md). A peer declares its role and its features, but a declaration never grants trust.
  */
-import type { PeerId, SchedulingKind } from '@ipfs-cluster/api'
+import type { Multiaddr, PeerId, SchedulingKind, Time } from '@ipfs-cluster/api'
 import type { Declaration, PeerRole } from './metrics.ts'
 
 /** See `PeerOverview.trust`. */
@@ -54,6 +54,12 @@ export interface PeerStatus {
 /** A row of the peer table. */
 export interface PeerRow extends PeerStatus {
   readonly id: PeerId
+  /** The last known name; empty if there is none. */
+  readonly peername: string
+  /** Time of its last ping; zero if there was none. */
+  readonly lastSeen: Time
+  /** Addresses of its IPFS node; empty unless it is up. */
+  readonly ipfsAddresses: readonly Multiaddr[]
 }
 
 export function derivePeer(evidence: Evidence): PeerStatus {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { parsePeerId, supportedFeatures } from '@ipfs-cluster/api'
-import type { PeerId, Time } from '@ipfs-cluster/api'
+import { parsePeerId, supportedFeatures, Time } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Monitor, ReceivedMetric } from '../allocation/monitor/index.ts'
@@ -13,19 +13,15 @@ import type { Evidence, PeerRow } from './peer-row.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
 import type { Facts } from './trust/facts.ts'
 
-/** A former member of the cluster, or one that is offline. */
-export interface DownMember {
+/** Values of the tags of a peer, by name without the prefix `tag:`. */
+export type Tags = Readonly<Record<string, string>>
+
+interface KnownMember {
   readonly id: PeerId
   /** Empty if unknown. */
   readonly peername: string
   /** Unix milliseconds of its last ping. */
   readonly lastSeen: number
-}
-
-/** Values of the tags of a peer, by name without the prefix `tag:`. */
-export type Tags = Readonly<Record<string, string>>
-
-interface KnownMember extends DownMember {
   readonly declaration?: Declaration | undefined
   /** See {@link PeerTable.countAbsence}. */
   readonly absentFor?: number
@@ -139,18 +135,6 @@ export class PeerTable implements Startable {
     return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
   }
 
-  /** As {@link absent}, but empty until the members that are online have had time to send a ping. */
-  down(): DownMember[] {
-    return this.#isSettled ? this.absent() : []
-  }
-
-  /** The remembered members that are neither up nor gone, latest first. */
-  absent(): DownMember[] {
-    return this.#offline()
-      .map(({ id, peername, lastSeen }) => ({ id, peername, lastSeen }))
-      .sort((a, b) => b.lastSeen - a.lastSeen)
-  }
-
   /** The other trusted peers with a feature that can be called now, even if they have clock skew. */
   connectedWith(feature: Feature): PeerRow[] {
     const others = this.members().slice(1)
@@ -210,8 +194,9 @@ export class PeerTable implements Startable {
         hasClockSkew: clocks.has(id),
         isSettled
       })
+      const row = { ...status, id, ...labelsOf(pings.get(id), member) }
       // A revoked peer still reports itself.
-      return id === peerId ? { ...status, id, liveness: 'up' } : { ...status, id }
+      return id === peerId ? { ...row, liveness: 'up' } : row
     }
   }
 
@@ -316,11 +301,11 @@ export class PeerTable implements Startable {
   #forget(): boolean {
     const before = this.#known.size
     // Messages name a revoked peer until its pins have moved.
-    const isNamed = ({ id, lastSeen }: DownMember): boolean =>
+    const isNamed = ({ id, lastSeen }: KnownMember): boolean =>
       this.#components.facts.isRevoked(id) && this.#now() - lastSeen <= FORGET_AFTER
     for (const member of this.#known.values())
       if (this.#hasEnded(member) && !isNamed(member)) this.#known.delete(member.id)
-    const trust = ({ id }: DownMember): number => Number(this.#components.isTrusted(id))
+    const trust = ({ id }: KnownMember): number => Number(this.#components.isTrusted(id))
     const oldest = [...this.#known.values()].sort((a, b) => trust(a) - trust(b) || a.lastSeen - b.lastSeen)
     for (const { id } of oldest.slice(0, Math.max(0, oldest.length - MAX_MEMBERS))) this.#known.delete(id)
     return this.#known.size < before
@@ -359,6 +344,21 @@ export class PeerTable implements Startable {
 
   #now(): number {
     return this.#components.now?.() ?? Date.now()
+  }
+}
+
+function labelsOf(
+  ping: ReceivedMetric | undefined,
+  member: KnownMember | undefined
+): Pick<PeerRow, 'peername' | 'lastSeen' | 'ipfsAddresses'> {
+  const { peername = '', lastSeen = 0 } = member ?? {}
+  if (ping === undefined)
+    return { peername, lastSeen: lastSeen === 0 ? Time.ZERO : Time.fromDate(new Date(lastSeen)), ipfsAddresses: [] }
+  const value = valueOfPing(ping)
+  return {
+    peername: value.peername || peername,
+    lastSeen: Time.fromUnixNanoseconds(ping.receivedAt),
+    ipfsAddresses: value.ipfsAddresses
   }
 }
 

@@ -146,6 +146,7 @@ export function createOperations(
   const holders = new BlockHolders({ ...peers, denials })
   const adder = new ClusterAdder({
     ...peers,
+    canPin: (peer) => holdings.failingFor(peer) === 0 && !holdings.peersThatAre('collecting').includes(peer),
     holders,
     adder: dependencies.adder,
     log,

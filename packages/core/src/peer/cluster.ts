@@ -6,6 +6,7 @@ import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
 import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
+import { countedPeers } from '../members/status/counted-peers.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import { upgradeCluster } from '../members/trust/upgrade.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
@@ -191,11 +192,15 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
 function statusMethods(
   useCases: UseCases,
   { call, stream }: Gate
-): Pick<Cluster, 'status' | 'statusAll' | 'listStatuses' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'> {
+): Pick<
+  Cluster,
+  'status' | 'statusAll' | 'listStatuses' | 'countedPeers' | 'explain' | 'recover' | 'recoverLocal' | 'recoverAll'
+> {
   const { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers } = useCases
   return {
     ...reads(statuses, 'status', 'statusAll'),
     listStatuses: (filter, options) => statuses.list(filter, options),
+    countedPeers: (status, options) => countedPeers({ state: consensus.state, peers }, status, options),
     async explain(cid, options) {
       const [info, allocation, ids] = await Promise.all([
         statuses.statusEverywhere(cid, options),
@@ -247,7 +252,7 @@ function membersView(
     await members.change(peer, changes)
   }
   return {
-    ...reads(members, 'down', 'listed', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
+    ...reads(members, 'rows', 'listed', 'apis', 'healthChecks', 'retained', 'connectGraph', 'repoStat'),
     ...reads(members, 'trends', 'timeline', 'logs'),
     overview: async (options) => ({ ...(await members.overview(options)), size: await sizes.total(options) }),
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),

@@ -9,7 +9,7 @@ import type { Consensus } from '../consensus/interface.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../content/import/interface.ts'
 import type { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
-import type { Capacity } from '../ipfs/index.ts'
+import type { Capacity, NodeWatch } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import type { Disk } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
@@ -33,6 +33,7 @@ export interface PeerComponents {
   facts: Facts
   freshness: Freshness
   ipfs: IpfsConnector
+  nodeWatch: NodeWatch
   tracker: PinTracker
   /** Set on a volunteer. */
   share?: { readonly allocatable: number } | undefined

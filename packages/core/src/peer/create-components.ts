@@ -16,7 +16,7 @@ import { EVERYBODY } from '../consensus/crdt/index.ts'
 import { Freshness, lacksChanges, PinWriter } from '../consensus/index.ts'
 import type { ConsensusHooks } from '../consensus/index.ts'
 import { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
-import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp } from '../ipfs/index.ts'
+import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp, NodeWatch } from '../ipfs/index.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from '../members/defaults.ts'
 import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
@@ -64,7 +64,7 @@ interface Stores extends Pick<
   recordsStore: Startable
 }
 
-interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter' | 'localTrash'> {
+interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch'> {
   connector: Startable
   capacity: Capacity
   identity: IpfsIdentity
@@ -162,13 +162,23 @@ export function createTracking(
     triggerInformers,
     nodeChannel
   })
-  const onChange = (isFull: boolean): void => {
+  const onChange = (canPin: boolean): void => {
     triggerInformers()
-    if (!isFull) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
+    if (canPin) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
   }
+  const nodeLog = logger.forComponent('ipfshttp')
+  const nodeWatch: NodeWatch = new NodeWatch(
+    {
+      log: nodeLog,
+      ipfs: connector,
+      isFull: () => capacity.fullReason !== undefined,
+      onChange: (pinning) => onChange(pinning === 'ok')
+    },
+    { isEmbedded: init.limits?.isEmbedded }
+  )
   const trashBytes = (): number => localTrash.usage.bytes
-  const capacity = new Capacity(
-    { log: logger.forComponent('ipfshttp'), ipfs: connector, onChange, trashBytes },
+  const capacity: Capacity = new Capacity(
+    { log: nodeLog, ipfs: nodeWatch.ipfs, onChange: (isFull) => onChange(!isFull), trashBytes },
     init.limits
   )
   const { ipfs } = capacity
@@ -234,7 +244,7 @@ export function createTracking(
     localTrash,
     release: track
   })
-  return { connector, capacity, ipfs, identity, share, tracker, blockWriter, localTrash }
+  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash }
 }
 
 /** The metrics of all peers, and the components that follow them. */
@@ -242,7 +252,7 @@ export function createMonitoring(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
   { connections, network, datastore, consensus, facts, setup: { peerset } }: Stores,
-  { ipfs, capacity, identity, tracker, share }: Tracking,
+  { ipfs, nodeWatch, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
   const { peerId, logger = nullLogger, overrides = {} } = init
@@ -252,6 +262,9 @@ export function createMonitoring(
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const repoStat: IpfsConnector['repoStat'] = async (options) => {
     const stat = await ipfs.repoStat(options)
+    // Go peers skip only a peer that has no metric.
+    const { pinning, reason } = nodeWatch.state
+    if (pinning === 'failing') throw new ClusterError('ERR_IPFS', `the IPFS node cannot change pins: ${reason}`)
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
   }
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)

@@ -168,6 +168,8 @@ export interface Cluster {
    * read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be read.
    */
   status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
+  /** The peers of a status whose replicas count toward the minimum of its pin. */
+  countedPeers(status: GlobalPinInfo, options?: AbortOptions): Promise<PeerId[]>
   /** Explains the status of a CID. If it is not pinned, explains where a pin would be allocated. */
   explain(cid: CID, options?: AbortOptions): Promise<PinExplanation>
   /** Streams the status of all matching pins. */

@@ -104,6 +104,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     stores.records,
     useCases.denials,
     tracking.connector,
+    tracking.nodeWatch,
     tracking.capacity,
     tracking.blockWriter,
     metrics,

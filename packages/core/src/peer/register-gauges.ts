@@ -1,4 +1,4 @@
-import { ROLES, VERSION } from '@ipfs-cluster/api'
+import { isDown, ROLES, VERSION } from '@ipfs-cluster/api'
 import type { PeerId, Safety } from '@ipfs-cluster/api'
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { CalculateMetric } from '@libp2p/interface'
@@ -8,7 +8,6 @@ import { aliasProblem } from '../health/alias-check.ts'
 import { findHistoryFaults, HISTORY_FAULTS } from '../health/index.ts'
 import { readHistories } from '../consensus/histories.ts'
 import type { UseCases } from './use-cases.ts'
-import { parsePing } from '../members/metrics.ts'
 
 export interface GaugesComponents {
   useCases: UseCases
@@ -108,11 +107,8 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
 
   gauges('peers', () => membersByState(useCases))
   gauges('peer_last_seen_timestamp_seconds', () => {
-    const present = useCases.metrics.latest('ping').map(({ peer, value, receivedAt }) => {
-      return { id: peer, peername: parsePing(value).peername, lastSeen: Number(receivedAt / 1_000_000n) }
-    })
-    const members = [...useCases.members.absent(), ...present]
-    return Object.fromEntries(members.map((member) => [`${member.id} ${member.peername}`, member.lastSeen / 1000]))
+    const seen = useCases.members.rows().filter(({ lastSeen }) => !lastSeen.isZero)
+    return Object.fromEntries(seen.map((row) => [`${row.id} ${row.peername}`, row.lastSeen.toMilliseconds() / 1000]))
   })
   counters('network_bytes_total', () => {
     const protocols = Object.entries(useCases.local.bandwidthByProtocol())
@@ -139,6 +135,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
     return Number(readings.find(({ peer }) => peer === peerId)?.weight ?? 0)
   })
   gauge('ipfs_up', () => Number(isIpfsUp()))
+  gauge('ipfs_can_pin', () => Number(useCases.local.canPin()))
   gauge('ipfs_full', () => Number(useCases.local.isFull()))
   gauge('datastore_size_bytes', async () => (await useCases.local.diskUsage())?.datastore ?? NaN)
   gauge('datastore_free_bytes', async () => (await useCases.local.diskUsage())?.free ?? NaN)
@@ -215,18 +212,15 @@ function registerWebhookMetrics(metrics: Metrics, { webhooks }: UseCases): void 
 }
 
 /** Number of members by scheduling state. Members without one are counted as up, down or unknown. */
-function membersByState({ peers, members, repair }: UseCases): Record<string, number> {
+function membersByState({ members, repair }: UseCases): Record<string, number> {
   const schedulingStates = new Map<PeerId, string>(
     repair.drains.schedulingStates().map(({ peer, kind }) => [peer, kind])
   )
   const counts: Record<string, number> = { up: 0, down: 0 }
-  const count = (peer: PeerId, state: string): void => {
-    const shown = schedulingStates.get(peer) ?? state
+  for (const row of members.rows()) {
+    const shown = schedulingStates.get(row.id) ?? (isDown(row) ? 'down' : row.liveness)
     counts[shown] = (counts[shown] ?? 0) + 1
   }
-  for (const peer of peers.livePeers()) count(peer, 'up')
-  const down = new Set(members.down().map(({ id }) => id))
-  for (const { id } of members.absent()) count(id, down.has(id) ? 'down' : 'unknown')
   return counts
 }
 

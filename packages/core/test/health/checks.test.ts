@@ -297,6 +297,7 @@ describe('healthChecks', () => {
       'ipfs warning',
       'pins warning',
       ...[
+        'pinning',
         'capacity',
         'storage',
         'bucket',

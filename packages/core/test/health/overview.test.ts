@@ -30,6 +30,11 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
     const replicas = allocations.length || -1
     state.put(testPin(testCid(n), { replicationFactorMin: replicas, replicationFactorMax: replicas, allocations }))
   }
+  const table = testPeerTable(() => members.map((peer) => declaredPing(peer, undefined)))
+  const former = Object.entries({ [PEER_A]: 'a', [PEER_B]: 'b' })
+    .filter(([id]) => !members.includes(id))
+    .map(([id, peername]) => ({ ...table.get(id), peername, lastSeen: new Time(1_700_000_000), liveness: 'down' }))
+  const rows = [...table.members(), ...former]
   return {
     peerId: PEER,
     consensus: { peers: async () => members, state, isTrusted: () => true },
@@ -50,15 +55,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
         return report
       }
     }),
-    peerTable: Object.assign(
-      testPeerTable(() => members.map((peer) => declaredPing(peer, undefined))),
-      {
-        absent: () => [
-          { id: PEER_B, peername: 'b', lastSeen: 1_700_000_000_000 },
-          { id: PEER_A, peername: 'a', lastSeen: 1 }
-        ]
-      }
-    ),
+    peerTable: Object.assign(table, { members: () => rows }),
     erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
     holdings: { latest: () => holders, lastReport: () => ({ missing: new Set(), retained: new Set() }) },
     repair: { progress: () => ({ down: [], placed: 0, trimmed: 0, waiting: 0, failed: 0, reasons: [] }) },

@@ -20,7 +20,16 @@ export function testHealth(faults: object = {}): HealthRegistry {
     ...faults
   }
   return createHealth(
-    { disk: part, network: part, consensus: part, records: part, facts: part, tracker: part, swarm: part } as never,
+    {
+      disk: part,
+      network: part,
+      consensus: part,
+      records: part,
+      facts: part,
+      tracker: part,
+      swarm: part,
+      nodeWatch: { collections: part }
+    } as never,
     {
       access: { denials: part },
       content: { replicas: part, neverStoredFailures: () => 0 },
@@ -42,6 +51,7 @@ export const NO_FACTS: Pick<
   | 'settings'
   | 'writeFailures'
   | 'possiblyUnavailable'
+  | 'inconclusive'
   | 'unreported'
   | 'unscrubbed'
 > = {
@@ -51,6 +61,7 @@ export const NO_FACTS: Pick<
   networks: new Map(),
   settings: new Map(),
   possiblyUnavailable: 0,
+  inconclusive: [],
   unreported: [],
   unscrubbed: [],
   writeFailures: []

@@ -322,21 +322,21 @@ describe('pinning', () => {
     await closed.promise
   })
 
-  it('by update continues while the node responds', async () => {
+  it('by update continues as a new pin after its timeout, for as long as that makes progress', async () => {
     const from = rawBlock('from').cid
     node.pins.set(from.toString(), 'recursive')
-    const held = Promise.withResolvers<void>()
-    let checks = 0
-    node.on('id', (_, response) => {
-      json(response, { ID: FAKE_ID, Addresses: [] })
-      if (++checks === 3) held.resolve()
+    node.on('pin/update', () => {})
+    node.on('pin/add', async (_, response) => {
+      for (let blocks = 1; blocks <= 6; blocks++) {
+        response.write(JSON.stringify({ Progress: blocks }))
+        await new Promise((resolve) => setTimeout(resolve, LONG_TIMEOUT / 4))
+      }
+      response.end(JSON.stringify({ Pins: [pin.cid.toString()] }))
     })
-    node.on('pin/update', async (_, response) => {
-      await held.promise
-      json(response, { Pins: [] })
-    })
-    await connect({ pinTimeout: 50 }).pin({ ...pin, pinUpdate: from })
-    expect(checks).toBe(3)
+    const progress: number[] = []
+    const onProgress = (blocks: number): void => void progress.push(blocks)
+    await connect({ pinTimeout: LONG_TIMEOUT }).pin({ ...pin, pinUpdate: from }, { onProgress })
+    expect(progress).toHaveLength(6)
   })
 
   it('by update adds the pin if the source is unpinned meanwhile', async () => {
@@ -347,16 +347,14 @@ describe('pinning', () => {
     expect(node.pins.get(pin.cid.toString())).toBe('recursive')
   })
 
-  it('by update fails when the node stops responding', async () => {
+  it('by update times out if no block arrives, and keeps the source', async () => {
     const from = rawBlock('from').cid
     node.pins.set(from.toString(), 'recursive')
     node.on('pin/update', () => {})
-    node.on('id', (_, response) => fail(response, 'shutting down'))
+    node.on('pin/add', () => {})
     const error = await errorOf(connect({ pinTimeout: 50 }).pin({ ...pin, pinUpdate: from }))
-    expect(error).toMatchObject({
-      code: 'ERR_IPFS',
-      message: expect.stringContaining('shutting down') as unknown as string
-    })
+    expect(error).toMatchObject({ code: 'ERR_IPFS_TIMEOUT' })
+    expect([...node.pins.keys()]).toEqual([from.toString()])
   })
 
   it('triggers the informers', async () => {
@@ -499,12 +497,21 @@ describe('storing blocks', () => {
     })
   })
 
-  it('has no timeout while the node pins', async () => {
+  it('has no timeout while the node pins a DAG that it can walk', async () => {
     let probes = 1
+    const walked = Promise.withResolvers<void>()
+    node.on('dag/stat', async (_, response) => {
+      for (let step = 0; step < 6; step++) {
+        response.write(JSON.stringify({ TotalSize: step }))
+        await new Promise((resolve) => setTimeout(resolve, LONG_TIMEOUT / 4))
+      }
+      response.end()
+      walked.resolve()
+    })
     node.on('dag/import', async (request, response) => {
       if (probes-- > 0) return fail(response, 'file argument is required', 400)
       for await (const _ of request);
-      await new Promise((resolve) => setTimeout(resolve, LONG_TIMEOUT + 500))
+      await walked.promise
       json(response, { Stats: { BlockCount: 1, BlockBytesCount: 1 } })
     })
     await connect({ ipfsRequestTimeout: LONG_TIMEOUT }).putBlocks([{ ...rawBlock('1'), pin: true }])

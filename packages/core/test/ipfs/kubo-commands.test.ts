@@ -1,20 +1,23 @@
 import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
 import { gzipSync } from 'node:zlib'
+import { ClusterError } from '@ipfs-cluster/api'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { parseEndpoint } from '../../src/ipfs/endpoint.ts'
-import { canFetch } from '../../src/ipfs/guarded-fetch.ts'
+import { CallTimeout } from '../../src/ipfs/rpc/call-timeout.ts'
+import { canFetch } from '../../src/ipfs/rpc/guarded-fetch.ts'
 import { ipfsHttp } from '../../src/ipfs/index.ts'
 import { connectedPeers, connectTo, removeBlocks, resolvePath } from '../../src/ipfs/kubo-commands.ts'
-import { KuboRpc } from '../../src/ipfs/kubo-rpc.ts'
+import { KuboRpc } from '../../src/ipfs/rpc/kubo-rpc.ts'
 import { rawBlock } from '../../test-suites/ipfs-connector.ts'
 import { FAKE_ID, fail, FakeKubo, json } from './fake-kubo.ts'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import type { IpfsRepoGc } from '@ipfs-cluster/api'
-import type { CallOptions, TimeoutOptions } from '../../src/ipfs/kubo-rpc.ts'
+import type { CallOptions } from '../../src/ipfs/rpc/kubo-rpc.ts'
 
 const { cid } = rawBlock('anything')
 const text = cid.toString()
+const SHORT_TIMEOUT = 50
 const ADDRESS = `/ip4/127.0.0.1/tcp/1/p2p/${FAKE_ID}`
 
 let node: FakeKubo
@@ -27,7 +30,8 @@ async function useTransport(transport: string): Promise<void> {
 }
 
 function createRpc(requestTimeout: number): KuboRpc {
-  return new KuboRpc({ endpoint: parseEndpoint(node.multiaddress), requestTimeout, authSecret: 'bearer:secret' })
+  const timeouts = { ipfs_request_timeout: requestTimeout, pin_timeout: 0, unpin_timeout: 0, repogc_timeout: 0 }
+  return new KuboRpc({ endpoint: parseEndpoint(node.multiaddress), timeouts, authSecret: 'bearer:secret' })
 }
 
 beforeEach(async () => {
@@ -45,7 +49,8 @@ afterEach(async () => {
 
 type Run = (options: CallOptions) => Promise<unknown>
 
-async function collectGarbage({ signal }: CallOptions, repogcTimeout: number = 0): Promise<IpfsRepoGc[]> {
+async function gc({ signal, timeout }: CallOptions): Promise<IpfsRepoGc[]> {
+  const repogcTimeout = timeout === undefined ? 0 : SHORT_TIMEOUT
   const ipfs = ipfsHttp({ nodeMultiaddress: node.multiaddress, repogcTimeout })({})
   try {
     return await Array.fromAsync(ipfs.repoGc({ signal }))
@@ -62,8 +67,6 @@ const commands: [string, Run][] = [
 ]
 const TRANSPORTS = ['fetch', 'undici']
 const cases = TRANSPORTS.flatMap((transport) => commands.map(([name, run]) => [name, transport, run] as const))
-const gc: Run = (options) =>
-  collectGarbage(options, (options.timeout as Partial<TimeoutOptions> | undefined)?.milliseconds)
 
 it.each(TRANSPORTS)('sends the options of each command by %s', async (transport) => {
   await useTransport(transport)
@@ -182,7 +185,13 @@ describe.each([...cases, ['repo/gc', 'undici', gc] as const])('%s by %s', (comma
       cancelled.push(once(response, 'close'))
       response.write('{')
     })
-    await expect(run({ timeout: { milliseconds: 50 } })).rejects.toMatchObject({ code: 'ERR_IPFS_TIMEOUT' })
+    const timeout = new CallTimeout(
+      'total',
+      SHORT_TIMEOUT,
+      undefined,
+      () => new ClusterError('ERR_IPFS_TIMEOUT', 'late')
+    )
+    await expect(run({ timeout })).rejects.toMatchObject({ code: 'ERR_IPFS_TIMEOUT' })
     const reason = new Error('aborted')
     const caller = new AbortController()
     const call = run({ signal: caller.signal })
@@ -212,7 +221,7 @@ it('garbage collection yields the errors among the removed blocks', async () => 
   node.on('repo/gc', (_, response) =>
     json(response, { Key: { '/': text } }, { Key: null, Error: 'disk' }, { Error: 'pin' })
   )
-  const removed = await collectGarbage({})
+  const removed = await gc({})
   expect(removed.map(({ key, error }) => [key?.toString(), error])).toEqual([
     [text, ''],
     [undefined, 'disk'],

@@ -1,7 +1,7 @@
 import { expect, it, jest } from '@jest/globals'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import { importProfile, NodeBuilder, rawBlock } from '@ipfs-cluster/dag'
-import { CallTimeout } from '../../src/ipfs/call-timeout.ts'
+import { CallTimeout } from '../../src/ipfs/rpc/call-timeout.ts'
 import type { Block, NodeChannel } from '../../src/ipfs/index.ts'
 import { ChannelCalls } from '../../src/ipfs/node-channel.ts'
 

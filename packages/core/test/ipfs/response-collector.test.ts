@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import { ResponseCollector } from '../../src/ipfs/response-collector.ts'
-import type { ResponseCollectorInit } from '../../src/ipfs/response-collector.ts'
+import { ResponseCollector } from '../../src/ipfs/rpc/response-collector.ts'
+import type { ResponseCollectorInit } from '../../src/ipfs/rpc/response-collector.ts'
 
 const limits = { success: 8, error: 4 }
 

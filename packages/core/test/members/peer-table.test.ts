@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { ClusterFacts, Time } from '@ipfs-cluster/api'
+import { ClusterFacts, isDown, Time } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -12,6 +12,11 @@ import { FOLLOWER, WRITER } from '../helpers/members.ts'
 import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 const DAY = 24 * 60 * 60 * 1000
+
+function down(table: PeerTable): { id: PeerId; peername: string; lastSeen: number }[] {
+  const rows = table.members().filter(isDown)
+  return rows.map(({ id, peername, lastSeen }) => ({ id, peername, lastSeen: lastSeen.toMilliseconds() }))
+}
 
 /** Members as one peer sees them, with a simulated clock. */
 class Cluster {
@@ -104,7 +109,7 @@ describe('PeerTable', () => {
     await until('the next update is stored', isStored(datastore, 'node2'))
     expect(members.peername(PEER)).toBe('node1')
     expect([members.get(PEER).liveness, members.tags().has(PEER)]).toEqual(['gone', false])
-    expect(members.down()).toEqual([])
+    expect(down(members)).toEqual([])
     cluster.time += 31 * DAY
     await until('the name is dropped', () => members.peername(PEER) === '')
     await members.stop()
@@ -120,7 +125,7 @@ describe('PeerTable', () => {
     for (let n = 0; n < 1500; n++) cluster.names.set(`follower ${n}`, 'follower')
     await until('they are stored', isStored(datastore, 'follower'))
     await members.stop()
-    expect(members.down().map(({ id }) => id)).toEqual([PEER])
+    expect(down(members).map(({ id }) => id)).toEqual([PEER])
   })
 
   it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
@@ -138,17 +143,17 @@ describe('PeerTable', () => {
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
     const first = await cluster.start(datastore)
     await until('both are stored', isStored(datastore, 'node2'))
-    expect(first.down()).toEqual([])
+    expect(down(first)).toEqual([])
     const lastSeen = cluster.time
     cluster.names.delete(OTHER_PEER)
-    expect(first.down()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    expect(down(first)).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
     await first.stop()
 
     cluster.time += DAY
     const again = await cluster.start(datastore)
-    expect(again.down()).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
+    expect(down(again)).toEqual([{ id: OTHER_PEER, peername: 'node2', lastSeen }])
     cluster.names.set(OTHER_PEER, 'renamed')
-    expect(again.down()).toEqual([])
+    expect(down(again)).toEqual([])
     await again.stop()
   })
 
@@ -196,10 +201,10 @@ describe('PeerTable', () => {
     expect(forgotten()).toEqual(['never seen'])
     cluster.names.clear()
     cluster.left.add(PEER)
-    expect(members.down().map(({ id }) => id)).toEqual([OTHER_PEER])
+    expect(down(members).map(({ id }) => id)).toEqual([OTHER_PEER])
     expect(forgotten()).toEqual([PEER, 'never seen'])
     cluster.time += 31 * DAY
-    expect(members.down()).toEqual([])
+    expect(down(members)).toEqual([])
     await until('they are deleted from the datastore', isStored(datastore, '[]'))
     await members.stop()
   })
@@ -213,19 +218,20 @@ describe('PeerTable', () => {
     await until('both are stored', isStored(datastore, 'node2'))
     await members.stop()
     cluster.names.delete(OTHER_PEER)
-    expect(members.down()).toMatchObject([{ id: OTHER_PEER }])
+    expect(down(members)).toMatchObject([{ id: OTHER_PEER }])
     peerset.pop()
-    expect(members.down()).toEqual([])
+    expect(down(members)).toEqual([])
   })
 
-  it('lists no members until all online ones can have sent a ping', async () => {
+  it('lists a remembered member as unknown until it can have sent a ping', async () => {
     const [cluster, datastore] = [new Cluster(), await store()]
     const stored = [{ id: OTHER_PEER, peername: 'node2', lastSeen: cluster.time }]
     await datastore.put('/ts/members/all', new TextEncoder().encode(JSON.stringify(stored)))
     const members = await cluster.start(datastore, 1000)
-    expect(members.down()).toEqual([])
+    expect(members.members().slice(1)).toMatchObject([{ id: OTHER_PEER, peername: 'node2', liveness: 'unknown' }])
+    expect(down(members)).toEqual([])
     cluster.time += 1000
-    expect(members.down()).toEqual(stored)
+    expect(down(members)).toEqual(stored)
     await members.stop()
   })
 
@@ -235,7 +241,7 @@ describe('PeerTable', () => {
       const [cluster, datastore] = [new Cluster(), await store()]
       await datastore.put('/ts/members/all', new TextEncoder().encode(text))
       const members = await cluster.start(datastore)
-      expect(members.down()).toEqual([])
+      expect(down(members)).toEqual([])
       expect(cluster.warnings).toHaveLength(1)
       await members.stop()
     }

@@ -18,6 +18,7 @@ import { Records } from '../../src/consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../../src/content/import/interface.ts'
 import { ProvisionalPins } from '../../src/controllers/retention/provisional-pins.ts'
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
+import { NodeWatch } from '../../src/ipfs/index.ts'
 import { IpfsIdentity } from '../../src/members/ipfs-identity.ts'
 import { formatPing } from '../../src/members/metrics.ts'
 import type { PeerTable } from '../../src/members/peer-table.ts'
@@ -274,6 +275,7 @@ export class TestPeer {
       logger,
       writer: new PinWriter(consensus),
       swarm: { hasUnconnectedMembers: false },
+      nodeWatch: new NodeWatch({ log: logger.forComponent('ipfshttp'), ipfs, isFull: () => false, onChange: () => {} }),
       capacity: { fullReason: undefined, isLimited: false, reclaimsTrash: false, withoutTrash: (size: bigint) => size },
       localTrash,
       configuredPeers: async () => [],

@@ -81,12 +81,12 @@ export const memberDetailsPrinter: Printer<Member & Partial<Pick<PeerOverview, '
   ]
 }
 
-/** Prints a peer that is down, in the style of the Go release. */
+/** Prints a peer that is down or unknown, in the style of the Go release. */
 export const downPeerPrinter: Printer<KnownPeerInfo> = {
   text: (peer) => {
     const { id, peername, lastSeen, pins } = peer
     const scheduling = schedulingOf(peer)
-    const state = `Down, last seen: ${lastSeen.isZero ? 'never' : lastSeen.toString()} | Pins: ${pins}${scheduling && ` | ${scheduling}`}`
+    const state = `${peer.isUnknown ? 'Unknown' : 'Down'}, last seen: ${lastSeen.isZero ? 'never' : lastSeen.toString()} | Pins: ${pins}${scheduling && ` | ${scheduling}`}`
     return `${id} | ${escapeControls(peername)} | ${state}\n`
   },
   json: KnownPeerInfo.toJSON
@@ -105,6 +105,7 @@ function memberJson(member: Member): JsonObject {
 
 function stateOf({ id, known }: Member): RichCell {
   if (id?.error === '') return { text: 'up', tone: id.ipfs.error === '' ? 'good' : 'bad' }
+  if (known?.isUnknown === true) return { text: 'unknown', tone: 'busy' }
   return { text: known?.isDown === true ? 'down' : 'unreachable', tone: 'bad' }
 }
 
@@ -119,6 +120,6 @@ function schedulingOf(known: KnownPeerInfo | undefined, retained?: number): stri
 }
 
 function lastSeenOf(known: KnownPeerInfo | undefined): string {
-  if (known?.isDown !== true || known.lastSeen.isZero) return ''
+  if (known === undefined || !(known.isDown || known.isUnknown) || known.lastSeen.isZero) return ''
   return `last seen ${humanTime(known.lastSeen.toUnixNanoseconds(), Time.now().toUnixNanoseconds())}`
 }

@@ -1,25 +1,24 @@
-import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/internal/peer'
+import type { Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import type { PeerRow } from '@ipfs-cluster/core'
 
-/** Peers with a valid `ping` metric. */
+/** The rows of the peer table at the time of a request. */
 export class LivePeers {
-  /** Addresses of their IPFS nodes. */
-  readonly #addresses: ReadonlyMap<PeerId, readonly Multiaddr[]>
+  readonly #rows: ReadonlyMap<PeerId, PeerRow>
 
-  /** @param pings - the `ping` metric of each peer */
-  constructor(pings: readonly Metric[]) {
-    this.#addresses = new Map(pings.map(({ peer, value }) => [peer, parsePing(value).ipfsAddresses]))
+  constructor(rows: readonly PeerRow[]) {
+    this.#rows = new Map(rows.map((row) => [row.id, row]))
   }
 
-  /** True if a peer is down. Right after the start there are no pings at all, and no peer counts as down. */
+  /** True if a peer is down, or is no member. A peer whose liveness is unknown does not count as down. */
   isDown(peer: PeerId): boolean {
-    return this.#addresses.size > 0 && !this.#addresses.has(peer)
+    const liveness = this.#rows.get(peer)?.liveness
+    return liveness !== 'up' && liveness !== 'unknown'
   }
 
   /** Addresses of the IPFS nodes that pin the content: those of its allocations, or of all peers. */
   delegatesOf({ allocations }: Pick<Pin, 'allocations'>): Multiaddr[] {
     const isEverywhere = allocations === null || allocations.length === 0
-    const peers = isEverywhere ? [...this.#addresses.keys()] : allocations
-    return [...new Set(peers.flatMap((peer) => this.#addresses.get(peer) ?? []))]
+    const peers = isEverywhere ? [...this.#rows.keys()].sort() : allocations
+    return [...new Set(peers.flatMap((peer) => this.#rows.get(peer)?.ipfsAddresses ?? []))]
   }
 }

@@ -25,7 +25,7 @@ import type { PinsvcStatus } from './pinsvc-status.ts'
  */
 const MAX_SEARCHES = 3
 
-type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'metrics'>
+type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'members'>
 
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded pins of the pinset. */
 export class PinsetService implements PinningService {
@@ -163,7 +163,7 @@ export class PinsetService implements PinningService {
   }
 
   #peers(): LivePeers {
-    return new LivePeers(this.#cluster.metrics.latest('ping'))
+    return new LivePeers(this.#cluster.members.rows())
   }
 
   /** Shards, and sharded pins without an erasure code, are not pins of the service. */

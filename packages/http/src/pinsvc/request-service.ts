@@ -22,7 +22,7 @@ const NO_LABELS: RequestLabels = { name: '', metadata: {}, origins: [], expireAt
 
 /** Pinning service for a caller with the role `user`. Its pins are the requests of that user, each with its own ID. */
 export class RequestService implements PinningService {
-  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'metrics'>
+  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'members'>
   readonly #requests: OwnedRequests
 
   constructor(cluster: Cluster, requests: OwnedRequests) {
@@ -143,7 +143,7 @@ export class RequestService implements PinningService {
   }
 
   #peers(): LivePeers {
-    return new LivePeers(this.#cluster.metrics.latest('ping'))
+    return new LivePeers(this.#cluster.members.rows())
   }
 }
 

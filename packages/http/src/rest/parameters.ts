@@ -59,6 +59,8 @@ export const explainFlag = flag(
   'Explain the allocation and the status on each peer. This option queries all peers'
 )
 
+export const countedFlag = flag('counted', 'Also list the peers whose replicas count. Ignored with `explain=true`')
+
 /** True unless the client accepts a response before its change is synced to disk. */
 export const fsyncFlag: QueryGroup<boolean> = {
   parameters: [

@@ -1,11 +1,10 @@
-import { ClusterError, isDefined, parseJSON, RebalancePlanInfo, Time } from '@ipfs-cluster/api'
+import { ClusterError, compareText, isDefined, isDown, parseJSON, RebalancePlanInfo, Time } from '@ipfs-cluster/api'
 import type { KnownPeerInfo, PeerId, SchedulingStateInfo } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/internal/peer'
 import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 
-/** Peers that are up, followed by those that are down, and by the other trusted IDs. Uses only data of this peer. */
+/** Peers that are up, followed by the other members, and by the other trusted IDs. Uses only data of this peer. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {
   const pins = await cluster.state.pinsPerPeer(options)
   const shards = cluster.erasure.shardsPerPeer()
@@ -13,19 +12,18 @@ export async function knownPeers(cluster: Cluster, options?: AbortOptions): Prom
   const common = (id: PeerId): Pick<KnownPeerInfo, 'id' | 'schedulingState' | 'pins'> => {
     return { id, schedulingState: schedulingStates.get(id) ?? '', pins: (pins.get(id) ?? 0) + (shards.get(id) ?? 0) }
   }
-  const present = cluster.metrics.latest('ping').map(({ peer, value, receivedAt }): KnownPeerInfo => {
-    const lastSeen = Time.fromUnixNanoseconds(receivedAt)
-    return { ...common(peer), peername: parsePing(value).peername, isDown: false, lastSeen }
+  const rows = cluster.members.rows()
+  const up = rows.filter(({ liveness }) => liveness === 'up').sort((a, b) => compareText(a.id, b.id))
+  const absent = rows
+    .filter(({ liveness }) => liveness !== 'up')
+    .sort((a, b) => b.lastSeen.toMilliseconds() - a.lastSeen.toMilliseconds())
+  const members = [...up, ...absent].map((row): KnownPeerInfo => {
+    const { id, peername, lastSeen, liveness } = row
+    return { ...common(id), peername, lastSeen, isDown: isDown(row), isUnknown: liveness === 'unknown' }
   })
-  const down = cluster.members.down().map(({ id, peername, lastSeen }): KnownPeerInfo => {
-    return { ...common(id), peername, isDown: true, lastSeen: Time.fromDate(new Date(lastSeen)) }
-  })
-  const unseen = new Set(cluster.members.listed()).difference(new Set([...present, ...down].map(({ id }) => id)))
-  return [
-    ...present,
-    ...down,
-    ...Array.from(unseen, (id) => ({ ...common(id), peername: '', isDown: true, lastSeen: Time.ZERO }))
-  ]
+  const unseen = new Set(cluster.members.listed()).difference(new Set(rows.map(({ id }) => id)))
+  const never = { peername: '', lastSeen: Time.ZERO, isDown: true, isUnknown: false }
+  return [...members, ...Array.from(unseen, (id) => ({ ...common(id), ...never }))]
 }
 
 /**
@@ -37,9 +35,7 @@ export async function aboutPeer<T>(cluster: Cluster, peer: PeerId | undefined, r
   try {
     return await request
   } catch (cause) {
-    const present = cluster.metrics.latest('ping').map((ping) => ping.peer)
-    const known = [cluster.peerId, ...present, ...cluster.members.down().map(({ id }) => id)]
-    if (peer === undefined || known.includes(peer)) throw cause
+    if (peer === undefined || cluster.members.rows().some(({ id }) => id === peer)) throw cause
     throw new ClusterError('ERR_UNKNOWN_PEER', `${peer} is not a peer of this cluster`, { cause })
   }
 }

@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { emptyPin } from '@ipfs-cluster/api'
-import type { Metric } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { PEER } from '../fake-cluster.ts'
+import { PEER, rowOf } from '../fake-cluster.ts'
 import { cidOf, cidTextOf, pinOf, servePinsvc } from './service.ts'
 import type { Results, ServedPinsvc } from './service.ts'
 
@@ -19,11 +18,6 @@ beforeEach(() => served.cluster.reset())
 
 function cidsOf({ results }: Results): string[] {
   return results.map(({ pin }) => pin.cid)
-}
-
-function pingOf(peer: string, ...addresses: string[]): Metric {
-  const value = JSON.stringify({ ipfs_addresses: addresses })
-  return { name: 'ping', peer, value, expire: 0n, valid: true, weight: 0n, partitionable: false, receivedAt: 0n }
 }
 
 async function allPages(query: Readonly<Record<string, string>>): Promise<string[]> {
@@ -145,7 +139,7 @@ describe('a list of pins', () => {
 
   it('ignores peers that are down, unless all peers of a pin are', async () => {
     const down = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
-    served.cluster.metricList = [pingOf(PEER)]
+    served.cluster.rows = [rowOf(PEER), rowOf(down, { liveness: 'down' })]
     served.cluster.put(pinOf(1, NOW, { allocations: [down, PEER] }))
     served.cluster.put(pinOf(2, NOW, { allocations: [down] }))
     const status = served.cluster.status.bind(served.cluster)
@@ -161,7 +155,7 @@ describe('a list of pins', () => {
     expect(await served.list({ status: 'failed' })).toMatchObject({ count: 1, results: [{ requestid: cidTextOf(2) }] })
     served.cluster.status = status
     served.cluster.streams.clear()
-    served.cluster.metricList = []
+    served.cluster.rows = [rowOf(PEER)]
   })
 
   it('fills a page even if pin statuses change concurrently', async () => {
@@ -193,11 +187,11 @@ describe('a list of pins', () => {
   it('has the nodes of the allocations as delegates, or those of all peers', async () => {
     const other = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
     const addresses = ['/ip4/203.0.113.1/tcp/4001', '/dns4/ipfs.example/tcp/4001']
-    served.cluster.metricList = [PEER, other].map((peer, i) => pingOf(peer, addresses[i]!))
+    served.cluster.rows = [PEER, other].map((peer, i) => rowOf(peer, { ipfsAddresses: [addresses[i]!] }))
     served.cluster.put(pinOf(1, NOW, { allocations: [other] }))
     served.cluster.put(pinOf(2, NOW + 1))
     const { results } = await served.list()
     expect(results.map(({ delegates }) => delegates)).toEqual([addresses, [addresses[1]]])
-    served.cluster.metricList = []
+    served.cluster.rows = [rowOf(PEER)]
   })
 })

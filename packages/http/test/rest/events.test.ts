@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
 import { EventFeed } from '../../src/index.ts'
-import { FakeCluster, PEER } from '../fake-cluster.ts'
+import { FakeCluster, PEER, rowOf } from '../fake-cluster.ts'
 import { open } from '../raw-client.ts'
 import { serve, until } from '../serve.ts'
 import type { Served } from '../serve.ts'
@@ -73,9 +73,9 @@ describe('events', () => {
     events.emit('pin:status', { cid: HELLO, status: 'pin_error', error: 'no\nroom', attemptCount: 2 })
     events.emit('pin:delete', { cid: HELLO })
     events.emit('alert', metric(OTHER))
-    served.cluster.metricList = [metric(OTHER)]
+    served.cluster.rows = [rowOf(OTHER, { peername: 'other' }), ...served.cluster.rows]
     await until(() => subscriber.text.includes('peer:joined'))
-    served.cluster.metricList = []
+    served.cluster.rows[0] = rowOf(OTHER, { liveness: 'down' })
     await until(() => subscriber.text.includes('peer:left'))
     expect(subscriber.events.map(({ event, data }) => [event, data])).toEqual([
       ['pin:put', expect.objectContaining({ cid: HELLO.toString(), type: 'pin' })],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { ClusterError, emptyPin } from '@ipfs-cluster/api'
+import { ClusterError, emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
-import { PEER } from '../fake-cluster.ts'
+import { PEER, rowOf } from '../fake-cluster.ts'
 import { serve } from '../serve.ts'
 import type { Served } from '../serve.ts'
 
@@ -43,11 +43,11 @@ describe('scheduling states', () => {
   it('are in the list of peers, which includes those that are down', async () => {
     await using served = await serve()
     const { cluster } = served
-    const lastSeen = Date.parse('2026-01-02T03:04:05Z')
-    const ping = { name: 'ping', expire: 0n, valid: true, weight: 0n, partitionable: false }
-    const receivedAt = BigInt(lastSeen) * 1_000_000n
-    cluster.metricList = [{ ...ping, peer: PEER, value: '{"peer_name":"node1"}', receivedAt }]
-    cluster.down = [{ id: OTHER, peername: 'node2', lastSeen }]
+    const lastSeen = Time.fromDate(new Date('2026-01-02T03:04:05Z'))
+    cluster.rows = [
+      rowOf(PEER, { peername: 'node1', lastSeen }),
+      rowOf(OTHER, { peername: 'node2', lastSeen, liveness: 'down' })
+    ]
     cluster.put({ ...emptyPin(HELLO), allocations: [OTHER] })
     await cluster.repair.drain(OTHER)
     const seen = { last_seen: '2026-01-02T03:04:05Z' }
@@ -72,9 +72,15 @@ describe('scheduling states', () => {
   })
 })
 
+it('lists a remembered peer as unknown after a restart', async () => {
+  await using served = await serve()
+  served.cluster.rows.push(rowOf(OTHER, { liveness: 'unknown' }))
+  expect((await json(served, 'GET', '/peers/known'))[1]).toMatchObject([{}, { id: OTHER, down: false, unknown: true }])
+})
+
 it('lists a trusted peer that has never started, and no peer twice', async () => {
   await using served = await serve()
-  served.cluster.down = [{ id: PEER, peername: 'node1', lastSeen: Date.now() }]
+  served.cluster.rows = [rowOf(PEER, { peername: 'node1', liveness: 'down' })]
   served.cluster.members.listed = () => [PEER, OTHER]
   expect((await json(served, 'GET', '/peers/known'))[1]).toMatchObject([
     { id: PEER, peername: 'node1' },

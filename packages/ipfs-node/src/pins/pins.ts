@@ -5,6 +5,7 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@libp2p/interface'
 import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import type { Reprovider } from '../announce/reprovider.ts'
 import type { Blocks } from '../dag/blocks.ts'
 import { KuboError, skipMissing } from '../errors.ts'
@@ -149,7 +150,9 @@ export class Pins {
       throw new KuboError(`${root.toString()} is pinned recursively`)
     }
     const rows = await this.#rowsOf(root, entry.mode)
-    this.#removed.set(keyOf((entry.mode === 'direct' ? rawAlias(root) : root).bytes), true)
+    // The peer probes the node with a direct pin of an inline block, whose removal frees nothing.
+    const isInline = entry.mode === 'direct' && root.multihash.code === identity.code
+    if (!isInline) this.#removed.set(keyOf((entry.mode === 'direct' ? rawAlias(root) : root).bytes), true)
     await this.#write([pinKey(root, entry.mode), ...rows.map(({ key }) => key)].map((key) => ({ type: 'del', key })))
   }
 

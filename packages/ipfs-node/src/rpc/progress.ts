@@ -12,3 +12,9 @@ export function reportProgress(reply: Pick<RpcContext['reply'], 'emit'>, state: 
   }, PROGRESS_MS)
   return { [Symbol.dispose]: () => clearInterval(timer) }
 }
+
+/** Sends empty objects, which keep the client from timing out while the node waits for another party. */
+export function sendHeartbeats(reply: Pick<RpcContext['reply'], 'emit'>): Disposable {
+  const timer = setInterval(() => void reply.emit({}).catch(() => {}), PROGRESS_MS)
+  return { [Symbol.dispose]: () => clearInterval(timer) }
+}

@@ -338,6 +338,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
         'the value is the repository size as a negative number. The value is 0 if the IPFS node is full or down.'
     },
     ipfscluster_ipfs_up: { type: 'gauge', help: '1 if the IPFS node responded to the last request, otherwise 0.' },
+    ipfscluster_ipfs_can_pin: {
+      type: 'gauge',
+      help: '0 if the IPFS node has been unable to list or change pins for 30 seconds, otherwise 1.'
+    },
     ipfscluster_ipfs_full: {
       type: 'gauge',
       help: '1 if the IPFS node has a full disk or has reached its storage limit, otherwise 0.'

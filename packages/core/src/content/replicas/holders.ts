@@ -19,6 +19,7 @@ export type HolderState =
       readonly retained: ReadonlySet<string>
       readonly unfetched?: ReadonlySet<string> | undefined
       /** See `PeerHoldings`. */
+      readonly provisional?: ReadonlySet<string> | undefined
       readonly verifiedDrains?: readonly PeerId[] | undefined
       /** See `AcceptedPins`: the peers that each pin has been allocated to. Absent for an untrusted peer. */
       readonly accepted?: ReadonlyMap<string, readonly PeerId[]> | undefined
@@ -84,7 +85,9 @@ export class Holders {
     this.peers = lost.size === 0 ? peers : new Map([...peers].filter(([peer]) => !lost.has(peer)))
     this.#init = init
     this.#retaining = [...this.peers]
-      .filter(([, state]) => state.node === 'up' && state.retained.size + state.unverified.size > 0)
+      .filter(
+        ([, state]) => state.node === 'up' && (state.retained.size + state.unverified.size > 0 || state.provisional)
+      )
       .map(([peer]) => peer)
   }
 
@@ -118,12 +121,22 @@ export class Holders {
     })
   }
 
+  /** The peers that can make a pin `uncertain`: their reports are missing, incomplete or not trusted. */
+  inconclusive(): PeerId[] {
+    const isInconclusive = (peer: PeerId, state: HolderState): boolean => {
+      if (state.node !== 'up') return state.node === 'unknown'
+      return doubtOf(state) > 0 || state.unverified.size > 0 || this.untrusted?.isTrustedToStore(peer) === false
+    }
+    return [...this.peers].flatMap(([peer, state]) => (isInconclusive(peer, state) ? peer : []))
+  }
+
   /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
   exceptions(): Set<string> {
     const keys = new Set<string>()
     for (const state of this.peers.values()) {
       if (state.node !== 'up') continue
-      for (const listed of [state.missing, state.unverified, state.retained]) for (const key of listed) keys.add(key)
+      for (const listed of [state.missing, state.unverified, state.retained, state.provisional ?? []])
+        for (const key of listed) keys.add(key)
     }
     return keys
   }
@@ -177,7 +190,8 @@ function presenceOn(state: HolderState | undefined, key: string, isAllocated: bo
   if (state?.node !== 'up') return state?.node === 'unknown' ? 'unknown' : 'missing'
   if (state.unverified.has(key)) return 'unknown'
   if (state.retained.has(key)) return 'held'
-  if (!isAllocated || state.missing.has(key)) return 'missing'
+  if (!isAllocated) return state.provisional?.has(key) === true ? 'held' : 'missing'
+  if (state.missing.has(key)) return 'missing'
   return doubtOf(state) > 0 ? 'presumed' : 'held'
 }
 

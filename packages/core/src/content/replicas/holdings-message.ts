@@ -1,3 +1,4 @@
+import type { NodeAvailability, NodePinning } from '../../ipfs/index.ts'
 import { msgpack } from '../../state/codec/index.ts'
 import type { AcceptedGroup, PeerHoldings, PeerLoad } from './interface.ts'
 
@@ -5,6 +6,7 @@ const { absentable, boolean, int, list, optional, struct, text } = msgpack
 
 export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
   node: optional('n', text),
+  pinning: optional('p', absentable(text)),
   isFull: optional('f', boolean),
   isLimited: optional('l', absentable(boolean)),
   isBehind: optional('b', boolean),
@@ -16,6 +18,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   unlisted: optional('um', int),
   unlistedRetained: optional('ur', int),
   unfetched: optional('uf', absentable(list(text))),
+  provisional: optional('pv', absentable(list(text))),
   verifiedDrains: optional('vd', absentable(list(text))),
   accepted: optional(
     'a',
@@ -28,7 +31,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
 })
 
 /** The holdings of a peer whose IPFS node is not up. */
-export function noHoldings(node: 'down' | 'unresponsive' | 'unreadable'): PeerHoldings {
-  const lists = { missing: [], unverified: [], retained: [] }
+export function noHoldings(node: Exclude<NodeAvailability, 'up'>, pinning: NodePinning = 'ok'): PeerHoldings {
+  const lists = { missing: [], unverified: [], retained: [], ...(pinning !== 'ok' && { pinning }) }
   return { node, isFull: false, isBehind: false, pinsetSize: 0, unlisted: 0, unlistedRetained: 0, ...lists }
 }

@@ -5,6 +5,7 @@ import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import type { NodePinning } from '../../ipfs/index.ts'
 import { isPinKey, pinKey } from '../../state/codec/index.ts'
 import { Ledger, shortIdOfPeer } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
@@ -80,6 +81,8 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
   /** Peers whose entry of that map is in the datastore. */
   readonly #stored = new Set<PeerId>()
   readonly #lastReports = new LRUCache<PeerId, LastReport>({ max: MAX_LAST_REPORTS })
+  /** The peers whose IPFS nodes cannot change pins, each with the time of its first such report. */
+  readonly #notPinning = new Map<PeerId, { readonly pinning: string; readonly since: number }>()
   readonly #shardHolders = new Set<PeerId>()
   /** Peers that pins are allocated to, as of the last round. */
   #allocated: readonly PeerId[] = []
@@ -161,6 +164,15 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   fullPeers(): readonly PeerId[] {
     return this.#full
+  }
+
+  peersThatAre(pinning: Exclude<NodePinning, 'ok'>): readonly PeerId[] {
+    return [...this.#notPinning].flatMap(([peer, entry]) => (entry.pinning === pinning ? peer : []))
+  }
+
+  failingFor(peer: PeerId): number {
+    const entry = this.#notPinning.get(peer)
+    return entry?.pinning === 'failing' ? Math.max(1, performance.now() - entry.since) : 0
   }
 
   mergeFailedAt(peer: PeerId): number | undefined {
@@ -252,6 +264,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // It could also pass off lost content as never stored.
     if (watched.state.node === 'up' && (peer === this.#components.peerId || this.#components.isTrusted(peer)))
       watched.state = { ...watched.state, accepted: report?.holdings.accepted && acceptedIn(report.holdings.accepted) }
+    if (report !== undefined) this.#setPinning(peer, report.holdings.pinning)
     const load = report?.holdings.load
     watched.load =
       load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
@@ -270,8 +283,8 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       const isComplete = isCurrent && unlistedRetained === 0
       this.#lastReports.set(peer, { missing, retained: isComplete ? retained.union(unverified) : undefined })
       if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
-    } else if (report?.holdings.node === 'unreadable') {
-      // An outage can affect many peers at once, and loses no content, so it must not start a repair.
+    } else if (report?.holdings.node === 'unreadable' || report?.holdings.node === 'busy') {
+      // Both can affect many peers at once, and lose no content, so they must not start a repair.
       watched.downSince = undefined
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined
@@ -288,10 +301,17 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     void this.#watched.get(peer)?.poll.stop()
     this.#watched.delete(peer)
     this.#setFull(peer, false)
+    this.#setPinning(peer, undefined)
     const missing = this.lastMissing(peer)
     if (missing.size === 0) return
     this.#stored.add(peer)
     this.#logFailure(this.#ledger.put(peer, [...missing].join('\n')))
+  }
+
+  #setPinning(peer: PeerId, pinning: string | undefined): void {
+    if (pinning === undefined) this.#notPinning.delete(peer)
+    else if (this.#notPinning.get(peer)?.pinning !== pinning)
+      this.#notPinning.set(peer, { pinning, since: performance.now() })
   }
 
   #setFull(peer: PeerId, isFull: boolean): void {
@@ -364,6 +384,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     unverified: listedUnverified,
     retained: listedRetained,
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
+    provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),
     verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),
     unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),
     unlistedRetained: Math.max(0, holdings.unlistedRetained) + dropped(retained),

@@ -1,17 +1,17 @@
 import type { IpfsRepoStat, PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { NodePinning } from '../../ipfs/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
 import type { Holders } from './holders.ts'
 
 /** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {
-  /**
-   * `up`; `down` if the node cannot be reached; `unresponsive` if it fails, or does not respond in time; `unreadable` if
-   * its bucket fails.
-   */
+  /** See `NodeAvailability`. */
   node: string
+  /** See `NodePinning`. Absent if it is `ok`, and for a Go peer. */
+  pinning?: string | undefined
   /** True if the node cannot store further content. */
   isFull: boolean
   /** True if writes fail beyond the free space that the peer reports. */
@@ -24,6 +24,8 @@ export interface PeerHoldings extends Holdings {
   load?: PeerLoad | undefined
   /** Drained peers for which the peer has verified its pins for every peer. Absent for a Go peer and a follower. */
   verifiedDrains?: PeerId[] | undefined
+  /** Pins of other peers that the node holds provisionally, after an upload. Absent if there are none. */
+  provisional?: string[] | undefined
   /** See `AcceptedPins`. Absent if there are none. */
   accepted?: AcceptedGroup[] | undefined
 }
@@ -80,6 +82,10 @@ export interface ClusterHoldings {
   refresh(options?: AbortOptions): Promise<Holders>
   /** Peers that cannot store further content, as of the last poll. */
   fullPeers(): readonly PeerId[]
+  /** Peers whose IPFS nodes cannot change pins for this reason, as of the last poll. */
+  peersThatAre(pinning: Exclude<NodePinning, 'ok'>): readonly PeerId[]
+  /** Milliseconds for which a peer has reported that its IPFS node is `failing`; 0 if it has not. */
+  failingFor(peer: PeerId): number
   /** See {@link PeerHoldings.mergeFailedAt}, as of the last poll. Such a peer counts as full. */
   mergeFailedAt(peer: PeerId): number | undefined
   /** Trusted peers that hold a pin although it is allocated to others, as of the last poll. */

@@ -84,3 +84,6 @@ export const MAX_RELOCATIONS = 100
 
 /** Shards that one scan reallocates from a peer that failed to pin them. */
 export const MAX_FAILED_SHARDS = 1000
+
+/** Minimum milliseconds for which an IPFS node fails before the pins that it lacks move. Kubo also fails while it collects garbage. */
+export const MIN_FAILING_TIME = 120_000

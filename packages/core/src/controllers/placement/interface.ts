@@ -98,7 +98,15 @@ export interface RepairComponents extends MemberCalls {
   schedulingStates: SchedulingStates
   holdings: Pick<
     ClusterHoldings,
-    'fullPeers' | 'lastMissing' | 'lastReport' | 'mergeFailedAt' | 'nodeDownFor' | 'refresh' | 'retainersOf'
+    | 'failingFor'
+    | 'fullPeers'
+    | 'peersThatAre'
+    | 'lastMissing'
+    | 'lastReport'
+    | 'mergeFailedAt'
+    | 'nodeDownFor'
+    | 'refresh'
+    | 'retainersOf'
   >
 }
 

@@ -13,7 +13,7 @@ import type { PlacementRules } from './placement-rules.ts'
 import type { Reallocator } from './reallocator.ts'
 import type { ShardSurvey } from './shard-survey.ts'
 
-/** Milliseconds between two checks of a pin that a full peer still lacks. */
+/** Milliseconds between two checks of a pin that a blocked peer still lacks. */
 const OVERLOAD_RECHECK = 8000
 
 /** Maximum number of peers in a log line. */
@@ -40,7 +40,7 @@ export class PeerWatcher {
   readonly #nodeTimeout: number
   #down: readonly PeerId[] = []
   #downForShards: readonly PeerId[] = []
-  /** Pins that each full peer lacked at the last check. */
+  /** Pins that each blocked peer lacked at the last check. */
   #overload = new Map<PeerId, ReadonlySet<string>>()
   /** Peers that could not merge changes at the last check. */
   #failingMerges = new Set<PeerId>()
@@ -81,7 +81,7 @@ export class PeerWatcher {
       this.#placement.rules.isRepinning && this.#components.isTrustedToStore(peer)
     if (allocatable.some((peer) => needsAny || this.#returned.has(peer) || addsReplicas(peer))) this.#resync()
     if (allocatable.some((peer) => this.#components.isSupplementary(peer))) this.#placement.queues.supplements.resync()
-    this.#checkFullPeers()
+    this.#checkBlockedPeers()
     this.#logSummary()
     await this.#checkDownPeers(options)
   }
@@ -114,11 +114,11 @@ export class PeerWatcher {
     await pMap(endangered, repairNow, { ...options, concurrency: MAX_PARALLEL_PINS })
   }
 
-  /** Queues the pins that full peers lack. A peer that cannot merge, or has space again, can affect any pin. */
-  #checkFullPeers(): void {
+  /** Queues the pins that blocked peers lack. A peer that cannot merge, or has space again, can affect any pin. */
+  #checkBlockedPeers(): void {
     const { holdings } = this.#components
     const [before, failingMerges] = [this.#overload, this.#failingMerges]
-    this.#overload = new Map(holdings.fullPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
+    this.#overload = new Map(this.#placement.rules.blockedPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
     this.#failingMerges = new Set(holdings.fullPeers().filter((peer) => holdings.mergeFailedAt(peer) !== undefined))
     for (const [peer, keys] of this.#overload)
       for (const key of keys)

@@ -15,7 +15,7 @@ import {
   withMove
 } from '../../state/index.ts'
 import type { MoveState, PinView } from '../../state/index.ts'
-import { MERGE_FAILURE_MARGIN } from './defaults.ts'
+import { MERGE_FAILURE_MARGIN, MIN_FAILING_TIME } from './defaults.ts'
 import type { RepairComponents, RepairInit } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 import { planPin, replicasToKeep } from './plan.ts'
@@ -27,12 +27,22 @@ export class PlacementRules {
   readonly isRepinning: boolean
   /** Milliseconds before its report of a failed merge from which a peer may lack changes. */
   readonly #mergeMargin: number
+  /** Milliseconds for which an IPFS node fails before the pins that it lacks move. */
+  readonly #failingTime: number
 
   constructor(components: RepairComponents & { states: PeerStates }, init: RepairInit) {
     this.#components = components
     this.isRepinning = !(init.disableRepinning ?? true)
     // A peer notices the failure when it is polled.
     this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
+    this.#failingTime = this.isRepinning ? Math.max(init.repair?.after ?? 0, MIN_FAILING_TIME) : Infinity
+  }
+
+  /** The peers that keep what they have, and give up what they lack: their IPFS nodes are full, or cannot change pins. */
+  blockedPeers(): readonly PeerId[] {
+    const { holdings } = this.#components
+    const failing = holdings.peersThatAre('failing').filter((peer) => holdings.failingFor(peer) >= this.#failingTime)
+    return [...holdings.fullPeers(), ...failing]
   }
 
   /** The next step for a pin. An intended surplus is always part of a move, so repair can remove any other. */
@@ -54,7 +64,7 @@ export class PlacementRules {
   filter(): (view: PinView) => boolean {
     const { states, holdings, policies, isSupplementary, isTrustedToStore: isTrusted } = this.#components
     const isOverloaded = (peer: PeerId): boolean =>
-      holdings.fullPeers().includes(peer) &&
+      this.blockedPeers().includes(peer) &&
       (holdings.lastMissing(peer).size > 0 || holdings.mergeFailedAt(peer) !== undefined)
     const unsettled = (forShards: boolean): ((view: PinView) => boolean) =>
       byPlacement((placement) => {
@@ -78,7 +88,8 @@ export class PlacementRules {
       allocations?.includes(peer) !== true &&
       isTrustedToStore(peer) &&
       schedulingStates.kindOf(peer) === 'none' &&
-      !holdings.fullPeers().includes(peer)
+      !holdings.fullPeers().includes(peer) &&
+      holdings.failingFor(peer) === 0
     const [spare, policy] = [states.online().filter(isSpare), policies.find(policyName)]
     return spare.length > 0 && (policy === undefined || eligiblePeers(policy, policies.peers(), spare).length > 0)
   }
@@ -106,8 +117,7 @@ export class PlacementRules {
     if (leavingPeersOf(pin).includes(peer)) return 'leaving'
     const state = states.get(peer, performance.now(), isCodedShard(pin))
     if (state !== 'online') return state
-    // A full peer keeps what it has, and gives up what it cannot store.
-    if (!holdings.fullPeers().includes(peer)) return state
+    if (!this.blockedPeers().includes(peer)) return state
     const mayBeUnmerged =
       pin.timestamp.toMilliseconds() > (holdings.mergeFailedAt(peer) ?? Infinity) - this.#mergeMargin
     return mayBeUnmerged || holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state

@@ -34,7 +34,8 @@ export function supplementController(
     isSupplementary(peer) &&
     consensus.isRevoked?.(peer) !== true &&
     schedulingStates.kindOf(peer) === 'none' &&
-    !holdings.fullPeers().includes(peer)
+    !holdings.fullPeers().includes(peer) &&
+    holdings.failingFor(peer) === 0
   const available = (): PeerId[] => {
     const followers = rules.isRepinning ? components.volunteers().filter(isAvailable) : []
     return followers.length > 0 && ownership.writers().toSorted()[0] === peerId ? followers : []

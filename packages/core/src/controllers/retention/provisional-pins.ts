@@ -34,11 +34,14 @@ import type { Controller } from '../runtime/index.ts'
 /** Depth of a recursive pin. */
 const RECURSIVE = -1
 
+/** Provisional pins that one report of the holdings examines. */
+const MAX_LISTED = 200
+
 export interface ProvisionalPinsComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'get' | 'lookup'>
-  ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus'>
+  ipfs: Pick<IpfsConnector, 'putBlocks' | 'pinStatus' | 'findPins'>
   localTrash: Pick<LocalTrash, 'get' | 'beforePin' | 'discard'>
   datastore: LedgerStore
   events: EventSource<ClusterEvents>
@@ -124,6 +127,18 @@ export class ProvisionalPins implements Controller, Startable {
   /** True if a CID has a provisional pin. */
   has(cid: CID): boolean {
     return this.#pins.size > 0 && this.#pins.has(cidToText(cid))
+  }
+
+  /** Returns the keys of the pins of other peers that the IPFS node holds provisionally. These are replicas too. */
+  async listReplicas(options: AbortOptions): Promise<string[]> {
+    const { state, ipfs } = this.#components
+    const cids: string[] = []
+    for (const text of [...this.#pins.keys().take(MAX_LISTED)]) {
+      const pin = await state.lookup(parseCid(text), options)
+      if (typeof pin === 'object' && !this.#isForThisPeer(pin)) cids.push(text)
+    }
+    const pinned = cids.length === 0 ? [] : await ipfs.findPins('recursive', cids, options)
+    return Array.from(pinned, (text) => pinKey(parseCid(text)))
   }
 
   /** Stores blocks, and pins those with `pin` set. */

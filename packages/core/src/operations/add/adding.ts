@@ -29,6 +29,8 @@ export interface AddingComponents {
   isTrustedToStore: StorageTrust
   /** True if a peer must not get content. */
   isExposed: (peer: PeerId) => boolean
+  /** False if the IPFS node of a peer is known to be unable to change pins now. */
+  canPin: (peer: PeerId) => boolean
   log: Logger
   /** Logs once that a call to an untrusted member was cut off. */
   onCutOff: (peer: PeerId, reason: string) => void
@@ -214,7 +216,7 @@ async function allocate(
   const { peerId } = components
   const hasPreference = (params.userAllocations ?? []).length > 0
   const allocated = await preferHolders(components, params, options)
-  const peers = allocated.length > 0 ? allocated : peersWithoutBudget(components)
+  const peers = allocated.length > 0 ? allocated : recipientsForEveryPeer(components)
   if (params.shard) return peers
   return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
 }
@@ -234,10 +236,14 @@ async function preferHolders(
   return allocateReplicas(components, { ...params, userAllocations: preferred }, options)
 }
 
-/** The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget. */
-function peersWithoutBudget({ peerId, metrics, livePeers, isExposed }: AddingComponents): PeerId[] {
+/**
+ * The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget.
+ * So does a peer whose IPFS node would stall the upload.
+ */
+function recipientsForEveryPeer({ peerId, metrics, livePeers, isExposed, canPin }: AddingComponents): PeerId[] {
   const volunteers = reportedShares(metrics)
-  return livePeers().filter((peer) => peer === peerId || !(volunteers.has(peer) || isExposed(peer)))
+  const peers = livePeers().filter((peer) => peer === peerId || !(volunteers.has(peer) || isExposed(peer)))
+  return peers.some(canPin) ? peers.filter(canPin) : peers
 }
 
 /** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */

@@ -23,7 +23,7 @@ import type { CID } from 'multiformats/cid'
 import type { ServedCertificate } from '../../health/index.ts'
 import type { SafetyOptions } from '../../health/safety.ts'
 import type { DiskUsage } from '../../members/disk-usage.ts'
-import type { DownMember } from '../../members/peer-table.ts'
+import type { PeerRow } from '../../members/peer-row.ts'
 import type { Member } from '../../members/member.ts'
 import type { StatusCounts } from '../../tracker/interface.ts'
 
@@ -63,8 +63,8 @@ export interface RemovePeerOptions extends AbortOptions {
 
 /** The peers of a cluster. */
 export interface ClusterMembers {
-  /** Members that are offline, latest first. Omitted after 30 days, a drain, or removal from a Raft cluster. */
-  down(): readonly DownMember[]
+  /** The state of each member, this peer first. One that is down is omitted after 30 days, a drain, or its removal. */
+  rows(): readonly PeerRow[]
   /** The other peers that are trusted by their ID, even if they have never started. */
   listed(): readonly PeerId[]
   /** REST APIs of the trusted members that are up, ready, and neither under maintenance nor draining. Sorted by ID. */

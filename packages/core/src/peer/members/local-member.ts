@@ -28,10 +28,10 @@ import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
 import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
 import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
+import type { ProvisionalPins } from '../../controllers/retention/provisional-pins.ts'
 import { findHistoryFaults } from '../../health/index.ts'
 import type { Deadlines, HealthRegistry, OpenApi, ServedCertificate } from '../../health/index.ts'
-import { isNodeUnreachable } from '../../ipfs/index.ts'
-import type { Capacity, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
+import type { Capacity, NodeWatch, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
 import { MEMBER_TIMEOUT, NODE_TIMEOUT, OVERVIEW_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
@@ -40,7 +40,7 @@ import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } fr
 import type { PeerReport } from '../../members/peer-report.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { TrustWatch } from '../../members/trust/trust-watch.ts'
-import type { ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { LocalPeer } from './interface.ts'
 import { exposedNode } from '../../members/trust/exclusion.ts'
@@ -55,8 +55,9 @@ export interface LocalMemberComponents {
   consensus: Consensus
   freshness: Pick<Freshness, 'whyStale'>
   ipfs: IpfsConnector
+  nodeWatch: Pick<NodeWatch, 'state' | 'read'>
   /** Stores blocks in the IPFS node. */
-  blockWriter: Pick<Member, 'putBlocks'>
+  blockWriter: Pick<ProvisionalPins, 'putBlocks' | 'listReplicas'>
   tracker: PinTracker
   workers: Pick<WorkerRegistry, 'list'>
   records: Records
@@ -98,7 +99,6 @@ export interface LocalMemberComponents {
 /** This peer. Other peers call it over RPC, see `rpcServices`. */
 export class LocalMember implements Member, LocalPeer {
   readonly #components: LocalMemberComponents
-  #wasNodeUp = true
   #mergeFailedAt: number | undefined
   /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
   #checking: Promise<unknown> = Promise.resolve()
@@ -212,40 +212,52 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #checkHoldings(): Promise<PeerHoldings> {
-    const { ipfs, tracker, consensus, freshness, sampler } = this.#components
+    const { nodeWatch, consensus, freshness } = this.#components
     const isBehind = freshness.whyStale('pinset') !== undefined
     this.#mergeFailedAt = consensus.cannotMerge === true ? (this.#mergeFailedAt ?? Date.now()) : undefined
-    const isNodeNew = !this.#wasNodeUp
-    try {
-      // First, so that the holdings have all damage that the verification has found.
-      const verifiedDrains = await this.#components.verifiedDrains()
-      const holdings = await withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
-        const { repoSize } = await ipfs.repoStat({ signal })
-        await sampler.audit(isNodeNew, { signal })
-        const held = await this.#components.damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
-        const { inProgress, failed } = tracker.operationTotals()
-        return {
-          ...held,
-          ...(sampler.isInDoubt && { unlisted: held.pinsetSize }),
-          load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
-        }
-      })
-      this.#wasNodeUp = true
-      if (this.#isUnreadable) return noHoldings('unreadable')
-      return {
-        ...holdings,
-        node: 'up',
-        isFull: this.isFull(),
-        isLimited: this.#components.capacity.isLimited,
-        isBehind,
-        mergeFailedAt: this.#mergeFailedAt,
-        verifiedDrains,
-        accepted: this.#components.accepted.list()
-      }
-    } catch (err) {
-      this.#wasNodeUp = false
-      return noHoldings(isNodeUnreachable(err) ? 'down' : 'unresponsive')
+    const holdings = await nodeWatch.read(() => this.#readHoldings())
+    const { node, pinning } = nodeWatch.state
+    if (holdings === undefined || node !== 'up') return noHoldings(node === 'up' ? 'unresponsive' : node, pinning)
+    return {
+      ...holdings,
+      node,
+      ...(pinning !== 'ok' && { pinning }),
+      isFull: this.isFull(),
+      isLimited: this.#components.capacity.isLimited,
+      isBehind,
+      mergeFailedAt: this.#mergeFailedAt,
+      accepted: this.#components.accepted.list()
     }
+  }
+
+  async #readHoldings(): Promise<Holdings & Pick<PeerHoldings, 'load' | 'verifiedDrains' | 'provisional'>> {
+    const { ipfs, tracker, sampler, damaged, blockWriter } = this.#components
+    const isNodeNew = !this.#isResponding
+    // First, so that the holdings have all damage that the verification has found.
+    const verifiedDrains = await this.#components.verifiedDrains()
+    return withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
+      const { repoSize } = await ipfs.repoStat({ signal })
+      await sampler.audit(isNodeNew, { signal })
+      const held = await damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
+      const provisional = await blockWriter.listReplicas({ signal })
+      const { inProgress, failed } = tracker.operationTotals()
+      return {
+        ...held,
+        ...(provisional.length > 0 && { provisional }),
+        ...(sampler.isInDoubt && { unlisted: held.pinsetSize }),
+        verifiedDrains,
+        load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
+      }
+    })
+  }
+
+  /** True if the last read of the holdings has succeeded. */
+  get #isResponding(): boolean {
+    return ['up', 'unreadable'].includes(this.#components.nodeWatch.state.node)
+  }
+
+  canPin(): boolean {
+    return this.#components.nodeWatch.state.pinning === 'ok'
   }
 
   isFull(): boolean {
@@ -305,6 +317,7 @@ export class LocalMember implements Member, LocalPeer {
       ...bucket,
       ...(repoStat && { ...repoStat, repoSize: this.#components.capacity.withoutTrash(repoStat.repoSize) }),
       ipfsError: repoStat === undefined ? 'no response' : '',
+      pinning: this.#components.nodeWatch.state.pinning,
       isFull: this.isFull(),
       ipfsNetwork,
       diskFree: disk?.free,
@@ -338,7 +351,7 @@ export class LocalMember implements Member, LocalPeer {
 
   /** A frozen IPFS node must neither stall the health checks, nor make this peer seem unreachable. */
   #forNode({ signal }: AbortOptions): AbortOptions {
-    return { signal: withTimeout(this.#wasNodeUp ? 2 * NODE_TIMEOUT : OVERVIEW_TIMEOUT / 2, signal) }
+    return { signal: withTimeout(this.#isResponding ? 2 * NODE_TIMEOUT : OVERVIEW_TIMEOUT / 2, signal) }
   }
 
   workers(): WorkerStatus[] {
@@ -404,7 +417,7 @@ export class LocalMember implements Member, LocalPeer {
 
   async #ipfsId(options: AbortOptions): Promise<IpfsId> {
     try {
-      return await this.#components.ipfs.id(this.#wasNodeUp ? options : this.#forNode(options))
+      return await this.#components.ipfs.id(this.#isResponding ? options : this.#forNode(options))
     } catch (err) {
       options.signal?.throwIfAborted()
       return { id: '', addresses: null, error: messageOf(err) }

@@ -37,7 +37,8 @@ import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { Member } from '../../members/member.ts'
 import { pingOf } from '../../members/metrics.ts'
-import type { DownMember, PeerTable } from '../../members/peer-table.ts'
+import type { PeerRow } from '../../members/peer-row.ts'
+import type { PeerTable } from '../../members/peer-table.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
@@ -112,13 +113,8 @@ export class Members implements ClusterMembers, Startable {
     return this.#health.failing
   }
 
-  down(): readonly DownMember[] {
-    return this.#components.peerTable.down()
-  }
-
-  /** See `PeerTable.absent`. */
-  absent(): readonly DownMember[] {
-    return this.#components.peerTable.absent()
+  rows(): readonly PeerRow[] {
+    return this.#components.peerTable.members()
   }
 
   listed(): readonly PeerId[] {

@@ -53,7 +53,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     backup: shared.backup,
     trash: shared.trash,
     ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'mayHaveOwners'),
-    ...reads(shared, 'invite', 'upgrade'),
+    ...reads(shared, 'invite', 'upgrade', 'countedPeers'),
     ...changes,
     ...statuses,
     pinGet,
@@ -80,8 +80,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       ...reads(shared.state, 'pinsPerPeer')
     }),
     local: only({ ...local, ...reads(shared.local, 'version') }),
-    // The Pinning Service API reports the addresses of the IPFS nodes.
-    metrics: only(reads(shared.metrics, 'latest')),
+    metrics: only({}),
     content: only({
       open: (root, options) => ownedContent(useCases, { state, owner }, shared, root, options)
     }),
@@ -100,7 +99,8 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     aliases: aliasesView(useCases, gate, resolveTarget),
     policies: only(reads(shared.policies, 'get')),
     confirmed: confirmedRequests(state, shared),
-    members: only(reads(shared.members, 'apis')),
+    // The Pinning Service API reports the addresses of the IPFS nodes.
+    members: only(reads(shared.members, 'apis', 'rows')),
     denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
     repair: only({}),

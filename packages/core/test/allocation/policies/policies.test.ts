@@ -50,7 +50,7 @@ beforeEach(async () => {
       }))
       .filter((metric) => metric.peer !== down)
   peer = await new TestPeer({
-    peerTable: { down: () => [], tags: () => TAGS, isForgotten: () => false },
+    peerTable: { members: () => [], tags: () => TAGS, isForgotten: () => false },
     metrics: { latest, names: () => ['ping', 'freespace', 'tag:group'], alerts: () => [] }
   }).start()
   cluster = peer.cluster

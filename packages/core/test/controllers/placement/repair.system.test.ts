@@ -276,6 +276,23 @@ describe('a full peer', () => {
   })
 })
 
+it('moves the pins that a failing IPFS node lacks after the grace period, and no others', async () => {
+  cluster = new Simulation({}, HOUR)
+  const [held] = cluster.pin(1, [A, B], TWO_REPLICAS)
+  const [lacked] = cluster.pin(1, [A, B], TWO_REPLICAS)
+  cluster.removeContent(A, lacked!)
+  cluster.failingFor.set(A, 1000)
+  await cluster.start()
+  await cluster.scanAll()
+  expect(cluster.writes).toBe(0)
+  cluster.failingFor.set(A, 2 * HOUR)
+  await until('the missing pin has moved', () => cluster.isSettled([lacked!], 2))
+  expect([await cluster.allocations(held!), await cluster.allocations(lacked!)]).toEqual([
+    [A, B],
+    [B, C]
+  ])
+})
+
 describe('a peer that retains content', () => {
   it('is preferred as the new peer of the pin, whose only replica it may have', async () => {
     cluster = new Simulation()

@@ -67,6 +67,8 @@ export class Simulation {
   readonly untrusted = new Set<string>()
   /** Peers whose disk is full, so that they fetch no more content. */
   readonly full = new Set<string>()
+  /** Milliseconds for which the IPFS node of a peer has been unable to change pins. */
+  readonly failingFor = new Map<string, number>()
   /** If true, full peers report that, and the allocator skips them. Otherwise, only their pins fail. */
   reportsFull = false
   /** Go peers, which cannot rebuild shards. */
@@ -368,6 +370,8 @@ export class Simulation {
       holdings: {
         mergeFailedAt: () => undefined,
         fullPeers: () => this.#fullPeers(),
+        peersThatAre: (pinning) => (pinning === 'failing' ? [...this.failingFor.keys()] : []),
+        failingFor: (peer) => this.failingFor.get(peer) ?? 0,
         lastMissing: (peer) => this.#missingOn(peer),
         lastReport: (peer) => this.lastReports.get(peer) ?? { missing: this.#missingOn(peer), retained: new Set() },
         nodeDownFor: (peer) => this.#nodeDownFor(peer),

@@ -9,6 +9,7 @@ import { ProvisionalPins } from '../../../src/controllers/retention/provisional-
 import type { ProvisionalPinsComponents } from '../../../src/controllers/retention/provisional-pins.ts'
 import type { Block, IpfsPinStatus } from '../../../src/ipfs/interface.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
+import { pinKey } from '../../../src/state/codec/index.ts'
 import { testFreshness, TestRuntime } from '../../helpers/controllers.ts'
 import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
@@ -24,6 +25,10 @@ class Node {
 
   async pinStatus({ cid }: { cid: { toString(): string } }): Promise<IpfsPinStatus> {
     return this.statuses.get(cid.toString()) ?? 'unpinned'
+  }
+
+  async findPins(_: string, cids: readonly string[]): Promise<Set<string>> {
+    return new Set(cids.filter((cid) => this.statuses.has(cid)))
   }
 
   async unpin(cid: { toString(): string }): Promise<void> {
@@ -104,6 +109,15 @@ it('pins added content at once, and keeps it when the cluster pins it', async ()
   events.emit('pin:put', { pin: testPin(testCid(2)) })
   await until('the record is deleted', async () => (await recorded()) === 0)
   expect(node.unpinned).toEqual([])
+})
+
+it('reports a replica of a pin of other peers while the node holds it', async () => {
+  await start(3_600_000)
+  for (const n of [1, 2])
+    state.put(testPin(testCid(n), { allocations: [OTHER_PEER], replicationFactorMin: 1, replicationFactorMax: 1 }))
+  await pins.putBlocks([block(1, true), block(2, true), block(3, true)])
+  await node.unpin(testCid(2))
+  expect(await pins.listReplicas({})).toEqual([pinKey(testCid(1))])
 })
 
 it.each<[string, (isActive: boolean) => unknown]>([

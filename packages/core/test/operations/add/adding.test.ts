@@ -24,6 +24,7 @@ function cluster(
   { replicas, min = replicas, peers = PEERS }: { replicas: number; min?: number; peers?: readonly PeerId[] }
 ): AddingComponents {
   return {
+    canPin: () => true,
     livePeers: () => [...new Set([peerId, ...peers])],
     peerId,
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },

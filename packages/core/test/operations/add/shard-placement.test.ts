@@ -53,6 +53,7 @@ function cluster(): AddingComponents {
   const log = nullLogger.forComponent('cluster')
   return {
     peerId: 'a',
+    canPin: () => true,
     livePeers: () => ['a'],
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     pinning,

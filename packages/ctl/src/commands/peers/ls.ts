@@ -24,7 +24,7 @@ peers that are down.
       if (!flags.all) return
       const known = await ifOffered(client.knownPeers())
       if (known === undefined) this.context.stderr.write('warning: this peer does not list peers that are down\n')
-      for (const peer of known ?? []) if (peer.isDown) output.print(downPeerPrinter, peer)
+      for (const peer of known ?? []) if (peer.isDown || peer.isUnknown) output.print(downPeerPrinter, peer)
     })
   }
 }

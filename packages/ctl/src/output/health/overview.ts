@@ -97,9 +97,10 @@ function rowOf(peer: PeerOverview, overview: Overview, now: number): Cell[] {
   ]
 }
 
-function ipfsOf({ ipfsAgent, ipfsError, state }: PeerOverview): string {
+function ipfsOf({ ipfsAgent, ipfsError, state, problems }: PeerOverview): string {
   if (state !== 'up') return '-'
   if (ipfsError !== '') return 'down'
+  if (Object.hasOwn(problems, 'pinning')) return 'failing'
   const program = ipfsAgent.split('/', 1)[0] ?? ''
   return IPFS_NODES[program] ?? (program || 'up')
 }
@@ -140,6 +141,8 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
 }
 
 function toneOf({ state, ipfsError, distrusts, problems }: PeerOverview): Tone {
-  if (state !== 'up' || ipfsError !== '' || Object.hasOwn(problems, 'capacity')) return 'bad'
+  if (state === 'unknown') return 'busy'
+  const isBlocked = ['capacity', 'pinning'].some((check) => Object.hasOwn(problems, check))
+  if (state !== 'up' || ipfsError !== '' || isBlocked) return 'bad'
   return distrusts.length > 0 ? 'busy' : 'good'
 }

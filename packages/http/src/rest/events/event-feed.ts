@@ -29,8 +29,8 @@ export interface EventFeedInit {
 /** The peer polls new pins while these events have listeners, so they are recorded only once a subscriber wants them. */
 const POLLED = ['pin:complete', 'pin:failed'] as const
 
-/** Source of the events. Without `metrics`, there are no events about peers. */
-type FeedSource = Pick<Cluster, 'events'> & Partial<Pick<Cluster, 'metrics'>>
+/** Source of the events. Without `members`, there are no events about peers. */
+type FeedSource = Pick<Cluster, 'events'> & Partial<Pick<Cluster, 'members'>>
 
 export interface SubscribeOptions {
   /** Empty: all types. */
@@ -189,10 +189,10 @@ export class EventFeed {
   #record(): void {
     clearTimeout(this.#idleTimer)
     if (this.#stop !== undefined) return
-    const { events, metrics } = this.#cluster
+    const { events, members } = this.#cluster
     this.#recording = crypto.randomUUID().slice(0, 8)
     this.#buffer = new EventBuffer(this.#init.bufferSize, 1)
-    const watch = metrics && new PeerWatch({ metrics })
+    const watch = members && new PeerWatch({ members })
     const timer = watch && setInterval(() => this.#comparePeers(watch), PEER_WATCH_INTERVAL).unref()
     const removers = [
       events.on('pin:put', (event) => this.#push('pin:put', event)),

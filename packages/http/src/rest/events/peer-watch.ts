@@ -1,5 +1,4 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { parsePing } from '@ipfs-cluster/core/internal/peer'
 import type { Cluster } from '@ipfs-cluster/core'
 
 /** Peers that came up and went down between two comparisons. */
@@ -8,12 +7,12 @@ export interface PeerChanges {
   readonly left: readonly { peer: PeerId; peername: string }[]
 }
 
-/** Detects by their pings which peers come up and go down. */
+/** Detects which peers come up and go down. */
 export class PeerWatch {
-  readonly #cluster: Pick<Cluster, 'metrics'>
+  readonly #cluster: Pick<Cluster, 'members'>
   #names: ReadonlyMap<PeerId, string>
 
-  constructor(cluster: Pick<Cluster, 'metrics'>) {
+  constructor(cluster: Pick<Cluster, 'members'>) {
     this.#cluster = cluster
     this.#names = this.#peernames()
   }
@@ -27,7 +26,8 @@ export class PeerWatch {
   }
 
   #peernames(): ReadonlyMap<PeerId, string> {
-    return new Map(this.#cluster.metrics.latest('ping').map(({ peer, value }) => [peer, parsePing(value).peername]))
+    const up = this.#cluster.members.rows().filter(({ liveness }) => liveness === 'up')
+    return new Map(up.map(({ id, peername }) => [id, peername]))
   }
 }
 

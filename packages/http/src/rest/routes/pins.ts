@@ -2,6 +2,7 @@ import {
   ACTIONS,
   BatchResult,
   ClusterError,
+  CountedPinInfo,
   ExplainedPinInfo,
   getBoolean,
   GlobalPinInfo,
@@ -30,6 +31,7 @@ import { statusLines } from '../listing/status-lines.ts'
 import {
   checkedPinOptions,
   cidParameter,
+  countedFlag,
   explainFlag,
   fsyncFlag,
   localFlag,
@@ -186,7 +188,7 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     access: 'status:read',
     summary: 'Returns the status of a CID on each peer. A CID that is not in the pinset has the status `unpinned`',
     params: { cid: cidParameter },
-    query: { checked: checkedPinOptions, local: localFlag, explain: explainFlag },
+    query: { checked: checkedPinOptions, local: localFlag, explain: explainFlag, counted: countedFlag },
     responses: [
       {
         status: 200,
@@ -195,10 +197,12 @@ export const pinRoutes: readonly Route<Cluster>[] = [
       }
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
-    handle: async (cluster, { cid, local, explain }, { signal }) =>
-      explain
-        ? document(ExplainedPinInfo.toText(explainedInfo(await cluster.explain(cid, { signal }))))
-        : infoLine(await statusOf(cluster, cid, local, signal))
+    async handle(cluster, { cid, local, explain, counted }, { signal }) {
+      if (explain) return document(ExplainedPinInfo.toText(explainedInfo(await cluster.explain(cid, { signal }))))
+      const info = await statusOf(cluster, cid, local, signal)
+      if (!counted) return infoLine(info)
+      return line(CountedPinInfo.toLine({ ...info, countedPeers: await cluster.countedPeers(info, { signal }) }))
+    }
   }),
   clusterRoute({
     name: 'pin',

@@ -7,7 +7,7 @@ import { MAX_IPNS_RECORD } from '../../network/defaults.ts'
 import type { IpnsRecords } from '../../network/ipns-records.ts'
 import { BufferPool } from '../buffer-pool.ts'
 import type { Command, RpcContext } from '../context.ts'
-import { reportProgress } from '../progress.ts'
+import { reportProgress, sendHeartbeats } from '../progress.ts'
 import { importCars } from './dag.ts'
 import type { Transfers } from '../../exchange/transfers.ts'
 
@@ -57,7 +57,7 @@ export const clusterNetwork: Command = {
 /**
  * `cluster/receive`, which Kubo does not have: stores the blocks of a transfer from another node. Responds with the `ID` of
  * this node once the transfer is open, and with `Stats` once the blocks are durable. They are then protected from garbage
- * collection until the client disconnects.
+ * collection until the client disconnects. An upload can pause for any time, so empty objects are sent as heartbeats.
  */
 export const clusterReceive: Command = {
   args: { name: 'peerid', min: 2, max: 2 },
@@ -72,6 +72,7 @@ export const clusterReceive: Command = {
     using lease = node.leases.acquire()
     const body = await transfersOf(context).receive(canonicalId(sender), id, signal)
     await reply.emit({ ID: node.identity.peerId })
+    using _heartbeats = sendHeartbeats(reply)
     const { count, bytes } = await importCars(context, [{ body }], lease)
     await node.blocks.store.flush()
     await reply.emit({ Stats: { BlockCount: count, BlockBytesCount: bytes } })

@@ -50,6 +50,7 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
   const ipfsOf = (peer: PeerId): IpfsConnector => holders.get(peer)!.ipfs
   const cluster: AddingComponents = {
     peerId: 'a',
+    canPin: () => true,
     livePeers: () => ['a'],
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     log: memoryLogger().logger.forComponent('adder'),

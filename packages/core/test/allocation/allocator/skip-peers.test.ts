@@ -3,7 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import type { Allocator } from '../../../src/allocation/allocator/index.ts'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
-import { skipFullPeers } from '../../../src/allocation/allocator/skip-full-peers.ts'
+import { skipPeers } from '../../../src/allocation/allocator/skip-peers.ts'
 import { PEER_A, PEER_B } from '../../consensus/crdt/helpers.ts'
 import { PEER, testCid, testPin } from '../../tracker/fakes.ts'
 import { pingFrom } from '../../peer/ping.ts'
@@ -15,11 +15,8 @@ const byMetrics = metricsAllocator({ allocateBy: ['ping'] })({
 })
 
 function skipping(full: PeerId[], allocator: Allocator = byMetrics): Allocator {
-  return skipFullPeers(
-    allocator,
-    () => full,
-    (peer) => NAMES[peer]!
-  )
+  const rule = { peers: () => full, because: 'out of disk space', heading: 'Peers without disk space' }
+  return skipPeers(allocator, rule, (peer) => NAMES[peer]!)
 }
 
 it('allocates no new pin to a full peer, even a preferred one, until it has disk space again', async () => {
@@ -61,4 +58,12 @@ it('explains which peers are excluded because they are full', async () => {
   })
   expect(verdicts.self).not.toHaveProperty('because')
   expect(skipping([], { allocate: async () => [] })).not.toHaveProperty('explain')
+})
+
+it('chooses a peer after all if its rule has no heading, and the pin cannot do without it', async () => {
+  const allocator = skipPeers(byMetrics, { peers: () => [PEER_A], because: 'it is busy' }, String)
+  expect(await allocator.allocate({ pin })).not.toContain(PEER_A)
+  const request = { pin: { ...pin, replicationFactorMin: 3 } }
+  expect(await allocator.allocate(request)).toContain(PEER_A)
+  expect((await allocator.explain?.(request))?.peers.filter(({ chosen }) => chosen)).toHaveLength(3)
 })

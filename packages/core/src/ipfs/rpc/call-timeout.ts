@@ -1,8 +1,11 @@
 /** The longest delay that a Node timer accepts: about 24 days. */
-const MAX_DELAY = 2 ** 31 - 1
+export const MAX_DELAY = 2 ** 31 - 1
 
-/** `total` covers the whole call, `idle` each wait for the node within it. */
-export type CallTimeoutKind = 'total' | 'idle'
+/**
+ * `total` covers the whole call, and `idle` each wait for the node within it. `progress` covers the time between two calls of
+ * `restart`, for a node that also sends reports without progress.
+ */
+export type CallTimeoutKind = 'total' | 'idle' | 'progress'
 
 /**
  * Timeout of a call to the IPFS node. Its signal aborts on expiry, or together with the caller's signal. A timeout of

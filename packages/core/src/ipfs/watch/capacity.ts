@@ -4,9 +4,10 @@ import type { IpfsRepoStat, Pin } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { rawBlock, sizeOf } from '@ipfs-cluster/dag'
-import type { Block, BlockTransfers, IpfsConnector, IpfsPinOptions, TransferState } from './interface.ts'
-import { isOutOfSpace, KuboError } from './kubo-error.ts'
-import { isPinnedAs } from './pin-status.ts'
+import type { Block, BlockTransfers, IpfsConnector, IpfsPinOptions, TransferState } from '../interface.ts'
+import { isOutOfSpace, KuboError } from '../kubo-error.ts'
+import { isPinnedAs } from '../pin-status.ts'
+import { overrideConnector } from './override.ts'
 
 /** Milliseconds for which the size of the repository is not requested again while pins and adds run. */
 const STAT_TTL = 200
@@ -102,12 +103,7 @@ export class Capacity implements Startable {
       pin: (pin, options) => this.#pin(pin, options),
       putBlocks: (blocks, options) => this.#putBlocks(blocks, options)
     }
-    this.ipfs = new Proxy(components.ipfs, {
-      get: (target, name: keyof IpfsConnector): unknown => {
-        const member: unknown = Object.hasOwn(limited, name) ? limited[name] : target[name]
-        return typeof member === 'function' ? member.bind(target) : member
-      }
-    })
+    this.ipfs = overrideConnector(components.ipfs, limited)
   }
 
   start(): void {

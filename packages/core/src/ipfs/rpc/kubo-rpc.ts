@@ -6,12 +6,14 @@ import { openPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
 import type { OriginPool } from '@ipfs-cluster/runtime/proxy-dispatcher'
 import type { Dispatcher } from 'undici'
 import { CallTimeout } from './call-timeout.ts'
-import { behindProxy } from './endpoint.ts'
-import { JsonObjects } from './json-objects.ts'
-import { invalidResponse, KuboError, responseError, unavailableError } from './kubo-error.ts'
+import { limitOf } from './calls.ts'
+import { READER_TIMEOUT } from '../defaults.ts'
+import { behindProxy } from '../endpoint.ts'
+import { JsonObjects } from '../json-objects.ts'
+import { invalidResponse, KuboError, responseError, unavailableError } from '../kubo-error.ts'
 import { ResponseCollector } from './response-collector.ts'
-import type { CallTimeoutKind } from './call-timeout.ts'
-import type { Endpoint } from './endpoint.ts'
+import type { CallPath, Timeouts } from './calls.ts'
+import type { Endpoint } from '../endpoint.ts'
 import type { CollectedResponse, ResponseLimits, Trailers } from './response-collector.ts'
 
 const API = '/api/v0/'
@@ -25,22 +27,9 @@ const STREAM_ERROR = 'x-stream-error'
 /** Responses that are read as a whole are blocks, configurations and lists of connected peers. */
 export const RESPONSE_LIMITS: ResponseLimits = { success: 32 << 20, error: 64 << 10 }
 
-export interface TimeoutOptions {
-  /** @default 'total' */
-  kind: CallTimeoutKind
-  /**
-   * 0 disables the timeout.
-   *
-   * @default `ipfs_request_timeout`
-   */
-  milliseconds: number
-  /** Name of the setting, for the error message. */
-  setting: string
-}
-
 export interface CallOptions extends AbortOptions {
-  /** Options, or a timeout from `startTimeout`, which the caller disposes of. */
-  timeout?: Partial<TimeoutOptions> | CallTimeout
+  /** The result of `startTimeout` for the same command, which the caller disposes of. @default a new one */
+  timeout?: CallTimeout
 }
 
 /** A request body that is created no faster than the node reads it, and only until the node has responded. */
@@ -57,14 +46,16 @@ export interface KuboRpcInit {
   endpoint: Endpoint
   /** `auth_secret`. @default none */
   authSecret?: string
-  /** `ipfs_request_timeout` in milliseconds. */
-  requestTimeout: number
+  timeouts: Timeouts
+  /** Milliseconds. @default {@link READER_TIMEOUT} */
+  readerTimeout?: number
   /** Absent: calls are not traced. */
   tracer?: Tracer | undefined
 }
 
 /**
- * Client of a node's RPC API. A `path` is the part of the URL after `/api/v0/`, including the query.
+ * Client of a node's RPC API. A `path` is the part of the URL after `/api/v0/`, including the query. Its command
+ * determines the time limit of the call (`calls.ts`).
  *
  * Every call throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node cannot be reached or disconnects, `ERR_IPFS` if it
  * returns an error or an invalid response, `ERR_IPFS_AUTH` if it denies access, `ERR_IPFS_TIMEOUT` on timeout, and the
@@ -72,22 +63,23 @@ export interface KuboRpcInit {
  */
 export class KuboRpc {
   readonly endpoint: Endpoint
-  /** `ipfs_request_timeout` in milliseconds. */
-  readonly requestTimeout: number
+  readonly timeouts: Timeouts
+  readonly #readerTimeout: number
   readonly #pool: OriginPool
   /** Timeouts of the calls that another client is sending. */
   readonly #delegated = new Set<CallTimeout>()
   readonly #tracer: Tracer | undefined
   readonly #credentials: Readonly<Record<string, string>>
 
-  constructor({ endpoint, authSecret = '', requestTimeout, tracer }: KuboRpcInit) {
+  constructor({ endpoint, authSecret = '', timeouts, readerTimeout = READER_TIMEOUT, tracer }: KuboRpcInit) {
     const authorization = authorizationOf(authSecret)
     if (authSecret !== '' && authorization === undefined) {
       throw new ClusterError('ERR_IPFS_AUTH', 'invalid auth_secret: use bearer:TOKEN or basic:USER:PASSWORD')
     }
     this.#credentials = authorization === undefined ? {} : { authorization }
     this.#tracer = tracer
-    this.requestTimeout = requestTimeout
+    this.timeouts = timeouts
+    this.#readerTimeout = readerTimeout
     const { pool, proxy } = openPool(endpoint.origin, {
       // Each call has a CallTimeout instead.
       headersTimeout: 0,
@@ -103,16 +95,18 @@ export class KuboRpc {
   }
 
   /** Starts the timeout of a call that the caller wants to restart or abort. */
-  startTimeout(path: string, { signal, ...options }: AbortOptions & Partial<TimeoutOptions>): CallTimeout {
-    const { kind = 'total', milliseconds = this.requestTimeout, setting = 'ipfs_request_timeout' } = options
+  startTimeout(path: CallPath, { signal }: AbortOptions): CallTimeout {
+    const { kind, setting } = limitOf(path)
+    const milliseconds = this.timeouts[setting]
     return new CallTimeout(kind, milliseconds, signal, () => {
-      const message = `Post "${this.endpoint.apiUrl}/${path}": no response within ${milliseconds / 1000}s (${setting})`
+      const limit = kind === 'progress' ? `${setting}: time without progress` : setting
+      const message = `Post "${this.endpoint.apiUrl}/${path}": no response within ${milliseconds / 1000}s (${limit})`
       return new ClusterError('ERR_IPFS_TIMEOUT', message)
     })
   }
 
   /** Returns the whole body. */
-  async bytes(path: string, options: CallOptions = {}): Promise<Buffer> {
+  async bytes(path: CallPath, options: CallOptions = {}): Promise<Buffer> {
     const { status, body } = await this.response(path, options)
     if (status !== 200) throw responseError(path, status, body)
     return body
@@ -124,7 +118,7 @@ export class KuboRpc {
    * @param onData - receives the body of a response with status 200 in place of the caller. Its errors end the call
    */
   async response(
-    path: string,
+    path: CallPath,
     options: CallOptions = {},
     onData?: (chunk: Buffer) => void
   ): Promise<Pick<CollectedResponse, 'status' | 'body'>> {
@@ -132,7 +126,7 @@ export class KuboRpc {
   }
 
   async #collect(
-    path: string,
+    path: CallPath,
     options: CallOptions,
     onData: ((chunk: Buffer) => void) | undefined
   ): Promise<CollectedResponse> {
@@ -156,13 +150,13 @@ export class KuboRpc {
   }
 
   /** Parses the body as one JSON document. */
-  async json<T>(path: string, options: CallOptions = {}): Promise<T> {
+  async json<T>(path: CallPath, options: CallOptions = {}): Promise<T> {
     const text = (await this.bytes(path, options)).toString('utf8')
     return parse<T>(path, text)
   }
 
   /** Calls a function for each JSON object of a short response. Cheaper than `objects`. */
-  async forEachObject<T>(path: string, onObject: (object: T) => void, options: CallOptions = {}): Promise<void> {
+  async forEachObject<T>(path: CallPath, onObject: (object: T) => void, options: CallOptions = {}): Promise<void> {
     const objects = new JsonObjects()
     const { status, body } = await this.response(path, options, (chunk) => {
       for (const object of parseObjects<T>(path, objects, chunk)) onObject(object)
@@ -172,14 +166,14 @@ export class KuboRpc {
   }
 
   /** Yields the JSON objects of a response as they arrive. Leaving the loop ends the call. */
-  async *objects<T>(path: string, options: StreamOptions = {}): AsyncGenerator<T, void, undefined> {
+  async *objects<T>(path: CallPath, options: StreamOptions = {}): AsyncGenerator<T, void, undefined> {
     const objects = new JsonObjects()
     for await (const chunk of this.stream(path, options)) yield* parseObjects<T>(path, objects, chunk)
     endObjects(path, objects)
   }
 
   /** Yields the body as it arrives. */
-  async *stream(path: string, options: StreamOptions = {}): AsyncGenerator<Uint8Array, void, undefined> {
+  async *stream(path: CallPath, options: StreamOptions = {}): AsyncGenerator<Uint8Array, void, undefined> {
     const timeout = this.#timeoutOf(path, options)
     try {
       const response = await this.#traced(path, () => this.#post(path, options, timeout))
@@ -191,13 +185,13 @@ export class KuboRpc {
   }
 
   /** Returns the status of a call without a request body, and ignores the response body. */
-  async status(path: string, options: AbortOptions = {}): Promise<number> {
+  async status(path: CallPath, options: AbortOptions = {}): Promise<number> {
     return (await this.response(path, options, () => {})).status
   }
 
   /** Lets another HTTP client send a call, with the same credentials, timeout, tracing and errors as other calls. */
   async delegate<T>(
-    path: string,
+    path: CallPath,
     options: CallOptions,
     send: (headers: Record<string, string>, timeout: CallTimeout) => Promise<T>
   ): Promise<T> {
@@ -219,23 +213,33 @@ export class KuboRpc {
     await this.#pool.destroy()
   }
 
-  #timeoutOf(path: string, { signal, timeout }: CallOptions): CallTimeout {
-    return timeout instanceof CallTimeout ? timeout : this.startTimeout(path, { signal, ...timeout })
+  #timeoutOf(path: CallPath, { signal, timeout }: CallOptions): CallTimeout {
+    return timeout ?? this.startTimeout(path, { signal })
   }
 
-  async *#chunks(path: string, { body }: Dispatcher.ResponseData, timeout: CallTimeout): AsyncGenerator<Uint8Array> {
+  async *#chunks(path: CallPath, { body }: Dispatcher.ResponseData, timeout: CallTimeout): AsyncGenerator<Uint8Array> {
+    let isReaderBusy = false
+    const onReaderTimeout = (): void => {
+      if (isReaderBusy) timeout.abort(slowReaderError(path, this.#readerTimeout))
+    }
+    const readerTimer = limitOf(path).blocksPins ? setTimeout(onReaderTimeout, this.#readerTimeout).unref() : undefined
     try {
       for await (const chunk of body) {
         timeout.pause()
+        isReaderBusy = true
+        readerTimer?.refresh()
         yield chunk
+        isReaderBusy = false
         timeout.resume()
       }
     } catch (err) {
       throw this.#toClusterError(path, err, timeout)
+    } finally {
+      clearTimeout(readerTimer)
     }
   }
 
-  async #post(path: string, options: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
+  async #post(path: CallPath, options: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
     const response = await this.#request(path, options, timeout)
     const { statusCode } = response
     if (statusCode === 200) return response
@@ -245,7 +249,7 @@ export class KuboRpc {
     throw responseError(path, statusCode, body)
   }
 
-  async #request(path: string, { upload }: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
+  async #request(path: CallPath, { upload }: StreamOptions, timeout: CallTimeout): Promise<Dispatcher.ResponseData> {
     const headers = { ...this.#headers(), 'content-type': upload?.contentType }
     // undici documents async iterables as bodies, but its types lack them.
     const body = (upload === undefined ? null : piecesOf(upload)) as Readable | null
@@ -257,7 +261,7 @@ export class KuboRpc {
   }
 
   /** Runs a call as a span, which ends with the response or, if that is streamed, with its headers. */
-  #traced<T>(path: string, call: () => Promise<T>): Promise<T> {
+  #traced<T>(path: CallPath, call: () => Promise<T>): Promise<T> {
     if (this.#tracer?.active === undefined) return call()
     const [command = ''] = path.split('?', 1)
     const attributes = { 'http.request.method': 'POST', 'url.full': `${this.endpoint.apiUrl}/${path}` }
@@ -274,10 +278,16 @@ export class KuboRpc {
     }
   }
 
-  #toClusterError(path: string, error: unknown, timeout: CallTimeout): unknown {
+  #toClusterError(path: CallPath, error: unknown, timeout: CallTimeout): unknown {
     if (timeout.signal.aborted) return timeout.signal.reason
     return error instanceof ClusterError ? error : unavailableError(path, this.endpoint, error)
   }
+}
+
+function slowReaderError(path: string, milliseconds: number): ClusterError {
+  const [command] = path.split('?', 1)
+  const problem = `${command} was canceled, because it blocks pins and its results were not read for ${milliseconds / 1000}s`
+  return new ClusterError('ERR_IPFS_TIMEOUT', `${problem}. Repeat the request, and write its output to a file`)
 }
 
 function closedError(): ClusterError {

@@ -1,0 +1,296 @@
+/**
+ * Collects the evidence for the state of the IPFS node (`node-state.ts`). It has three sources: the reads for the holdings of
+ * this peer, a periodic probe, and the calls that pass through its connector. A stalled pin alone is no evidence, because
+ * its content may be unavailable. It only makes the next probe thorough.
+ */
+import { ClusterError, plainReason } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { isTimeout, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import { CID } from 'multiformats/cid'
+import { PROBE_TIMES } from '../defaults.ts'
+import type { IpfsConnector, IpfsPin, IpfsPinOptions } from '../interface.ts'
+import { isNodeUnreachable, isOutOfSpace } from '../kubo-error.ts'
+import { PROBE_CID } from '../probe.ts'
+import { Collections } from './collections.ts'
+import { deriveNodeState } from './node-state.ts'
+import type { NodeFailure, NodePinning, NodeState } from './node-state.ts'
+import { overrideConnector } from './override.ts'
+
+export interface NodeWatchComponents {
+  log: Logger
+  ipfs: IpfsConnector
+  isFull(): boolean
+  /** Called when the node stops taking new pins, or takes them again. */
+  onChange(pinning: NodePinning): void
+}
+
+export interface NodeWatchInit {
+  /** Set if the peer runs the embedded node, which pins during a garbage collection. @default false */
+  isEmbedded?: boolean | undefined
+  /** @default {@link PROBE_TIMES} */
+  times?: Readonly<Record<keyof typeof PROBE_TIMES, number>>
+}
+
+/** A running call that changes the node. Times are on the clock of `performance.now`. */
+interface Change {
+  readonly kind: 'pin' | 'unpin' | 'upload'
+  /** Time of the last block, at first that of the start. */
+  progressAt: number
+  /** Resolves when the call has ended, whatever its result. */
+  readonly ended: Promise<void>
+  /** Only a pin is ever aborted. */
+  readonly abort: AbortController
+}
+
+/** The last of a series of failures. */
+interface Failure {
+  readonly error: unknown
+  /** Time of the first one. */
+  readonly since: number
+}
+
+export class NodeWatch implements Startable {
+  /** The observed connector. Its listings fail at once while the node is known to hang on them. */
+  readonly ipfs: IpfsConnector
+  readonly collections: Collections
+  readonly #components: NodeWatchComponents
+  readonly #times: NonNullable<NodeWatchInit['times']>
+  readonly #task: RepeatingTask
+  readonly #changes = new Set<Change>()
+  /** The running listings of all pins, each with the time of its last batch. */
+  readonly #listings = new Set<{ progressAt: number }>()
+  #readFailure: Failure | undefined
+  #probeFailure: Failure | undefined
+  /** True if the last probe has timed out on the status of a pin. */
+  #hangsOnListing = false
+  /** True if a change has failed since the last probe. */
+  #hasFailedChange = false
+  /** Time at which the node last completed a pin that it did not have. */
+  #pinnedAt = -Infinity
+  /** Time of the last batch of a listing that has run for longer than the interval of the probe. */
+  #listedAt = -Infinity
+  #reported: NodePinning = 'ok'
+
+  constructor(components: NodeWatchComponents, { isEmbedded = false, times = PROBE_TIMES }: NodeWatchInit = {}) {
+    const { log, ipfs } = components
+    this.#components = components
+    this.#times = times
+    const interval = (): number => (this.#probeFailure === undefined ? times.interval : times.retry)
+    this.#task = new RepeatingTask({
+      name: 'ipfs-probe',
+      delay: times.interval,
+      get interval() {
+        return interval()
+      },
+      run: (signal) => this.#probe(signal),
+      onError: (err) => log.debug(`could not probe the IPFS node: ${messageOf(err)}`)
+    })
+    const blockers = (): Promise<void>[] =>
+      isEmbedded ? [] : [...this.#changes].flatMap(({ kind, ended }) => (kind === 'unpin' ? [] : ended))
+    this.collections = new Collections({ log, ipfs, blockers, onEnd: () => this.#onCollected() })
+    this.ipfs = overrideConnector(ipfs, {
+      pin: (pin, options) => this.#pin(pin, options),
+      unpin: (cid, options) => this.#track('unpin', () => ipfs.unpin(cid, options)),
+      putBlocks: (blocks, options) => this.#track('upload', () => ipfs.putBlocks(blocks, options)),
+      pinStatus: (pin, options) => this.#unlessHanging(() => ipfs.pinStatus(pin, options)),
+      findPins: (type, cids, options) => this.#unlessHanging(() => ipfs.findPins(type, cids, options)),
+      pins: (types, options) => this.#list(types, options),
+      repoGc: (options) => this.collections.run(options)
+    })
+  }
+
+  start(): void {
+    this.#task.start()
+    this.collections.start()
+  }
+
+  async stop(): Promise<void> {
+    this.collections.stop()
+    await this.#task.stop()
+  }
+
+  get state(): NodeState {
+    const bucket = this.#components.ipfs.bucketStat?.()
+    return deriveNodeState({
+      readFailure: this.#describe(this.#readFailure),
+      probeFailure: this.#describe(this.#probeFailure),
+      isListing: this.#isListing,
+      isCollecting: this.collections.isRunning,
+      lacksStorage: this.#components.isFull() || bucket?.bucketFault !== undefined,
+      isUnreadable: bucket?.isUnreadable === true
+    })
+  }
+
+  /**
+   * Runs a function that reads the size and some pins of the node, and records whether that has worked.
+   *
+   * @returns undefined if the function has failed
+   */
+  async read<T>(read: () => Promise<T>): Promise<T | undefined> {
+    try {
+      const result = await read()
+      this.#readFailure = undefined
+      return result
+    } catch (error) {
+      // A failure counts only from the end of a listing that can have caused it.
+      const isExcused = this.#isListing && !isNodeUnreachable(error)
+      const earlier = isExcused ? undefined : this.#readFailure
+      this.#readFailure = { error, since: earlier?.since ?? performance.now() }
+      return undefined
+    } finally {
+      this.#report()
+    }
+  }
+
+  #describe(failure: Failure | undefined): NodeFailure | undefined {
+    if (failure === undefined) return undefined
+    const { error, since } = failure
+    return {
+      reason: isTimeout(error) ? 'it does not respond in time' : plainReason(messageOf(error)),
+      isUnreachable: isNodeUnreachable(error),
+      // A timer can fire a moment early.
+      isLasting: performance.now() - since >= 0.99 * this.#times.timeout
+    }
+  }
+
+  get #isListing(): boolean {
+    const since = performance.now() - this.#times.interval
+    return this.#listings.values().some(({ progressAt }) => progressAt >= since)
+  }
+
+  async #probe(stopped: AbortSignal): Promise<void> {
+    if (this.#isListing) return
+    const { ipfs } = this.#components
+    const { timeout } = this.#times
+    const startedAt = performance.now()
+    const isSuspect = this.#takeSuspicion()
+    let hasListed = false
+    try {
+      await withDeadline(timeout, stopped, async (signal) => {
+        await ipfs.pinStatus({ cid: CID.parse(PROBE_CID), maxDepth: 0 }, { signal })
+        hasListed = true
+        this.#hangsOnListing = false
+        if (!this.#components.isFull()) await ipfs.checkPinning?.({ signal, isSuspect, routineTimeout: timeout / 3 })
+      })
+      this.#onProbePassed()
+    } catch (error) {
+      stopped.throwIfAborted()
+      const isExcused = isOutOfSpace(messageOf(error)) || (isTimeout(error) && this.#hasWorkedSince(startedAt))
+      this.#probeFailure = isExcused ? undefined : { error, since: this.#probeFailure?.since ?? startedAt }
+      this.#hangsOnListing = !isExcused && !hasListed && isTimeout(error)
+    }
+    this.#report()
+  }
+
+  /** True if changes have failed or stalled since the last probe, and no pin has shown that the node works. */
+  #takeSuspicion(): boolean {
+    const since = performance.now() - this.#times.interval
+    // The pace of an upload depends on its client.
+    const hasStalled = this.#changes.values().some(({ kind, progressAt }) => kind !== 'upload' && progressAt < since)
+    const isSuspect = this.#hasFailedChange || hasStalled || this.#probeFailure !== undefined
+    this.#hasFailedChange = false
+    return isSuspect && !this.#hasWorkedSince(since)
+  }
+
+  /** True if the node has continued a long listing or has added pins, so that a slow probe only shows that it is busy. */
+  #hasWorkedSince(time: number): boolean {
+    const isUnpinStuck = this.#changes.values().some(({ kind, progressAt }) => kind === 'unpin' && progressAt < time)
+    return this.#listedAt >= time || (this.#pinnedAt >= time && !isUnpinStuck)
+  }
+
+  #onProbePassed(): void {
+    const failure = this.#describe(this.#probeFailure)
+    this.#probeFailure = undefined
+    if (failure === undefined) return
+    if (failure.isUnreachable) this.#readFailure = undefined
+    if (!failure.isLasting) return
+    // The calls that the fault has stalled may never respond. The tracker repeats a pin at once after this error.
+    const error = new ClusterError('ERR_IPFS_UNAVAILABLE', 'the pin was restarted after the IPFS node had recovered')
+    const since = performance.now() - this.#times.interval
+    for (const { kind, progressAt, abort } of this.#changes)
+      if (kind === 'pin' && progressAt < since) abort.abort(error)
+  }
+
+  /** The node gets the time of a whole probe to show that it has recovered. */
+  #onCollected(): void {
+    if (this.#reported !== 'collecting') return
+    this.#probeFailure = undefined
+    this.#report()
+  }
+
+  #report(): void {
+    const { log } = this.#components
+    const { pinning, reason } = this.state
+    if (pinning === this.#reported) return
+    this.#reported = pinning
+    if (pinning === 'ok') log.info('the IPFS node can change pins again')
+    else if (pinning === 'collecting') log.warn('a garbage collection delays pins, so new pins prefer other peers')
+    else log.warn(`the IPFS node cannot list or change pins, so this peer gets no new pins: ${reason}`)
+    this.#components.onChange(pinning)
+  }
+
+  async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
+    await this.#track('pin', async (change) => {
+      const startedAt = change.progressAt
+      const onProgress = (blocks: number): void => {
+        change.progressAt = performance.now()
+        options.onProgress?.(blocks)
+      }
+      const signal = options.signal ? AbortSignal.any([options.signal, change.abort.signal]) : change.abort.signal
+      await this.#components.ipfs.pin(pin, { ...options, signal, onProgress }).catch((err: unknown) => {
+        throw this.#explainTimeout(err)
+      })
+      if (change.progressAt > startedAt) this.#pinnedAt = performance.now()
+    })
+  }
+
+  /** The usual explanation of a timeout is that no provider has the content. */
+  #explainTimeout(error: unknown): unknown {
+    const { pinning, reason } = this.state
+    if (pinning === 'ok' || !(error instanceof ClusterError) || error.code !== 'ERR_IPFS_TIMEOUT') return error
+    const cause = pinning === 'collecting' ? 'a garbage collection delays it' : reason
+    return new ClusterError(error.code, `the IPFS node cannot change pins: ${cause}`, { cause: error })
+  }
+
+  async #track(kind: Change['kind'], call: (change: Change) => Promise<void>): Promise<void> {
+    const { promise: ended, resolve } = Promise.withResolvers<void>()
+    const change: Change = { kind, progressAt: performance.now(), ended, abort: new AbortController() }
+    this.#changes.add(change)
+    try {
+      await call(change)
+    } catch (err) {
+      this.#hasFailedChange = true
+      throw err
+    } finally {
+      this.#changes.delete(change)
+      resolve()
+    }
+  }
+
+  async *#list(types: readonly ('recursive' | 'direct')[], options?: AbortOptions): AsyncGenerator<readonly IpfsPin[]> {
+    this.#checkListing()
+    const startedAt = performance.now()
+    const listing = { progressAt: -Infinity }
+    this.#listings.add(listing)
+    try {
+      for await (const pins of this.#components.ipfs.pins(types, options)) {
+        listing.progressAt = performance.now()
+        if (listing.progressAt - startedAt > this.#times.interval) this.#listedAt = listing.progressAt
+        yield pins
+      }
+    } finally {
+      this.#listings.delete(listing)
+    }
+  }
+
+  async #unlessHanging<T>(call: () => Promise<T>): Promise<T> {
+    this.#checkListing()
+    return call()
+  }
+
+  /** Otherwise, a status of the whole cluster would wait for `ipfs_request_timeout`. */
+  #checkListing(): void {
+    if (this.#hangsOnListing) throw new ClusterError('ERR_IPFS_TIMEOUT', 'the IPFS node hangs when it lists pins')
+  }
+}

@@ -1,0 +1,178 @@
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { IpfsRepoGc } from '@ipfs-cluster/api'
+import { abortable, nullLogger } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { LONG_COLLECTION, PROBE_TIMES } from '../../../src/ipfs/defaults.ts'
+import { NodeWatch } from '../../../src/ipfs/index.ts'
+import type { CheckPinningOptions, IpfsBucketStat, IpfsConnector, IpfsPin } from '../../../src/ipfs/index.ts'
+import { KuboError } from '../../../src/ipfs/kubo-error.ts'
+import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
+import { testCid, testPin } from '../../tracker/fakes.ts'
+
+/** Milliseconds within which a peer notices a fault of its node. */
+const NOTICE = PROBE_TIMES.interval + PROBE_TIMES.timeout + PROBE_TIMES.retry
+const PIN = testPin(testCid(1))
+
+type Call = (options?: AbortOptions) => Promise<void>
+const succeed: Call = async () => {}
+const hang: Call = (options = {}) => abortable(new Promise(() => {}), options)
+const failWith =
+  (message: string): Call =>
+  () =>
+    Promise.reject(new KuboError('pin/add', 500, message))
+
+/** A node whose calls a test can replace. */
+class Node {
+  onPin = succeed
+  onCheck = succeed
+  onStatus = succeed
+  onCollect = succeed
+  bucket: IpfsBucketStat | undefined
+  collections = 0
+  readonly suspicions: boolean[] = []
+
+  pin(_: unknown, options: AbortOptions): Promise<void> {
+    return this.onPin(options)
+  }
+
+  checkPinning(options: CheckPinningOptions): Promise<void> {
+    this.suspicions.push(options.isSuspect)
+    return this.onCheck(options)
+  }
+
+  pinStatus(_: unknown, options: AbortOptions): Promise<void> {
+    return this.onStatus(options)
+  }
+
+  /** Lists one batch each second, without an end. */
+  async *pins(): AsyncGenerator<IpfsPin[]> {
+    for (;;) yield await new Promise((resolve) => setTimeout(resolve, 1000, []))
+  }
+
+  async *repoGc(options: AbortOptions): AsyncGenerator<IpfsRepoGc> {
+    this.collections++
+    await this.onCollect(options)
+    yield { key: null, error: '' }
+  }
+
+  bucketStat(): IpfsBucketStat | undefined {
+    return this.bucket
+  }
+}
+
+let node: Node
+let watch: NodeWatch
+let changes: string[]
+let isFull: boolean
+
+beforeEach(() => {
+  useFakeClock()
+  ;[node, changes, isFull] = [new Node(), [], false]
+  watch = new NodeWatch({
+    log: nullLogger.forComponent('ipfshttp'),
+    ipfs: node as unknown as IpfsConnector,
+    isFull: () => isFull,
+    onChange: (pinning) => changes.push(pinning)
+  })
+  watch.start()
+})
+
+afterEach(async () => {
+  await watch.stop()
+  jest.useRealTimers()
+})
+
+describe('the state', () => {
+  it.each([
+    ['onCheck', hang, 'it does not respond in time'],
+    ['onCheck', failWith('input/output error'), 'input/output error'],
+    ['onStatus', hang, 'it does not respond in time']
+  ] as const)('is failing while a call fails, although its replicas count: %s, %#', async (name, call, reason) => {
+    node[name] = call
+    await elapse(NOTICE)
+    expect(watch.state).toEqual({ node: 'up', pinning: 'failing', reason: expect.stringContaining(reason) })
+    node[name] = succeed
+    await elapse(NOTICE)
+    expect(changes).toEqual(['failing', 'ok'])
+  })
+
+  it('tolerates a short failure', async () => {
+    node.onCheck = failWith('restarting')
+    await elapse(PROBE_TIMES.timeout)
+    node.onCheck = succeed
+    await elapse(NOTICE)
+    expect(changes).toEqual([])
+  })
+
+  it('does not blame the node for a pin that nobody provides, but probes it thoroughly', async () => {
+    node.onPin = hang
+    void watch.ipfs.pin(PIN)
+    await elapse(3 * NOTICE)
+    expect(changes).toEqual([])
+    expect(node.suspicions).toContain(true)
+  })
+
+  it.each<[string, () => unknown]>([
+    ['a full disk', () => (node.onCheck = failWith('no space left on device'))],
+    ['a storage limit', () => (isFull = true)],
+    ['a bucket outage', () => (node.bucket = { bucketBacklog: 0, bucketFault: 'unreachable', isUnreadable: true })]
+  ])('leaves %s to its own check', async (_, cause) => {
+    node.onCheck = failWith('input/output error')
+    cause()
+    await elapse(2 * NOTICE)
+    expect(changes).toEqual([])
+  })
+
+  it('is busy while a long listing makes progress and blocks all other calls', async () => {
+    node.onCheck = node.onStatus = hang
+    void Array.fromAsync(watch.ipfs.pins(['recursive']))
+    for (let round = 0; round < 5; round++) {
+      await elapse(NOTICE)
+      await watch.read(() => Promise.reject(new ClusterError('ERR_IPFS_TIMEOUT', 'late')))
+      expect(watch.state).toMatchObject({ node: 'busy', pinning: 'ok' })
+    }
+  })
+})
+
+it('fails a status at once while the node hangs on listings', async () => {
+  node.onStatus = hang
+  await elapse(NOTICE)
+  await expect(watch.ipfs.pinStatus(PIN)).rejects.toThrow('hangs when it lists pins')
+})
+
+it('restarts a pin that a fault has stalled, once the node has recovered', async () => {
+  node.onCheck = node.onPin = hang
+  const pin = watch.ipfs.pin(PIN).catch((error: unknown) => error)
+  await elapse(NOTICE)
+  node.onCheck = succeed
+  await elapse(NOTICE)
+  expect(await pin).toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
+})
+
+describe('a collection', () => {
+  it('reaches the node only after the running pins, and never if its client leaves before', async () => {
+    const pinned = Promise.withResolvers<void>()
+    node.onPin = () => pinned.promise
+    void watch.ipfs.pin(PIN)
+    const client = new AbortController()
+    const canceled = Array.fromAsync(watch.ipfs.repoGc(client)).catch(() => 'canceled')
+    const completed = Array.fromAsync(watch.ipfs.repoGc())
+    await elapse(LONG_COLLECTION.check)
+    expect([node.collections, watch.collections.isOverdue]).toEqual([0, true])
+    client.abort()
+    pinned.resolve()
+    expect([await canceled, (await completed).length]).toEqual(['canceled', 1])
+    expect([node.collections, watch.collections.isOverdue]).toEqual([1, false])
+  })
+
+  it('that blocks pins is no failure of the node', async () => {
+    const collected = Promise.withResolvers<void>()
+    node.onCollect = node.onCheck = (options = {}) => abortable(collected.promise, options)
+    void Array.fromAsync(watch.ipfs.repoGc())
+    await elapse(3 * NOTICE)
+    collected.resolve()
+    await elapse(NOTICE)
+    expect(changes).toEqual(['collecting', 'ok'])
+  })
+})

@@ -1,0 +1,23 @@
+import { expect, it } from '@jest/globals'
+import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
+import { countedPeers } from '../../../src/members/status/counted-peers.ts'
+import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
+
+const PEERS = ['self', 'writer', 'follower', 'volunteer']
+
+it.each([
+  ['for every peer', [], 'pinning', ['self', 'writer']],
+  ['with allocations', ['writer', 'follower', 'volunteer'], 'pinning', ['writer', 'follower']],
+  ['that the caller cannot see', ['writer'], 'unpinned', ['self', 'writer']]
+] as const)('lists the peers that count for a pin %s', async (_, allocations, status, expected) => {
+  const state = new FakeState()
+  state.put(testPin(testCid(1), { allocations: [...allocations] }))
+  const peers = {
+    peerId: 'self',
+    trustOf: (peer: string) => (peer === 'follower' ? ('follower' as const) : ('trusted' as const)),
+    volunteers: () => ['volunteer'],
+    isSupplementary: (peer: string) => peer === 'volunteer'
+  }
+  const peerMap = Object.fromEntries(PEERS.map((peer) => [peer, { ...PinInfoShort.zero(), status }]))
+  expect(await countedPeers({ state, peers }, { ...GlobalPinInfo.zero(), cid: testCid(1), peerMap })).toEqual(expected)
+})
