@@ -22,6 +22,22 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'policies'
   },
   {
+    name: 'a peer does not probe the pin commands of its IPFS node',
+    file: 'core/src/ipfs/watch/node-watch.ts',
+    from: 'if (this.#isListing) return',
+    to: 'return',
+    invariant: 'health',
+    workload: 'stuck-pins'
+  },
+  {
+    name: 'allocation and repair ignore that an IPFS node cannot change pins',
+    file: 'core/src/content/replicas/holdings-watch.ts',
+    from: 'this.#setPinning(peer, report.holdings.pinning)',
+    to: 'this.#setPinning(peer, undefined)',
+    invariant: 'progress',
+    workload: 'stuck-pins'
+  },
+  {
     name: 'a request hides the concurrent claim of an operator',
     file: 'core/src/state/retention.ts',
     from: 'Math.max(a.claim, b.claim)',

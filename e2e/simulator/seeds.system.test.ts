@@ -21,6 +21,12 @@ it(
 )
 
 it(
+  'stores new pins despite unavailable content and sick IPFS nodes',
+  async () => void (await expectToPass(await loadPlan(`${SCENARIOS}/stuck-pins.yaml`, { seeds: 3 }))),
+  BATCH_TIMEOUT
+)
+
+it(
   'follows placement policies, with both consensuses',
   async () => {
     const plan = await loadPlan(`${SCENARIOS}/policies.yaml`, { seed: 8, seeds: 3 })

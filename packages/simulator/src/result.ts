@@ -8,12 +8,14 @@ export const INVARIANTS = {
   history: 'An alias has every version that its rules keep, with its content. The other versions are freed.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
+  progress:
+    'Unavailable content and sick IPFS nodes delay another pin by at most `pin_timeout`, once peers know of the fault.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
   replacement:
     'An acknowledged replacement removes the old pin once the new one has its replicas, unless it is canceled.',
   placement:
     'New allocations and transitions follow the policies, and one rebalancing corrects all violations that it can.',
-  health: 'Health reports match the IPFS nodes within 90 seconds.',
+  health: 'Health reports match the IPFS nodes within 90 seconds, and name those that cannot change pins.',
   raft: 'A term has one leader, a member has one vote per term, and committed entries never change.',
   lifecycle: 'Peers start and stop, and never throw an uncaught exception.',
   determinism: 'Simulated code uses no real I/O.',
@@ -53,6 +55,7 @@ export const EXEMPTIONS = {
   'future-timestamp': 'A peer whose clock was ahead has created the pin, so it is not old enough for a transition.',
   partition: 'Each side of a partition has the whole budget of transitions.',
   'pinned-again': 'The content was gone when its CID was pinned again after a removal, so it counts as never stored.',
+  'too-few-peers': 'Fewer IPFS nodes work than the minimum of the pin.',
   'changing-state': 'The pinset or the Raft log was being written during the check.'
 } as const
 
@@ -79,6 +82,7 @@ export const MEASUREMENTS = {
   latencyP99: ['99th percentile of request latency', 'ms'],
   propagationMedian: ['Median time to reach running peers', 'ms'],
   propagationP99: ['99th percentile of time to reach running peers', 'ms'],
+  pinTimeMax: ['Longest time to store a new pin', 's'],
   catchUpMedian: ['Median time for a restarted peer to catch up', 's'],
   catchUpMax: ['Longest time for a restarted peer to catch up', 's'],
   convergenceTime: ['Time to converge after the faults end', 's'],

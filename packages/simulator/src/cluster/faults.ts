@@ -80,6 +80,9 @@ export class Faults {
       case 'disk-full':
       case 'ipfs-full':
       case 'ipfs-down':
+      case 'pins-hang':
+      case 'pins-locked':
+      case 'pins-fail':
         return machine.impose(fault.do)
       case 'ipfs-empty':
         return this.#eraseNode(machine)

@@ -8,6 +8,8 @@ import { attachSystem } from '../platform/platform.ts'
 import type { Random } from '../platform/random.ts'
 import { ProcessExited } from '../platform/scheduler.ts'
 import type { Process, Scheduler } from '../platform/scheduler.ts'
+import { SICK_NODE_FAULTS } from '../scenario/steps.ts'
+import type { SickNodeFault } from '../scenario/steps.ts'
 import { Database } from '../storage/datastore.ts'
 import type { Disk } from '../storage/disk.ts'
 import { FileSystem } from '../storage/file-system.ts'
@@ -21,7 +23,7 @@ const RESTART_DELAY = 10_000
 const STOP_TIMEOUT = 90_000
 
 /** Conditions that can overlap: each lasts until all of its causes have ended. */
-export type Condition = 'stopped' | 'unpowered' | 'disk-full' | 'ipfs-full' | 'ipfs-down'
+export type Condition = 'stopped' | 'unpowered' | 'disk-full' | 'ipfs-full' | 'ipfs-down' | SickNodeFault
 
 export interface MachineInit {
   name: string
@@ -187,6 +189,7 @@ export class Machine {
     this.disk.isFull = has('disk-full')
     this.#wasDiskFull ||= this.disk.isFull
     this.node.isDiskFull = has('ipfs-full')
+    this.node.fault = SICK_NODE_FAULTS.find(has)
     this.node.isUp = this.host.hasPower && !has('ipfs-down')
     if (this.node.isUp !== wasNodeUp) this.#init.onChange('node:changed')
   }

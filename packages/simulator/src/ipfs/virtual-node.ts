@@ -8,6 +8,7 @@ import { blockKey } from '@ipfs-cluster/dag'
 import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { SickNodeFault } from '../scenario/steps.ts'
 import { Repository } from './repository.ts'
 import type { NodePin, PinType, RemovedPin, SizedBlock } from './repository.ts'
 
@@ -57,6 +58,7 @@ export class VirtualNode implements IpfsConnector {
   isUp = true
   /** While true, the node cannot store blocks, whatever free space it reports. */
   isDiskFull = false
+  fault: SickNodeFault | undefined
   /** Milliseconds that are added to every call. */
   slowdown = 0
   /** Bytes that the node has downloaded from other nodes. */
@@ -94,7 +96,7 @@ export class VirtualNode implements IpfsConnector {
   }
 
   async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
-    await this.#receive(options)
+    await this.#receiveChange(options)
     const existing = this.repository.pins.get(cidToText(pin.cid))?.type
     if (existing === typeOf(pin)) return
     if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
@@ -116,8 +118,12 @@ export class VirtualNode implements IpfsConnector {
     if (!hadBlocks) options.onFetchedAll?.()
   }
 
+  async checkPinning(options: AbortOptions): Promise<void> {
+    await this.#receiveChange(options)
+  }
+
   async unpin(cid: CID, options?: AbortOptions): Promise<void> {
-    await this.#receive(options)
+    await this.#receiveChange(options)
     const pin = this.repository.unpin(cidToText(cid))
     if (pin === undefined) return
     this.repository.collectGarbage(pin.blocks)
@@ -131,19 +137,19 @@ export class VirtualNode implements IpfsConnector {
   }
 
   async findPins(type: PinType, cids: readonly string[], options?: AbortOptions): Promise<ReadonlySet<string>> {
-    await this.#receive(options)
+    await this.#receiveListing(options)
     return new Set(cids.filter((cid) => this.repository.pins.get(cid)?.type === type))
   }
 
   async *pins(types: readonly PinType[], options?: AbortOptions): AsyncIterable<readonly IpfsPin[]> {
-    await this.#receive(options)
+    await this.#receiveListing(options)
     yield [...this.repository.pins.values()].flatMap(({ cid, type }) =>
       types.includes(type) ? { cid, status: type } : []
     )
   }
 
   async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void> {
-    await this.#receive(options)
+    await this.#receiveChange(options)
     await this.#withLease(async (lease) => {
       const roots: CID[] = []
       for await (const { cid, data, pin } of blocks) {
@@ -219,6 +225,23 @@ export class VirtualNode implements IpfsConnector {
   async #receive(options: AbortOptions | undefined): Promise<void> {
     await sleep(1 + (this.isUp ? this.slowdown : 0), options)
     this.#requireUp()
+  }
+
+  async #receiveListing(options: AbortOptions | undefined): Promise<void> {
+    await this.#receive(options)
+    if (this.fault === 'pins-hang') await this.#hang(options)
+  }
+
+  async #receiveChange(options: AbortOptions | undefined): Promise<void> {
+    await this.#receive(options)
+    if (this.fault === 'pins-fail') throw new KuboError('pin', 500, 'input/output error')
+    if (this.fault !== undefined) await this.#hang(options)
+  }
+
+  /** A call that hangs does not resume when the fault ends. */
+  async #hang(options: AbortOptions | undefined): Promise<never> {
+    await sleep(this.#init.fetchTimeout, options)
+    throw new ClusterError('ERR_IPFS_TIMEOUT', 'no response')
   }
 
   /** The response takes as long as the request, so a call can fail or be canceled after it has taken effect. */

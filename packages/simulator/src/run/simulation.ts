@@ -18,6 +18,7 @@ import {
   tryRead
 } from '../invariants/pinsets.ts'
 import { Placement } from '../invariants/placement.ts'
+import { Progress } from '../invariants/progress.ts'
 import { RaftSafety } from '../invariants/raft-safety.ts'
 import { checkDrain } from '../invariants/verification.ts'
 import type { Measurements, Sample, Violation } from '../result.ts'
@@ -28,6 +29,7 @@ import { BackupWorkload } from './backup-workload.ts'
 import { Client } from './client.ts'
 import { CompactionCounts } from './compaction-counts.ts'
 import { SnapshotWorkload } from './snapshot-workload.ts'
+import { UnavailablePins } from './unavailable-pins.ts'
 import { UserWorkload } from './user-workload.ts'
 
 /** Milliseconds within which the peers start, and within which they must have formed a cluster. */
@@ -52,6 +54,7 @@ export class Simulation {
   readonly #followers: Followers
   readonly #raft: RaftSafety
   readonly #placement: Placement | undefined
+  readonly #progress: Progress | undefined
   readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
@@ -78,6 +81,7 @@ export class Simulation {
     this.#steps = stepsOf(world.scenario)
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
+    if (Progress.appliesTo(world.scenario, this.#steps)) this.#progress = new Progress(world)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world, this.#durability)
     if (world.scenario.snapshots > 0) this.#snapshots = new SnapshotWorkload(world)
     if (world.scenario.backups > 0) this.#backups = new BackupWorkload(world)
@@ -95,6 +99,9 @@ export class Simulation {
     timeline.origin = scheduler.now
     fabric.bytes = 0
     void this.#observe()
+    void this.#progress?.watch()
+    const unavailable = new UnavailablePins(this.#world)
+    unavailable.start()
     const reading = scenario.readInterval === undefined ? undefined : this.#read(scenario.readInterval)
 
     const faults = new Faults(this.#world)
@@ -114,6 +121,7 @@ export class Simulation {
 
     timeline.record('simulator', 'step', 'all faults end')
     faults.endAll()
+    await unavailable.remove()
     await this.#awaitRecovery()
     await reading
     for (const machine of this.#world.running) await this.#raft.check(machine)
@@ -140,6 +148,7 @@ export class Simulation {
       propagationP99: quantile(propagationTimes, 0.99),
       catchUpMedian: quantile(catchUpTimes.map(toSeconds), 0.5),
       catchUpMax: quantile(catchUpTimes.map(toSeconds), 1),
+      pinTimeMax: quantile(this.#progress?.pinTimes.map(toSeconds) ?? [], 1),
       repairMedian: quantile(repairTimes.map(toSeconds), 0.5),
       repairMax: quantile(repairTimes.map(toSeconds), 1),
       transitions: this.#placement?.transitions.count,

@@ -46,6 +46,9 @@ export const SCENARIO = z.strictObject({
   defaultPolicy: z.string().optional().describe('Name of the default policy of the cluster.'),
 
   pins: count.default(100).describe('Number of pins that clients create.'),
+  unavailablePins: count
+    .default(0)
+    .describe('Number of additional pins whose content nobody provides. They are removed when all faults end.'),
   pinWindow: duration().optional().describe('Time within which the pins are created. Default: half of the duration.'),
   pinSize: size().prefault('10MB').describe('Size of content that is pinned by CID.'),
   rmin: replicationFactor.default(2).describe('Minimum replication factor.'),

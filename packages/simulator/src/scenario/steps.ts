@@ -36,10 +36,15 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance', 'random-moves']), ...step })
 ])
 
+/** Faults of the pin commands of an IPFS node that responds otherwise. */
+export const SICK_NODE_FAULTS = ['pins-hang', 'pins-locked', 'pins-fail'] as const
+export type SickNodeFault = (typeof SICK_NODE_FAULTS)[number]
+
 /** Faults that leave a peer with outdated or false information. They are random only if `faultKinds` names them. */
 const STALE_FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('late-network'), ...fault, by: duration('-365d').prefault('0s') }),
   z.strictObject({ do: z.literal(['disk-rollback', 'block-loss']), ...fault }),
+  z.strictObject({ do: z.literal(SICK_NODE_FAULTS), ...fault }),
   z.strictObject({ do: z.literal('block-rot'), ...step })
 ])
 
