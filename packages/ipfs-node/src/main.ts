@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { heapGrowth, WorkerRegistry } from '@ipfs-cluster/runtime'
+import { heapGrowth, IdleCollector, WorkerRegistry } from '@ipfs-cluster/runtime'
 import { useProxyEnvironment } from '@ipfs-cluster/runtime/global-proxy'
 import type { Port } from './channel.ts'
 import { messageOf, StartError } from './errors.ts'
@@ -63,6 +63,7 @@ async function main(args: string[]): Promise<void> {
   heapGrowth.limit()
   const workers = new WorkerRegistry()
   const node = await workers.collect(() => ipfsNode(init))
+  new IdleCollector().start()
   parent?.serve(node, workers)
   process.stdin.on('end', () => stopping.resolve('end of input')).on('error', () => stopping.resolve('end of input'))
   process.stdin.resume()

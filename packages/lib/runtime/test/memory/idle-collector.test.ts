@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { IdleCollector } from '../src/idle-collector.ts'
+import { IdleCollector } from '../../src/memory/idle-collector.ts'
 
 const MIB = 1024 * 1024
 
@@ -48,7 +48,7 @@ describe('the collector of an idle process', () => {
 
   it('collects again when the heap has grown', async () => {
     await simulated.run(300, 0)
-    simulated.size += 23 * MIB
+    simulated.size += 11 * MIB
     expect(await simulated.run(30, 0)).toBe(1)
     simulated.size += 2 * MIB
     expect(await simulated.run(30, 0)).toBe(2)

@@ -1,7 +1,8 @@
 import process from 'node:process'
 import { getHeapStatistics } from 'node:v8'
-import { collectGarbage, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { Startable } from '@ipfs-cluster/runtime'
+import { RepeatingTask } from '../concurrency/repeating-task.ts'
+import type { Startable } from '../startable.ts'
+import { collectGarbage } from './collect-garbage.ts'
 
 /** Milliseconds between two checks. */
 const INTERVAL = 2000
@@ -12,7 +13,7 @@ const IDLE_SHARE = 0.05
 /**
  * Growth of the heap in bytes before a collection pays off: more than the young generation, which grows back at once.
  */
-const MIN_GROWTH = 24 * 1024 * 1024
+const MIN_GROWTH = 12 * 1024 * 1024
 
 /** Limits collections to a thousandth of the time: the pause after each is this many times its CPU time. */
 const PAUSE_FACTOR = 1000
