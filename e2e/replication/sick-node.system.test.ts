@@ -173,7 +173,7 @@ needs('kubo', 'namespaces').describe('an IPFS node', () => {
     const rpc = await kubo(stack)
     const peer = await stack.use(new TestCluster()).add(OUR_BINS, { ipfsPort: portOf(rpc) })
     const stuck = newBlock()
-    await ctl(peer, `pin add --no-status ${stuck.cid.toString()}`)
+    await ctl(peer, `pin update --no-status ${await add(peer, 1)} ${stuck.cid.toString()}`)
     await until(async () => (await ctl(peer, `status ${stuck.cid.toString()}`)).includes('PINNING'))
     const isWaiting = async (): Promise<boolean> =>
       /ipfs-gc.*waiting for running pins/.test(await ctl(peer, 'health workers'))

@@ -41,7 +41,7 @@ export class PinningProbe {
     if (!isSuspect && !this.#mayHavePin && (await this.#passesRoutineCheck(routineTimeout, { signal }))) return
     this.#mayHavePin = true
     await this.#components.pinner.add(PROBE_CID, 0, { signal })
-    if (this.#canUnpin) await this.#removePin(PROBE_CID, { signal })
+    if (this.#canUnpin) await this.#dropPin(PROBE_CID, { signal })
     this.#mayHavePin = false
   }
 
@@ -51,7 +51,7 @@ export class PinningProbe {
       await this.#components.writer.put([], { signal })
       if (!(await this.#failsToResolve(`pin/add?arg=${MISSING_CID}&offline=true`, { signal }))) {
         // A node that only imitates Kubo may have accepted the pin.
-        if (this.#canUnpin) await this.#removePin(MISSING_CID, { signal })
+        if (this.#canUnpin) await this.#dropPin(MISSING_CID, { signal })
         return false
       }
       return !this.#canUnpin || this.#failsToResolve(`pin/rm?arg=/ipfs/${MISSING_CID}/probe&offline=true`, { signal })
@@ -64,7 +64,7 @@ export class PinningProbe {
     return this.#components.rpc.bytes(path, options).then(() => false, isMissingBlock)
   }
 
-  async #removePin(cid: string, options: AbortOptions): Promise<void> {
+  async #dropPin(cid: string, options: AbortOptions): Promise<void> {
     try {
       await this.#components.rpc.bytes(`pin/rm?arg=${cid}`, options)
     } catch (err) {

@@ -37,6 +37,8 @@ interface Change {
   readonly kind: 'pin' | 'unpin' | 'upload'
   /** Time of the last block, at first that of the start. */
   progressAt: number
+  /** True if Kubo delays a garbage collection for it. It does not while it searches for the root of a pin. */
+  blocksCollection: boolean
   /** Resolves when the call has ended, whatever its result. */
   readonly ended: Promise<void>
   /** Only a pin is ever aborted. */
@@ -87,7 +89,7 @@ export class NodeWatch implements Startable {
       onError: (err) => log.debug(`could not probe the IPFS node: ${messageOf(err)}`)
     })
     const blockers = (): Promise<void>[] =>
-      isEmbedded ? [] : [...this.#changes].flatMap(({ kind, ended }) => (kind === 'unpin' ? [] : ended))
+      isEmbedded ? [] : [...this.#changes].flatMap(({ blocksCollection, ended }) => (blocksCollection ? ended : []))
     this.collections = new Collections({ log, ipfs, blockers, onEnd: () => this.#onCollected() })
     this.ipfs = overrideConnector(ipfs, {
       pin: (pin, options) => this.#pin(pin, options),
@@ -233,7 +235,10 @@ export class NodeWatch implements Startable {
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     await this.#track('pin', async (change) => {
       const startedAt = change.progressAt
+      // An update reports no progress.
+      change.blocksCollection = pin.pinUpdate !== null
       const onProgress = (blocks: number): void => {
+        change.blocksCollection = true
         change.progressAt = performance.now()
         options.onProgress?.(blocks)
       }
@@ -255,7 +260,13 @@ export class NodeWatch implements Startable {
 
   async #track(kind: Change['kind'], call: (change: Change) => Promise<void>): Promise<void> {
     const { promise: ended, resolve } = Promise.withResolvers<void>()
-    const change: Change = { kind, progressAt: performance.now(), ended, abort: new AbortController() }
+    const change: Change = {
+      kind,
+      progressAt: performance.now(),
+      blocksCollection: kind === 'upload',
+      ended,
+      abort: new AbortController()
+    }
     this.#changes.add(change)
     try {
       await call(change)

@@ -153,8 +153,11 @@ it('restarts a pin that a fault has stalled, once the node has recovered', async
 describe('a collection', () => {
   it('reaches the node only after the running pins, and never if its client leaves before', async () => {
     const pinned = Promise.withResolvers<void>()
-    node.onPin = () => pinned.promise
+    node.onPin = hang
+    // This one has not even found its root, and blocks nothing.
     void watch.ipfs.pin(PIN)
+    node.onPin = () => pinned.promise
+    void watch.ipfs.pin({ ...PIN, pinUpdate: testCid(2) })
     const client = new AbortController()
     const canceled = Array.fromAsync(watch.ipfs.repoGc(client)).catch(() => 'canceled')
     const completed = Array.fromAsync(watch.ipfs.repoGc())
